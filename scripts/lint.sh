@@ -36,7 +36,7 @@ dependencies() { cargo tree --locked --prefix none --format '{p} {f}' "$@" | sed
 
 check_features() {
   if dependencies --package reelmesh --no-default-features --edges normal,build |
-    grep -E '^(gstreamer|openraft|sled|landlock|seccompiler)[ -]' >&2; then
+    grep -E '^(catalog|gstreamer|openraft|sled|landlock|seccompiler)[ -]' >&2; then
     echo "The client-only build must not depend on these crates. Put them behind the server feature." >&2
     return 1
   fi

@@ -10,8 +10,8 @@ use std::io::{self, Cursor, Read};
 use std::path::Path;
 
 use catalog::Catalog;
-use catalog::cluster::settings::Settings;
 use catalog::snapshot::Record;
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, SearchId};
 use protocol::time::Timestamp;

@@ -111,7 +111,7 @@ mod tests {
 
     use catalog::Command;
     use catalog::access::caller::Caller;
-    use catalog::cluster::settings::Settings;
+    use protocol::cluster::settings::Settings;
     use protocol::id::NodeId;
     use protocol::time::Timestamp;
     use tokio::time::Instant;

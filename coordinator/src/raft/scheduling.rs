@@ -20,9 +20,9 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use catalog::Command;
-use catalog::cluster::site::Site;
 use catalog::render::job::Class;
 use catalog::render::scheduler::{Decision, History, View, plan_assignments};
+use protocol::cluster::site::Site;
 
 use super::{Clock, Error, Handle};
 

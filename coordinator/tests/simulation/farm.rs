@@ -4,12 +4,12 @@
 
 use std::time::Duration;
 
-use catalog::cluster::settings::Settings;
 use catalog::command::AssignJob;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::priority::{PriorityCommand, SetPriority};
 use catalog::render::scheduler::{self, View};
 use catalog::{Catalog, Command};
+use protocol::cluster::settings::Settings;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 use testkit::commands;

@@ -32,9 +32,9 @@ use std::time::Duration;
 use testkit::commands;
 
 use catalog::cluster::format_level::RaiseLevel;
-use catalog::cluster::settings::Settings;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use catalog::cluster::settings::Settings;
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Stage;
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
 use catalog::{Catalog, Command, invariant};
+use protocol::cluster::settings::Settings;
 use protocol::job::Unit;
 use tokio::time::{Instant, sleep, timeout};
 

@@ -81,7 +81,7 @@ async fn a_node_alone_is_ready_at_once_and_after_every_start() {
 async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need() {
     let dir = TempDir::new().expect("a folder");
     let (handle, _service) = start(options(dir.path())).await;
-    let mut settings = catalog::cluster::settings::Settings::default();
+    let mut settings = protocol::cluster::settings::Settings::default();
     settings.ladder.av1 = true;
     let begin = async {
         let mut announce = announce(1);

@@ -4,6 +4,7 @@
 //! `#[since]`, so that it can't enter the log until all nodes can read it.
 
 use protocol::Record;
+use protocol::cluster::settings::Settings;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
@@ -26,7 +27,6 @@ use crate::cluster::format_level::RaiseLevel;
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::node::Node;
 use crate::cluster::pool::PoolCommand;
-use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncCommand;
 use crate::editing::bulk_add::Addition;
 use crate::editing::colour_transform::SetColourTransform;

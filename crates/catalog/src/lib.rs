@@ -50,6 +50,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
@@ -71,7 +72,6 @@ use cluster::ca::CaState;
 use cluster::membership::Token;
 use cluster::node::Node;
 use cluster::pool::PoolTables;
-use cluster::settings::Settings;
 use context::Context;
 use editing::audio_sync::AudioSyncTables;
 use editing::colour_transform::ColourTransformTable;

@@ -1,12 +1,12 @@
 //! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
 
+use protocol::cluster::settings::Settings;
 use protocol::codec;
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
 use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
 use super::outcome::Rejection;
-use crate::cluster::settings::Settings;
 
 /// Maximum number of open uploads in the cluster.
 pub const UPLOADS_MAX: usize = 10_000;
@@ -18,8 +18,6 @@ pub const CLIPS_PER_VIDEO_MAX: usize = 500;
 pub const CLIP_NAME_MAX_CHARS: usize = 200;
 /// Maximum number of edit proxies per video.
 pub const PROXIES_PER_VIDEO_MAX: usize = 32;
-/// Maximum number of saved presets.
-pub const PRESETS_MAX: usize = 64;
 /// Maximum number of LUTs.
 pub const LUTS_MAX: usize = 1000;
 /// Maximum size of all LUTs together, which the catalogue holds in memory. A LUT with 33 points per

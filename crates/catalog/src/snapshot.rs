@@ -7,6 +7,7 @@ use std::iter::Peekable;
 use std::sync::Arc;
 
 use protocol::Record;
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::id::ProjectId;
 use protocol::sequence;
@@ -28,7 +29,6 @@ use crate::cluster::ca::CaState;
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
 use crate::cluster::pool::PoolRecord;
-use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncRecord;
 use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::proxy::ProxyRecord;

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use catalog::access::caller::Caller;
-use catalog::cluster::ca::{CaCommand, Confirm, HoldsCaKey, NewCa, Stage, Step};
+use catalog::cluster::ca::{CaCommand, Confirm, HoldsCaKey, Stage, Step};
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::node::{Node, Role};
 use catalog::{Catalog, Command};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::authority::{self, Identity};
 use node_base::runtime::blocking;
-use protocol::cluster::ca::{Request, Response};
+use protocol::cluster::ca::{NewCa, Request, Response};
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -6,6 +6,7 @@ pub mod format_level;
 pub mod membership;
 pub mod node_status;
 mod peer;
+mod proxy_rule;
 mod raft_client;
 mod raft_server;
 pub mod rolling_upgrade;

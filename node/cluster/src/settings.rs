@@ -6,9 +6,9 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
+use node_base::config;
 use node_base::config::shared::{self, RULES, SITES, Shared};
 use node_base::config::startup::StartedWith;
-use node_base::config::{self, rule};
 use node_base::runtime::now;
 use protocol::format_level::FormatLevel;
 use protocol::media::Lazy;
@@ -17,6 +17,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use crate::node_status::{Table, is_online};
+use crate::proxy_rule;
 
 /// The file in the data folder that records the values on which the node's configuration file and
 /// the cluster last agreed.
@@ -34,6 +35,12 @@ pub enum Error {
     Catalog(#[from] raft::Error),
 }
 
+/// The settings of the cluster.
+pub fn of_cluster(catalog: &Catalog) -> Shared {
+    let rules = proxy_rule::sections(catalog);
+    shared::from_stored(catalog.settings(), &catalog.presets(), &rules)
+}
+
 /// A key with different values in the file and in the cluster.
 struct Difference {
     key: String,
@@ -43,7 +50,7 @@ struct Difference {
 }
 
 fn differences(catalog: &Catalog, file: &Shared) -> Vec<Difference> {
-    let mut cluster = shared::of_cluster(catalog);
+    let mut cluster = of_cluster(catalog);
     let differs = |(key, value): (&String, &Value)| {
         let found = cluster.remove(key);
         let known = found.as_ref().unwrap_or(&Value::Null);
@@ -145,7 +152,7 @@ pub async fn apply_with(
     // Apply rules last, because a rule can use a preset from the same file.
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
-        let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
+        let command = catalog.read(|catalog| proxy_rule::command(catalog, name, &value))?;
         commands.extend(command.map(Command::Rule));
     }
     commands.extend(later);
@@ -316,10 +323,10 @@ mod tests {
         let catalog = Handle::in_memory(NodeId(1));
         let text = FILE.replace("dnxhr-lb", "unknown");
         let file = read(&format!("[render]\nlazy = \"in-place\"\n{text}")).shared();
-        let before = catalog.read(shared::of_cluster);
+        let before = catalog.read(of_cluster);
         let refused = apply_with(&catalog, Caller::Node, &file, Vec::new()).await;
         assert!(matches!(refused, Err(Error::Catalog(_))), "{refused:?}");
-        assert_eq!(catalog.read(shared::of_cluster), before);
+        assert_eq!(catalog.read(of_cluster), before);
     }
 
     #[tokio::test]

@@ -13,7 +13,7 @@ use std::time::Duration;
 use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
-use node_base::config::shared::{self, RULES, Shared};
+use node_base::config::shared::{RULES, Shared};
 use node_cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
@@ -69,7 +69,7 @@ impl Record {
         let before = |key: &String| self.agreed.get(key).or_else(|| default.get(key));
         // A default changed by an upgrade is not an edit. It replaces the old default, but not a
         // value that was chosen in the cluster.
-        let first = shared::of_cluster(&Catalog::default());
+        let first = settings::of_cluster(&Catalog::default());
         let is_overruled = |key: &String, value: &Value| {
             before(key) == first.get(key)
                 && default.get(key) == Some(value)
@@ -137,10 +137,10 @@ impl Service {
     /// Returns when the file should be read again: regularly, and soon after the cluster's settings
     /// have changed, which is often because of an edit of the file.
     async fn wait(&self) {
-        let before = self.catalog.read(shared::of_cluster);
+        let before = self.catalog.read(settings::of_cluster);
         let mut commits = self.catalog.changes();
         let changed = async {
-            while self.catalog.read(shared::of_cluster) == before {
+            while self.catalog.read(settings::of_cluster) == before {
                 tokio::time::sleep(COMPARE_PAUSE).await;
                 drop(tokio::time::timeout(RETRY, commits.changed()).await);
             }
@@ -154,7 +154,9 @@ impl Service {
         self.catalog.linearize().await?;
         let known = Record::load(&self.data_dir, self.cluster);
         let changed = match &known {
-            Some(record) => record.changed_in(&self.config, &self.catalog.read(shared::of_cluster)),
+            Some(record) => {
+                record.changed_in(&self.config, &self.catalog.read(settings::of_cluster))
+            }
             // The first node sets the cluster's settings; a node that joins accepts them.
             None if self.catalog.is_leader() => self.config.clone(),
             None => Shared::new(),
@@ -207,7 +209,7 @@ impl Service {
     }
 
     fn reconcile(&self, record: &mut Record, file: &Shared) -> bool {
-        record.agree(file, &self.catalog.read(shared::of_cluster))
+        record.agree(file, &self.catalog.read(settings::of_cluster))
     }
 
     fn keep(&self, record: &Record) {
@@ -219,6 +221,7 @@ impl Service {
 
 #[cfg(test)]
 mod tests {
+    use node_base::config::shared::KEYS;
     use protocol::id::NodeId;
     use protocol::time::Timestamp;
     use serde_json::json;
@@ -316,7 +319,7 @@ mod tests {
             let machine = Machine::new(&catalog);
             let record = Record {
                 cluster: cluster(),
-                agreed: catalog.read(shared::of_cluster),
+                agreed: catalog.read(settings::of_cluster),
             };
             record.save(machine.dir.path()).unwrap();
             let change = chosen.map(|ladder| ("render.ladder".to_owned(), ladder));
@@ -396,7 +399,7 @@ mod tests {
         for entry in fs::read_dir(folder).unwrap() {
             let source = fs::read_to_string(entry.unwrap().path()).unwrap();
             // The file's ladder sizes the GPUs only until the job runner has read the catalogue.
-            for key in shared::KEYS.iter().filter(|key| **key != "render.ladder") {
+            for key in KEYS.iter().filter(|key| **key != "render.ladder") {
                 assert!(!source.contains(&format!("config.{key}")), "{key}");
             }
         }

@@ -101,7 +101,7 @@ mod tests {
             let put = TrashCommand::Put { video };
             fixture::propose(&catalog, Command::Trash(put)).await;
         }
-        let end = Timestamp::default() + catalog::library::trash::KEPT_FOR;
+        let end = Timestamp::default() + protocol::cluster::settings::TRASH_KEPT_FOR;
         let at = |now| catalog.read(|catalog| expired(catalog, now).len());
         assert_eq!((at(end - Span::from_millis(1)), at(end)), (0, 3));
     }

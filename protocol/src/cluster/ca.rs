@@ -1,11 +1,29 @@
-//! Pure: requests to a node that has the key of a certificate authority (CA).
+//! Pure: a new certificate authority (CA), and requests to a node that has the key of a CA.
 
 use std::fmt;
 
 use crate::Record;
+use crate::id::{BlobHash, NodeId};
 
 /// Maximum size of a request in bytes.
 pub const REQUEST_BYTES: usize = 16 << 10;
+/// The node that creates the cluster and its first CA.
+pub const FOUNDER: NodeId = NodeId(1);
+
+/// The certificates of a CA that replaces another.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct NewCa {
+    pub certificate_pem: String,
+    /// The same CA, cross-signed by the previous one for clients that trust only that. Empty if the
+    /// previous key is lost.
+    pub cross_signed_pem: String,
+}
+
+impl NewCa {
+    pub fn id(&self) -> BlobHash {
+        BlobHash::of(self.certificate_pem.as_bytes())
+    }
+}
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {

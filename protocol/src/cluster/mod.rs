@@ -10,4 +10,9 @@ pub mod node_status;
 pub mod raft;
 pub mod rendition;
 pub mod result;
+pub mod settings;
+pub mod site;
 pub mod throughput;
+
+/// Maximum length in bytes of the name, site or version of a node, or of an encoder name.
+pub const NAME_MAX_BYTES: usize = 64;

@@ -21,6 +21,10 @@ use crate::id::BlobHash;
 
 /// Maximum length of a file name on Linux, in bytes.
 pub const FILE_NAME_BYTES_MAX: usize = 255;
+/// Maximum length of a tag in characters.
+pub const TAG_MAX_CHARS: usize = 40;
+/// Maximum number of tags per video.
+pub const TAGS_PER_VIDEO_MAX: usize = 32;
 
 /// `name` in the composed form (NFC).
 pub fn composed(name: &str) -> Cow<'_, str> {

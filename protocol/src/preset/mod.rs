@@ -20,6 +20,8 @@ pub use part::LutPart;
 
 /// Maximum length of a preset name in bytes.
 pub const NAME_MAX_BYTES: usize = 40;
+/// Maximum number of saved presets.
+pub const PRESETS_MAX: usize = 64;
 /// Height of the built-in presets in lines: half of Full HD.
 pub const LINES_DEFAULT: u32 = 540;
 /// Maximum height of a proxy in lines: that of 8K.

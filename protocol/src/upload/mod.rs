@@ -15,6 +15,7 @@ pub mod card;
 mod card_rules;
 mod chunk;
 pub mod document;
+mod file_state;
 mod name;
 pub mod span;
 pub mod spool;
@@ -28,6 +29,7 @@ use crate::time::Timestamp;
 use crate::upload::card::CardLocation;
 
 pub use chunk::{CHUNK_SIZE, ChunkHash, ChunkHasher, ChunkMap, FILE_SIZE_MAX, Layout};
+pub use file_state::FileState;
 pub use name::{NAME_BYTES_MAX, NAME_CHARS_MAX, NameError, display_name};
 pub use storage::Storage;
 

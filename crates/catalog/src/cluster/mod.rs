@@ -7,6 +7,6 @@ pub mod node;
 pub mod pool;
 mod removal;
 pub(crate) mod restore;
-pub mod settings;
-pub mod site;
+mod settings;
+mod site;
 pub mod thin_worker;

@@ -1,6 +1,7 @@
 //! Pure: node records as announced by the nodes.
 
 use protocol::Record;
+use protocol::cluster::NAME_MAX_BYTES;
 use protocol::format_level::Version;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
@@ -10,8 +11,6 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
 
-/// Maximum length in bytes of the name, site or version of a node, or of an encoder name.
-pub(super) const NAME_MAX_BYTES: usize = 64;
 /// Maximum number of encoders that a node may announce.
 const ENCODERS_MAX: usize = 64;
 /// Maximum length of the sandbox description in bytes.

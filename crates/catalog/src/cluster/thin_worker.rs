@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
@@ -17,7 +18,6 @@ use protocol::time::Timestamp;
 use super::ca::CaState;
 use super::node::{Node, Role};
 use super::pool::{Pool, PoolRecord};
-use super::settings::Settings;
 use crate::Catalog;
 use crate::archive::{Archive, ArchiveRecord};
 use crate::editing::audio_sync::{AudioSyncRecord, SyncedAudio};

@@ -7,10 +7,11 @@
 
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::name::TAGS_PER_VIDEO_MAX;
 use protocol::upload::card::check_path;
 
 use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing};
-use super::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
+use super::tags::BINS_PER_VIDEO_MAX;
 use super::trash::TrashCommand;
 use super::video::Video;
 use crate::Catalog;

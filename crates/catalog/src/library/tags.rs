@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use protocol::Record;
 use protocol::id::{BinId, ProjectId, VideoId};
+use protocol::name::{TAG_MAX_CHARS, TAGS_PER_VIDEO_MAX};
 
 use super::bins::VIDEOS_PER_BIN_MAX;
 use super::query::Scope;
@@ -23,10 +24,6 @@ use crate::sorted_set::SortedSet;
 
 /// Maximum number of videos that one command can label.
 pub const LABELLED_MAX: usize = 200;
-/// Maximum length of a tag in characters.
-pub const TAG_MAX_CHARS: usize = 40;
-/// Maximum number of tags per video.
-pub const TAGS_PER_VIDEO_MAX: usize = 32;
 /// Maximum number of different tags in the library.
 pub const TAGS_MAX: usize = 10_000;
 /// Maximum number of bins per video.

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
+use protocol::name::TAGS_PER_VIDEO_MAX;
 
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
+use crate::library::tags::BINS_PER_VIDEO_MAX;
 use crate::library::video::Video;
 use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;

@@ -33,12 +33,12 @@ use protocol::sequence::name::Pattern;
 use protocol::sequence::set::FrameSet;
 use protocol::sequence::{NumberRange, Settings};
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 
 use self::index::Scope;
 use self::source::SourceFolder;
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::in_place::FileState;
 use crate::library::video::Video;
 use crate::limits::count;
 use crate::outcome::Rejection;

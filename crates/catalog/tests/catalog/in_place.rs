@@ -1,8 +1,6 @@
 //! In-place media: how videos follow changes to their files on external storage.
 
-use catalog::library::in_place::{
-    FileState, FoundFile, FoundFiles, HashedFile, InPlaceCommand, Loss, Mount,
-};
+use catalog::library::in_place::{FoundFile, FoundFiles, HashedFile, InPlaceCommand, Loss, Mount};
 use catalog::library::query::VideoQuery;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
@@ -11,6 +9,7 @@ use catalog::render::scheduler::{Forecast, View, waiting_because};
 use catalog::{Command, Rejection, Reply};
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
+use protocol::upload::FileState;
 use testkit::world::{World, at_ms, blob, finish_probe, fresh_reports, node, probe, video_id};
 
 const SAN: &str = "san";

@@ -2,13 +2,14 @@
 
 use catalog::Command;
 use catalog::command::AssignJob;
-use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand};
+use catalog::library::in_place::{FoundFile, HashedFile, InPlaceCommand};
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::probe::Probe;
+use protocol::upload::FileState;
 use testkit::commands;
 use testkit::world::{World, at_ms, blob, node, probe, video_id};
 

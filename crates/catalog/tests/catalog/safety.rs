@@ -11,7 +11,7 @@ use catalog::access::users::{
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::tags::SetLabels;
-use catalog::library::trash::{KEPT_FOR, TrashCommand};
+use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::WITHDRAWN_TEXT;
 use catalog::review::drawing::{Draw, POINTS_PER_VIDEO_MAX};
@@ -19,6 +19,7 @@ use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Rejection, Reply};
+use protocol::cluster::settings::TRASH_KEPT_FOR;
 use protocol::format_level::FormatLevel;
 use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
@@ -171,13 +172,13 @@ fn a_lock_follows_a_video_into_another_project() {
     let purge = trash(TrashCommand::Delete { video });
     let refused = studio.by(MANAGER, purge.clone()).unwrap_err();
     assert!(refused.to_string().contains("locked until"), "{refused}");
-    studio.wait(KEPT_FOR);
+    studio.wait(TRASH_KEPT_FOR);
     assert!(
         studio.apply(None, purge.clone()).is_err(),
         "expiry waits too"
     );
-    studio.wait(KEPT_FOR);
-    studio.wait(KEPT_FOR);
+    studio.wait(TRASH_KEPT_FOR);
+    studio.wait(TRASH_KEPT_FOR);
     studio.must(None, purge);
     assert_eq!(studio.last_action(), "video.expire");
 }

@@ -16,7 +16,6 @@ use catalog::command::RenameVideo;
 use catalog::library::annotation::{Annotate, RATING_MAX};
 use catalog::library::in_place::InPlaceCommand;
 use catalog::library::query::{SpokenTerms, VideoOrder, VideoQuery};
-use catalog::library::tags::TAGS_PER_VIDEO_MAX;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
@@ -30,6 +29,7 @@ use protocol::http::library::video::{MediaKind, Video, VideoChange, VideoStatus}
 use protocol::http::problem::Problem;
 use protocol::id::{BinId, BlobHash, CardId, ProjectId, VideoId};
 use protocol::media::FrameRate;
+use protocol::name::TAGS_PER_VIDEO_MAX;
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 use protocol::upload;

@@ -2,13 +2,14 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand};
+use catalog::library::in_place::{FoundFile, FoundFiles, InPlaceCommand};
 use protocol::cluster::node_status::StatusReport;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 use testkit::commands;
 
 use super::*;

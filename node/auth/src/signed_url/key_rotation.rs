@@ -131,7 +131,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use catalog::Stamp;
-    use catalog::cluster::settings::Settings;
+    use protocol::cluster::settings::Settings;
     use protocol::time::Span;
 
     use super::*;

@@ -17,7 +17,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use catalog::cluster::ca::FOUNDER;
+use protocol::cluster::ca::FOUNDER;
 use protocol::cluster::join::Admission;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use rcgen::{Issuer, KeyPair};

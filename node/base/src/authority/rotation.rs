@@ -5,8 +5,8 @@
 use std::slice;
 use std::sync::Arc;
 
-use catalog::cluster::ca::NewCa;
 use protocol::cluster::alpn::peer_name;
+use protocol::cluster::ca::NewCa;
 use rcgen::{Issuer, KeyPair};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;

@@ -1,6 +1,6 @@
 //! `[delivery]`: caches, CDN and private playback.
 
-use catalog::cluster::settings::BASE_URL_MAX_BYTES;
+use protocol::cluster::settings::BASE_URL_MAX_BYTES;
 use serde::{Deserialize, Serialize};
 
 use super::Error;

@@ -1,7 +1,6 @@
 //! `[limits]`: sizes and times that bound uploads and disk use.
 
-use catalog::cluster::settings::{TRASH_KEPT_MS, UPLOAD_BYTES, UPLOAD_EXPIRY_MS};
-use catalog::library::trash::KEPT_FOR;
+use protocol::cluster::settings::{TRASH_KEPT_FOR, TRASH_KEPT_MS, UPLOAD_BYTES, UPLOAD_EXPIRY_MS};
 use serde::{Deserialize, Serialize};
 
 use super::Error;
@@ -31,7 +30,7 @@ impl Default for Limits {
             upload_expiry: Span::from_millis(7 * 86_400_000),
             filename_chars: 255,
             disk_reserve: ByteSize::from_bytes(1 << 30),
-            trash: Span::from_millis(KEPT_FOR.as_millis()),
+            trash: Span::from_millis(TRASH_KEPT_FOR.as_millis()),
             history: Span::from_millis(0),
         }
     }

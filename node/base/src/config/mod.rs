@@ -23,7 +23,7 @@ mod oidc;
 mod origin;
 mod provider;
 mod render;
-pub mod rule;
+mod rule;
 pub mod shared;
 mod site;
 pub mod startup;
@@ -33,7 +33,6 @@ mod watch;
 
 use std::path::{Path, PathBuf};
 
-use catalog::Rejection;
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
@@ -296,8 +295,9 @@ impl Config {
         self.mail.check()?;
         // Also run the catalogue's own check. If the cluster rejected these settings, this node
         // could not register.
-        let refused = |why: Rejection| Error::invalid("cluster-wide settings", why.to_string());
-        self.settings().check().map_err(refused)
+        self.settings()
+            .check()
+            .map_err(|error| Error::invalid("cluster-wide settings", error.to_string()))
     }
 }
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use catalog::cluster::settings::RETRY_BACKOFF_MS;
-use catalog::limits::PRESETS_MAX;
+use protocol::cluster::settings::RETRY_BACKOFF_MS;
 use protocol::media::{KeepTop, Ladder, Lazy, Rung};
+use protocol::preset::PRESETS_MAX;
 use protocol::preset::{self, BurnIn, EditCodec};
 use protocol::upload::card::is_raw;
 use serde::{Deserialize, Serialize};

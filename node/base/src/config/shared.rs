@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Catalog;
-use catalog::cluster::settings::Settings;
-use catalog::library::trash::KEPT_FOR;
+use protocol::cluster::settings::{Settings, TRASH_KEPT_FOR};
 use protocol::preset::Preset;
 use serde_json::{Value, json};
 
-use super::rule::{self, Rule};
+use super::rule::Rule;
 use super::site::{self, Site};
 use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
 
@@ -65,7 +63,7 @@ impl Config {
             delivery_private: self.delivery.private,
             // Store the default as `None`, because nodes at the first format level don't know this
             // setting.
-            trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR),
+            trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != TRASH_KEPT_FOR),
             raw: self.render.raw.clone(),
             sites: site::to_catalog(&self.sites),
             ..Settings::default()
@@ -82,12 +80,12 @@ impl Config {
     }
 }
 
-/// The settings of the cluster.
-pub fn of_cluster(catalog: &Catalog) -> Shared {
-    let mut shared = by_key(&sections(catalog.settings()));
-    shared.extend([sites_entry(catalog.settings())]);
-    shared.extend(catalog.presets().iter().map(preset_entry));
-    shared.extend(rule::of_cluster(catalog).map(|rule| rule_entry(&rule)));
+/// Converts the settings, presets and rules that a cluster has stored.
+pub fn from_stored(settings: &Settings, presets: &[Preset], rules: &[Rule]) -> Shared {
+    let mut shared = by_key(&sections(settings));
+    shared.extend([sites_entry(settings)]);
+    shared.extend(presets.iter().map(preset_entry));
+    shared.extend(rules.iter().map(rule_entry));
     shared
 }
 
@@ -236,7 +234,7 @@ fn sections(settings: &Settings) -> Config {
             upload_size: ByteSize::from_bytes(settings.upload_max_bytes),
             upload_expiry: span(settings.upload_expiry),
             filename_chars: settings.filename_max_chars,
-            trash: span(settings.trash_kept_for.unwrap_or(KEPT_FOR)),
+            trash: span(settings.trash_kept_for.unwrap_or(TRASH_KEPT_FOR)),
             ..Limits::default()
         },
         delivery: Delivery {

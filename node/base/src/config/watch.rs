@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use catalog::library::tags::{TAG_MAX_CHARS, TAGS_PER_VIDEO_MAX};
 use globset::{Glob, GlobBuilder};
+use protocol::name::{TAG_MAX_CHARS, TAGS_PER_VIDEO_MAX};
 use serde::{Deserialize, Serialize};
 
 use super::Error;

@@ -9,8 +9,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use catalog::library::in_place::FileState;
 use protocol::time::{Span, Timestamp};
+use protocol::upload::FileState;
 use serde::{Deserialize, Serialize};
 
 /// File attributes that reveal a change.

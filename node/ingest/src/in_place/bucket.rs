@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::config::ByteSize;
 use node_base::listing::filter::Filter;
@@ -10,6 +9,7 @@ use node_storage::blob::Fetcher;
 use node_storage::origin::{Entry, Error, Found, Origin};
 use protocol::id::VideoId;
 use protocol::transcript::name::is_subtitle_file;
+use protocol::upload::FileState;
 use protocol::upload::card::{Clips, is_audio, is_video};
 
 use super::compare::{KnownFile, ListedFile, Listing};

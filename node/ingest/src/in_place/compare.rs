@@ -12,10 +12,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::library::in_place::FileState;
 use catalog::library::relink::Fingerprint;
 use protocol::id::{BlobHash, VideoId};
 use protocol::transcript::name::is_subtitle_file;
+use protocol::upload::FileState;
 
 use crate::render_folder::Listed;
 

@@ -5,7 +5,6 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use catalog::library::in_place::FileState;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_base::listing::filter::Filter;
@@ -13,6 +12,7 @@ use node_base::listing::stable_files::StabilityTracker;
 use node_base::runtime::blocking;
 use node_storage::blob::in_place;
 use protocol::time::{Span, Timestamp};
+use protocol::upload::FileState;
 use protocol::upload::card::Clips;
 
 use super::compare::{ListedFile, Listing};

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
+use catalog::library::in_place::{AT_ONCE, HashedFile, InPlaceCommand};
 use catalog::library::relink::Fingerprint;
 use catalog::library::video::Video;
 use catalog::render::job::Phase;
@@ -25,7 +25,7 @@ use node_storage::blob::file_hash::FileHasher;
 use node_storage::blob::in_place::state;
 use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
-use protocol::upload::ChunkHash;
+use protocol::upload::{ChunkHash, FileState};
 use rustix::fs::Advice;
 use tokio::time::Instant;
 use tracing::debug;

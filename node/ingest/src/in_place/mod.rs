@@ -26,7 +26,7 @@ use std::time::Duration;
 
 pub use bucket::{Bucket, FileTotals, videos};
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{AT_ONCE, FileState, InPlaceCommand, Mount};
+use catalog::library::in_place::{AT_ONCE, InPlaceCommand, Mount};
 use catalog::render::job::Class;
 use catalog::{Catalog, Command};
 use compare::{KnownFile, Listing, compare};
@@ -43,6 +43,7 @@ use node_storage::origin;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::transcript::name::is_subtitle_file;
+use protocol::upload::FileState;
 use protocol::upload::card::{Clips, check_path, is_image, is_video};
 use reader::Reader;
 use sequences::Sequences;

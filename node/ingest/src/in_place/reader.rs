@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand, DropCopy};
-use catalog::library::in_place::{AT_ONCE, FileState, InPlaceCommand};
+use catalog::library::in_place::{AT_ONCE, InPlaceCommand};
 use catalog::library::relink::Fingerprint;
 use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
@@ -20,6 +20,7 @@ use coordinator::raft::{self, Handle};
 use node_base::runtime::{blocking, now};
 use node_storage::blob::bucket::Object;
 use protocol::id::{BlobHash, NodeId, VideoId};
+use protocol::upload::FileState;
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
 

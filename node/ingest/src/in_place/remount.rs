@@ -11,8 +11,8 @@
 use std::collections::BTreeSet;
 
 use catalog::Catalog;
-use catalog::library::in_place::FileState;
 use protocol::id::VideoId;
+use protocol::upload::FileState;
 
 /// Number of videos of a former storage that are looked for on this one.
 const SAMPLE: usize = 100;

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand};
+use catalog::library::in_place::{AT_ONCE, FoundFile, FoundFiles, InPlaceCommand};
 use catalog::library::relink::{NewFile, NewFiles};
 use coordinator::raft;
 use protocol::id::{ProjectId, VideoId};
+use protocol::upload::FileState;
 use protocol::upload::card::is_image;
 use tracing::info;
 

@@ -2,9 +2,9 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::FileState;
 use catalog::library::video::Video;
 use catalog::render::job::Phase;
+use protocol::upload::FileState;
 use tracing::debug;
 
 use super::Service;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use catalog::library::in_place::FileState;
 use node_base::listing;
 use node_base::listing::filter::Filter;
 use node_base::runtime::blocking;
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 
 use super::Error;
 use super::bucket::Bucket;

@@ -15,7 +15,6 @@ use std::time::{Duration, Instant};
 
 use catalog::Reply;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::FileState;
 use catalog::sequence::command::OpenSequence;
 use catalog::sequence::{Origin, SequenceCommand};
 use coordinator::raft;
@@ -28,6 +27,7 @@ use protocol::sequence::complete::{self, Completeness};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{FRAMES_MAX, FrameNumber, Settings};
 use protocol::time::{Span, Timestamp};
+use protocol::upload::FileState;
 pub(crate) use scanner::Listed;
 use scanner::Scanner;
 use tracker::{Check, Frames, Tracker};

@@ -11,9 +11,9 @@
 
 use std::collections::BTreeMap;
 
-use catalog::library::in_place::FileState;
 use protocol::sequence::FrameNumber;
 use protocol::time::{Span, Timestamp};
+use protocol::upload::FileState;
 
 /// A frame must have the same size and time in two listings that are this far apart.
 const STABLE_FOR: Span = Span::from_millis(400);

@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::FileState;
 use futures::Stream;
 use node_base::runtime::blocking;
 use node_base::upload_client::pack::Pack;
 use node_storage::blob::in_place::state;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 use protocol::upload::{ChunkHash, FileKey, Layout};
 
 use crate::upload::begin::Begin;

@@ -7,7 +7,6 @@ use std::io;
 use std::path::PathBuf;
 
 use catalog::access::caller::Caller;
-use catalog::library::in_place::FileState;
 use catalog::library::video::Video;
 use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
@@ -16,6 +15,7 @@ use node_base::runtime::{blocking, now};
 use protocol::id::VideoId;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::{info, warn};

@@ -19,12 +19,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use catalog::archive::{CopyState, Tier};
-use catalog::library::in_place::FileState;
 use coordinator::raft::Handle;
 use node_base::config;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::cluster::node_status::ArchiveReport;
 use protocol::id::{BlobHash, VideoId};
+use protocol::upload::FileState;
 use protocol::upload::Layout;
 pub use service::{Options, run};
 use tokio::sync::Semaphore;

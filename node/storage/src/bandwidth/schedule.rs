@@ -1,7 +1,7 @@
 //! Evaluates the weekly schedule of a site in its time zone.
 
-use catalog::cluster::site::Site;
 use jiff::tz::TimeZone;
+use protocol::cluster::site::Site;
 use protocol::time::{Span, Timestamp};
 
 const MINUTE_MS: i64 = 60_000;
@@ -85,7 +85,7 @@ fn span(millis: u128) -> Span {
 
 #[cfg(test)]
 mod tests {
-    use catalog::cluster::site::Period;
+    use protocol::cluster::site::Period;
 
     use super::*;
 

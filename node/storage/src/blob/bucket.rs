@@ -8,11 +8,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
 use protocol::upload::ChunkHash;
+use protocol::upload::FileState;
 use rustix::fs::{Advice, fadvise};
 
 use super::Fetcher;

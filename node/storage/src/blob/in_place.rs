@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs::Metadata;
 use std::path::PathBuf;
 
-use catalog::library::in_place::FileState;
 use coordinator::raft::Handle;
 use protocol::id::BlobHash;
+use protocol::upload::FileState;
 
 use super::bucket::Object;
 use crate::mount::Mount;

@@ -8,9 +8,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::library::in_place::FileState;
 use coordinator::raft::Handle;
 use protocol::blob::InPlaceFrame;
+use protocol::upload::FileState;
 
 use super::Error;
 use crate::blob::in_place::state;

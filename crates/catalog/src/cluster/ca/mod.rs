@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
+use protocol::cluster::ca::{FOUNDER, NewCa};
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -19,9 +20,6 @@ use crate::context::Context;
 use crate::limits::count;
 use crate::outcome::{Rejection, Reply};
 use crate::snapshot::Record;
-
-/// The node that creates the cluster and its first CA.
-pub const FOUNDER: NodeId = NodeId(1);
 
 /// A node reports whether it has the key of the CA that issued its certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -60,21 +58,6 @@ pub struct Confirm {
     pub ca: BlobHash,
     /// Whether the node has the new CA's key.
     pub has_key: bool,
-}
-
-/// The certificates of a CA that replaces another.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct NewCa {
-    pub certificate_pem: String,
-    /// The same CA, cross-signed by the previous one for clients that trust only that. Empty if the
-    /// previous key is lost.
-    pub cross_signed_pem: String,
-}
-
-impl NewCa {
-    pub fn id(&self) -> BlobHash {
-        BlobHash::of(self.certificate_pem.as_bytes())
-    }
 }
 
 /// The stages of a rotation. Append only.

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use protocol::cluster::NAME_MAX_BYTES;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
 use super::{ChangePool, Departure, Pool, PoolToken, PoolWorker};
 use crate::Catalog;
-use crate::cluster::node;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -145,7 +145,7 @@ impl Catalog {
     fn changed_pool(&self, mut pool: Pool, change: ChangePool) -> Result<Pool, Rejection> {
         if let Some(site) = change.site {
             pool.site = site;
-            limits::cut(&mut pool.site, node::NAME_MAX_BYTES);
+            limits::cut(&mut pool.site, NAME_MAX_BYTES);
         }
         if let Some(projects) = change.projects {
             // The default project has no record until the first user exists.

@@ -16,7 +16,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::template::Values;
-use protocol::preset::{Lut, LutPart, Preset};
+use protocol::preset::{Lut, LutPart, PRESETS_MAX, Preset};
 use protocol::time::Timestamp;
 
 use super::lut::Luts;
@@ -413,11 +413,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let presets = self.proxy_tables.presets.len() + usize::from(known.is_none());
-        limits::at_most(
-            "the number of presets",
-            count(presets),
-            count(limits::PRESETS_MAX),
-        )?;
+        limits::at_most("the number of presets", count(presets), count(PRESETS_MAX))?;
         let replaced = self.preset(&preset.name);
         preset.version = replaced.map_or(1, |known| known.version.saturating_add(1));
         self.preset_changed(context, &preset.name);

@@ -77,7 +77,12 @@ fn source(folder: &Path) -> String {
 #[test]
 fn every_stored_phrase_occurs_in_the_source() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let folders = ["src", "../../coordinator/src", "../../protocol/src/preset"];
+    let folders = [
+        "src",
+        "../../coordinator/src",
+        "../../protocol/src/cluster",
+        "../../protocol/src/preset",
+    ];
     let code = folders.map(|folder| source(&root.join(folder))).concat();
     for (phrases, _) in tables().concat() {
         for literal in phrases.iter().flat_map(|phrase| parts(phrase).0) {

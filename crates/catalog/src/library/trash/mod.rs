@@ -14,8 +14,9 @@ mod thread;
 use std::sync::Arc;
 
 use protocol::Record;
+use protocol::cluster::settings::TRASH_KEPT_FOR;
 use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
-use protocol::time::{Span, Timestamp};
+use protocol::time::Timestamp;
 
 use super::video::Video;
 use crate::Catalog;
@@ -43,9 +44,6 @@ pub(crate) use item::{Item, ItemTable};
 pub(crate) use protected::Protected;
 pub use subclip::TrashedClip;
 pub use thread::TrashedThread;
-
-/// How long deleted videos are kept, unless the settings say otherwise.
-pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
 
 /// Changes to the trash. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -203,7 +201,7 @@ impl Catalog {
 
     /// When something that is deleted at `at` expires.
     pub(crate) fn kept_until(&self, at: Timestamp) -> Timestamp {
-        at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR)
+        at + self.settings.trash_kept_for.unwrap_or(TRASH_KEPT_FOR)
     }
 
     /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::cluster::node_status::{Hold, PauseReason, SpeechEngine, StatusReport};
+use protocol::cluster::site::Site;
 use protocol::cluster::throughput::{Processor, Throughput};
 use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::FormatLevel;
@@ -20,7 +21,6 @@ use super::{OnDemandView, duplicate, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
-use crate::cluster::site::Site;
 use crate::library::video::Video;
 use crate::render::generation::Generation;
 use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};

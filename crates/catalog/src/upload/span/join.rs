@@ -8,6 +8,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
+use protocol::name::TAGS_PER_VIDEO_MAX;
 use protocol::time::Timestamp;
 use protocol::upload::span::{self, Edges, take};
 
@@ -16,7 +17,7 @@ use super::runs::Run;
 use super::{HELD_FOR, Spanned};
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::tags::{BINS_PER_VIDEO_MAX, Labels, TAGS_PER_VIDEO_MAX};
+use crate::library::tags::{BINS_PER_VIDEO_MAX, Labels};
 use crate::library::video::Video;
 use crate::limits::count;
 use crate::outcome::Effect;

@@ -9,13 +9,13 @@ use catalog::archive::{
     ArchiveCommand, ArchiveFiles, Details, Finding, Mount, Report, Scope, Tier, Wait,
 };
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
-use catalog::cluster::settings::Settings;
 use catalog::command::AssignJob;
 use catalog::library::video::Video;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind, State};
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Reply};
+use protocol::cluster::settings::Settings;
 use protocol::format_level::FormatLevel;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{NodeId, VideoId};

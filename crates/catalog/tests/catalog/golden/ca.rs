@@ -1,9 +1,10 @@
 //! Samples of the CA's commands and record.
 
 use catalog::Command;
-use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, NewCa, Stage};
+use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, Stage};
 use catalog::cluster::membership::ClusterCommand;
 use catalog::snapshot::Record;
+use protocol::cluster::ca::NewCa;
 use protocol::id::NodeId;
 use testkit::world::{at_ms, blob};
 

@@ -2,13 +2,14 @@
 
 use catalog::Command;
 use catalog::library::in_place::{
-    FileState, Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace, InPlaceCommand,
-    InPlaceRecord, Loss, Missing, Mount,
+    Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace, InPlaceCommand, InPlaceRecord,
+    Loss, Missing, Mount,
 };
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
 use protocol::id::NodeId;
+use protocol::upload::FileState;
 use testkit::world::{at_ms, blob, video_id};
 
 const PATH: &str = "Day 4/A001/名.mov";

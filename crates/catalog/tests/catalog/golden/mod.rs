@@ -25,7 +25,6 @@ use catalog::cluster::membership::{
     UpdateNode,
 };
 use catalog::cluster::node::Role;
-use catalog::cluster::settings::Settings;
 use catalog::command::{Command, JobResult, UnitTotals};
 use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand, ProxyRecord};
 use catalog::editing::subclip::Clip;
@@ -56,6 +55,7 @@ use catalog::upload::resume::{
 };
 use catalog::upload::{OpenUpload, Upload};
 use catalog::{Catalog, Rejection, Reply, Stamp};
+use protocol::cluster::settings::Settings;
 use protocol::failure::FailureClass;
 use protocol::format_level::FormatLevel;
 use protocol::id::{

@@ -6,7 +6,7 @@ use testkit::commands;
 use catalog::command::Command;
 use catalog::library::bins::{CreateBin, RenameBin};
 use catalog::library::query::{JobQuery, Scope, VideoCursor, VideoOrder, VideoQuery};
-use catalog::library::tags::{LABELLED_MAX, SetLabels, TAGS_PER_VIDEO_MAX};
+use catalog::library::tags::{LABELLED_MAX, SetLabels};
 use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
@@ -17,7 +17,7 @@ use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::probe::{SourceTimecode, VideoTrack};
 use protocol::media::{FrameRange, FrameRate};
-use protocol::name::{fold_for_search, natural_key};
+use protocol::name::{TAGS_PER_VIDEO_MAX, fold_for_search, natural_key};
 use testkit::world::{
     World, add, at_ms, bin_id, comment_id, complete, finish_probe, marker_id, node, probe, video_id,
 };

@@ -75,7 +75,7 @@ fn a_deleted_subclip_stays_until_its_expiry_and_the_end_of_the_lock() {
         let purge = trash(TrashCommand::DeleteClip(video, clip));
         for _ in 0..periods {
             studio.apply(None, purge.clone()).unwrap_err();
-            studio.wait(KEPT_FOR);
+            studio.wait(TRASH_KEPT_FOR);
         }
         studio.must(None, purge);
         assert_eq!(studio.last_action(), "clip.expire");

@@ -1,10 +1,10 @@
 //! Tests of private playback, CDN URLs, and priority hints from viewers.
 
 use catalog::Command;
-use catalog::cluster::settings::Settings;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use node_base::runtime::now;
 use node_storage::blob::fixture::propose;
+use protocol::cluster::settings::Settings;
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
 use protocol::job::Unit;

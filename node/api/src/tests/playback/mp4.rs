@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::cluster::settings::Settings;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::TimelineId;
 use node_ingest::upload::{self, spool::Spool};
+use protocol::cluster::settings::Settings;
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::video::Video;
 use protocol::id::{BlobHash, StringoutId};

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::cluster::settings::Settings;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::render::on_demand::Stream;
 use futures::FutureExt as _;
+use protocol::cluster::settings::Settings;
 use protocol::failure::{Failure, FailureClass};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;

@@ -1,10 +1,10 @@
 //! Tests of subtitles in HLS, and of the words that review links reveal.
 
 use catalog::Command;
-use catalog::cluster::settings::Settings;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::transcript::recognition::RecognitionCommand;
 use node_storage::blob::fixture::propose;
+use protocol::cluster::settings::Settings;
 use protocol::http::library::video::Video;
 use protocol::http::review::review_link::Review;
 use protocol::media::probe::{SubtitleTrack, VideoTrack};

@@ -4,7 +4,7 @@ pub(super) mod spelling;
 
 use std::fmt;
 
-use catalog::cluster::site::{self as stored, BYTES_PER_S, DAY_MINUTES, EVERY_DAY};
+use protocol::cluster::site::{self as stored, BYTES_PER_S, DAY_MINUTES, EVERY_DAY};
 use serde::{Deserialize, Serialize};
 
 use super::node::{format_hours, parse_hours};

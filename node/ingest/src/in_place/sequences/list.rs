@@ -6,11 +6,11 @@
     clippy::iter_over_hash_type
 )]
 
-use catalog::library::in_place::FileState;
 use catalog::sequence::Contents;
 use protocol::sequence::FrameNumber;
 use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::sequence::name::Pattern;
+use protocol::upload::FileState;
 
 use crate::render_folder::tracker::Tracker;
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{join, split};
 use node_storage::origin::{Entry, Error, Origin};
 use protocol::sequence::name::{Group, format_of};
+use protocol::upload::FileState;
 
 use crate::in_place::bucket::state_of;
 use crate::render_folder::Listed;

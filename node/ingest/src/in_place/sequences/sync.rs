@@ -1,12 +1,12 @@
 //! Brings the video of one in-place sequence in line with its files.
 
 use catalog::access::caller::Caller;
-use catalog::library::in_place::FileState;
 use catalog::library::video::Video;
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::list::FrameList;
 use protocol::time::Timestamp;
+use protocol::upload::FileState;
 use tracing::info;
 
 use super::{Error, Sequences, Storage, list};

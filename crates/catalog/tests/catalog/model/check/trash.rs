@@ -1,9 +1,10 @@
 //! Data leaves only through the trash: when it expires or a manager deletes it, never under a lock,
 //! and always with an audit log entry.
 
-use catalog::library::trash::{KEPT_FOR, TrashCommand};
+use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::review::comment::WITHDRAWN_TEXT;
+use protocol::cluster::settings::TRASH_KEPT_FOR;
 use protocol::id::{ClipId, CommentId, MarkerId, StringoutId};
 
 use super::*;
@@ -41,7 +42,11 @@ struct Item {
 impl Step<'_> {
     pub(super) fn check_trash(&self, rules: &mut Rules) {
         let (now, entries) = (self.after.at(), self.entries());
-        let retention = self.before.settings().trash_kept_for.unwrap_or(KEPT_FOR);
+        let retention = self
+            .before
+            .settings()
+            .trash_kept_for
+            .unwrap_or(TRASH_KEPT_FOR);
         let remaining = inventory(self.after);
         for (key, old) in inventory(self.before) {
             let new = remaining.get(&key);
