@@ -15,6 +15,7 @@ use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, Instant as _, RaftState};
 use protocol::cluster::raft::Kind;
 use protocol::id::NodeId;
+use protocol::time::Backoff;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
 
@@ -38,8 +39,8 @@ const ENTRY_MAX_COMMANDS: usize = 512;
 pub(super) const QUEUE: usize = 4096;
 /// Timeout for the local replica to apply an entry. It is normally one heartbeat behind the leader.
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(5);
-/// Maximum backoff between attempts while no leader is known.
-const RETRY_MAX: Duration = Duration::from_millis(20);
+/// Backoff between attempts while no leader is known.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(1), Duration::from_millis(20));
 /// How long a proposal waits for a leader. A new leader cannot propose before its lease is
 /// confirmed, which takes a round trip.
 pub(super) const LEADER_WITHIN: Duration = Duration::from_secs(5);
@@ -233,7 +234,7 @@ impl Batcher {
     /// is safe because the catalogue applies each request only once.
     async fn commit(&self, batch: Batch) -> Result<Committed, Error> {
         let start = Instant::now();
-        let mut pause = Duration::from_millis(1);
+        let mut pause = BACKOFF.first;
         // Whether an earlier attempt may still take effect.
         let mut unsure = false;
         let mut has_searched = false;
@@ -266,7 +267,7 @@ impl Batcher {
                 }
             }
             self.wait_for_leader(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
+            pause = BACKOFF.after(pause);
         }
     }
 

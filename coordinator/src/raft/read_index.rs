@@ -11,6 +11,7 @@ use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::error::{LinearizableReadError, RaftError};
 use protocol::cluster::raft::Kind;
+use protocol::time::Backoff;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -26,9 +27,8 @@ pub(super) const QUEUE: usize = 4096;
 /// Maximum number of concurrent rounds, so that another can start while one waits for an
 /// unresponsive leader.
 const ROUNDS: usize = 2;
-/// Minimum and maximum backoff between the attempts of one round.
-const RETRY_MIN: Duration = Duration::from_millis(5);
-const RETRY_MAX: Duration = Duration::from_millis(100);
+/// Backoff between the attempts of one round.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(5), Duration::from_millis(100));
 
 /// Channel to a waiting reader.
 pub(super) type Waiting = oneshot::Sender<Result<(), Error>>;
@@ -82,12 +82,12 @@ impl ReadBatcher {
     /// for example because a new voter is not connected yet. Repeating a read is safe.
     async fn confirmed(&self) -> Result<u64, Error> {
         let start = Instant::now();
-        let mut pause = RETRY_MIN;
+        let mut pause = BACKOFF.first;
         loop {
             match self.index().await {
                 Err(Error::NotLeader { .. }) if start.elapsed() < LEADER_WITHIN => {
                     sleep(pause).await;
-                    pause = (pause * 2).min(RETRY_MAX);
+                    pause = BACKOFF.after(pause);
                 }
                 done => return done,
             }

@@ -11,6 +11,7 @@ use argon2::{Algorithm, Argon2, Params, Version};
 use protocol::cluster::node_status::{StatusReport, WrongPasswords};
 use protocol::id::NodeId;
 use protocol::name::folded;
+use protocol::time::Backoff;
 use tokio::sync::{Semaphore, oneshot, watch};
 
 /// Memory in KiB, rounds and lanes: a check takes about 20 ms of one core.
@@ -30,6 +31,7 @@ const FREE_TRIES: u32 = 10;
 /// A failure count resets after this time without an attempt.
 const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
 const WAIT_MAX: Duration = Duration::from_mins(1);
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), WAIT_MAX);
 /// Maximum number of failure counts; the oldest are dropped first.
 const COUNTS_MAX: usize = 10_000;
 
@@ -186,8 +188,8 @@ impl Passwords {
         if count < FREE_TRIES {
             return Ok(());
         }
-        let doubled = 1_u64 << (count - FREE_TRIES).min(16);
-        let wait = Duration::from_secs(doubled).min(WAIT_MAX);
+
+        let wait = BACKOFF.delay(count - FREE_TRIES);
         match wait.checked_sub(now.duration_since(*at)) {
             Some(left) if !left.is_zero() => Err(Error::Wait(left.as_secs() + 1)),
             _ => Ok(()),

@@ -10,6 +10,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_storage::playlists::is_replaced;
 use protocol::id::{GenerationId, VideoId};
+use protocol::time::Backoff;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -20,10 +21,9 @@ const TICK: Duration = Duration::from_mins(1);
 /// A purge command that runs longer is killed.
 const PURGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Attempts before a purge moves to the retry queue. The backoff starts at `PURGE_PAUSE` and doubles
-/// each time.
+/// Attempts before a purge moves to the retry queue, and the backoff between them.
 const PURGE_TRIES: u32 = 4;
-const PURGE_PAUSE: Duration = Duration::from_secs(2);
+const PURGE_BACKOFF: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_secs(8));
 
 /// Maximum number of generations remembered as purged or failed. Further purges wait until there
 /// are fewer.
@@ -145,7 +145,6 @@ async fn purge_one(
     id: GenerationId,
     tries: u32,
 ) -> bool {
-    let mut pause = PURGE_PAUSE;
     for attempt in 1..=tries {
         let child = tokio::process::Command::new(program)
             .args(arguments)
@@ -178,8 +177,7 @@ async fn purge_one(
         };
         warn!(%video, generation = %id, attempt, trouble, "delivery.purge_command failed");
         if attempt < tries {
-            tokio::time::sleep(pause).await;
-            pause *= 2;
+            tokio::time::sleep(PURGE_BACKOFF.delay(attempt - 1)).await;
         }
     }
     false

@@ -30,6 +30,7 @@ use protocol::id::{MarkerId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate};
+use protocol::time::Backoff;
 use protocol::worker::{self, Output, Request, Task};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -41,8 +42,8 @@ use super::process::{self, End, Launcher, TimeLimits};
 /// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(1);
-/// Maximum backoff after a failed attempt. The first delay is [`TICK`].
-const RETRY_MAX: Duration = Duration::from_hours(1);
+/// Backoff after a failed attempt.
+const RETRY_BACKOFF: Backoff = Backoff::new(TICK, Duration::from_hours(1));
 /// Frames per worker run. The worker's reply has 32 bytes per frame and is limited to 1 MiB.
 const PART_FRAMES: u64 = 20_000;
 /// A part is decoded once it reaches this size, so that little of a video is on disk at a time.
@@ -107,7 +108,7 @@ impl LeaderTask for Service {
                     self.failed.remove(&video);
                 }
                 Err(error) => {
-                    let pause = (TICK * (1 << tries.min(8))).min(RETRY_MAX);
+                    let pause = RETRY_BACKOFF.delay(tries);
                     warn!(%video, error = %format!("{error:#}"), "cannot carry over comments from the previous version yet");
                     self.failed
                         .insert(video, (tries + 1, Instant::now() + pause));

@@ -13,6 +13,7 @@ use std::time::Duration;
 use catalog::Effect;
 use node_base::runtime::blocking;
 use protocol::id::VideoId;
+use protocol::time::Backoff;
 use protocol::transcript::Cue;
 use text_search::{Change, Index, Text};
 use tokio::sync::broadcast::error::RecvError;
@@ -27,7 +28,7 @@ use crate::{Error, Handle};
 
 /// Interval between checks for due retries. It is also the first backoff.
 const TICK: Duration = Duration::from_secs(5);
-const BACKOFF_MAX: Duration = Duration::from_mins(10);
+const BACKOFF: Backoff = Backoff::new(TICK, Duration::from_mins(10));
 /// Interval between comparisons of all videos, if the catalogue has changed.
 const COMPARE_ALL_EVERY: Duration = Duration::from_secs(30);
 /// Videos that are compared before other tasks get a turn.
@@ -49,14 +50,14 @@ pub struct Options {
 type Loaded = (Key, u64, Result<Text, Error>);
 
 #[derive(Debug, Clone, Copy)]
-struct Backoff {
+struct Retry {
     delay: Duration,
     until: Instant,
 }
 
-impl Backoff {
+impl Retry {
     fn after(previous: Option<Self>) -> Self {
-        let delay = previous.map_or(TICK, |previous| (previous.delay * 2).min(BACKOFF_MAX));
+        let delay = previous.map_or(BACKOFF.first, |previous| BACKOFF.after(previous.delay));
         let until = Instant::now() + delay;
         Self { delay, until }
     }
@@ -80,7 +81,7 @@ pub struct Service {
     loads: JoinSet<(VideoId, Vec<Loaded>)>,
     batch: Batch,
     /// Transcripts that couldn't be read, with their fingerprint at that time.
-    unreadable: BTreeMap<Key, (u64, Backoff)>,
+    unreadable: BTreeMap<Key, (u64, Retry)>,
 }
 
 #[derive(Debug, Default)]
@@ -132,7 +133,7 @@ impl Service {
             loop {
                 let started = Instant::now();
                 let error = service.follow().await;
-                let next = Backoff::after(backoff.filter(|_| started.elapsed() < BACKOFF_MAX));
+                let next = Retry::after(backoff.filter(|_| started.elapsed() < BACKOFF.max));
                 warn!(%error, retry_s = next.delay.as_secs(), "cannot update the index of transcripts");
                 backoff = Some(next);
                 let folder = folder.clone();
@@ -247,7 +248,7 @@ impl Service {
         let first = Key::first_of(video);
         let failed = self.unreadable.range(first..);
         let failed = failed.take_while(|(key, _)| key.video == video);
-        let failed: Vec<(Key, (u64, Backoff))> = failed.map(|(key, it)| (*key, *it)).collect();
+        let failed: Vec<(Key, (u64, Retry))> = failed.map(|(key, it)| (*key, *it)).collect();
         let mut has_removals = false;
         if let Some(snapshot) = self.handle.index.snapshot() {
             let indexed = snapshot.documents_from(first);
@@ -286,7 +287,7 @@ impl Service {
                 Err(error) => {
                     debug!(%video, transcript = %key.id, %error, "cannot index a transcript yet");
                     self.unreadable
-                        .insert(key, (revision, Backoff::after(previous)));
+                        .insert(key, (revision, Retry::after(previous)));
                     continue;
                 }
             };

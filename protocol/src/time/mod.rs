@@ -1,10 +1,13 @@
 //! Pure: timestamps and time spans in whole milliseconds; nothing here reads a clock.
 
+mod backoff;
+
 use std::fmt;
 use std::ops::{Add, Sub};
 
 use serde::{Deserialize, Serialize};
 
+pub use self::backoff::{Backoff, Delay};
 use crate::Record;
 
 /// Milliseconds since the Unix epoch, UTC. Printed as RFC 3339.

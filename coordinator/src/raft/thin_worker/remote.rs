@@ -17,6 +17,7 @@ use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClusterId, NodeId};
+use protocol::time::Backoff;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
@@ -36,8 +37,8 @@ use crate::raft::{COMMIT_WITHIN, Clock};
 const LATE_MAX: Duration = Duration::from_secs(1);
 /// Delay before another node is tried.
 const RETRY: Duration = Duration::from_millis(100);
-/// Minimum and maximum backoff between attempts to reach the leader.
-const PAUSE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+/// Backoff between attempts to reach the leader.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(5), Duration::from_millis(200));
 
 /// Callback that saves the voters' addresses for the next start.
 pub type SaveContacts = Arc<dyn Fn(&[Peer]) + Send + Sync>;
@@ -299,7 +300,7 @@ impl Remote {
         ask: impl Fn(Peer) -> BoxFuture<'a, Result<T, Error>>,
     ) -> Result<T, Error> {
         let began = Instant::now();
-        let (mut pause, most) = PAUSE;
+        let mut pause = BACKOFF.first;
         let mut is_unsure = false;
         loop {
             let request = match self.leader_peer(replica) {
@@ -319,7 +320,7 @@ impl Remote {
                 return Err(error);
             }
             sleep(pause).await;
-            pause = (pause * 2).min(most);
+            pause = BACKOFF.after(pause);
         }
     }
 

@@ -3,7 +3,7 @@
 use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{NodeId, VideoId};
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 
 use super::job::Work;
 use crate::Catalog;
@@ -74,8 +74,8 @@ impl Catalog {
         strikes.why.clone_from(&failure.message);
         let barred = strikes.barred_until.is_some_and(|until| until > at);
         if strikes.in_a_row >= IN_A_ROW && strikes.videos >= VIDEOS && !barred {
-            let time = FIRST_BAR.saturating_mul(1 << strikes.bars.min(16));
-            strikes.barred_until = Some(at + time.min(BAR_MAX));
+            let time = Backoff::new(FIRST_BAR, BAR_MAX).delay(strikes.bars);
+            strikes.barred_until = Some(at + time);
             strikes.bars = strikes.bars.saturating_add(1);
         }
     }

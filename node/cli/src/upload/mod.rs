@@ -39,6 +39,7 @@ use protocol::fields::Fields;
 use protocol::http::library::video::VideoChange;
 use protocol::http::upload::card::Card;
 use protocol::id::{ProjectId, VideoId};
+use protocol::time::Backoff;
 use protocol::upload::batch::Sender;
 use reqwest::Method;
 use sequence::{SequenceOptions, Sequences};
@@ -56,9 +57,8 @@ use crate::access::projects::find_project;
 /// reconnect to its network.
 const AWAY_MAX: Duration = Duration::from_mins(2);
 
-/// Minimum and maximum delay of the exponential backoff, which doubles after each attempt.
-const PAUSE_MIN: Duration = Duration::from_millis(200);
-const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// Backoff between attempts to reach a node.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5));
 
 /// Number of files sent in parallel.
 const FILES_AT_ONCE: usize = 4;
@@ -561,8 +561,8 @@ async fn patch(client: &Client, path: &str, body: &impl serde::Serialize) -> Res
     loop {
         match client.change(Method::PATCH, path, body).await {
             // The node may not know the video yet, if another node received it.
-            Err(error) if error.kind() == Kind::NotFound && began.elapsed() < PAUSE_MAX => {
-                tokio::time::sleep(PAUSE_MIN).await;
+            Err(error) if error.kind() == Kind::NotFound && began.elapsed() < BACKOFF.max => {
+                tokio::time::sleep(BACKOFF.first).await;
             }
             result => return result,
         }
@@ -663,7 +663,7 @@ impl RetryTimer {
     fn new() -> Self {
         Self {
             since: Instant::now(),
-            pause: PAUSE_MIN,
+            pause: BACKOFF.first,
         }
     }
 
@@ -672,11 +672,11 @@ impl RetryTimer {
     }
 
     fn is_first(&self) -> bool {
-        self.pause == PAUSE_MIN
+        self.pause == BACKOFF.first
     }
 
     async fn pause(&mut self) {
         tokio::time::sleep(self.pause).await;
-        self.pause = (self.pause * 2).min(PAUSE_MAX);
+        self.pause = BACKOFF.after(self.pause);
     }
 }

@@ -25,7 +25,9 @@ use node_storage::blob::file_hash::FileHasher;
 use node_storage::blob::in_place::state;
 use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
-use protocol::upload::{ChunkHash, FileState};
+use protocol::time::Backoff;
+use protocol::upload::ChunkHash;
+use protocol::upload::FileState;
 use rustix::fs::Advice;
 use tokio::time::Instant;
 use tracing::debug;
@@ -46,9 +48,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// catalogue.
 const VIDEOS_PER_READ: usize = 2_000;
 
-/// Shortest and longest backoff before a file that could not be identified is read again.
-const BACKOFF_MIN: Duration = Duration::from_mins(1);
-const BACKOFF_MAX: Duration = Duration::from_hours(6);
+/// Backoff before a file that could not be identified is read again.
+const BACKOFF: Backoff = Backoff::new(Duration::from_mins(1), Duration::from_hours(6));
 
 /// A failed attempt to read a file in `state`.
 #[derive(Debug)]
@@ -111,7 +112,7 @@ impl HashRequests {
             self.has_new_answers = true;
             self.answers.insert(path, (state, fingerprint));
         } else {
-            let backoff = previous.map_or(BACKOFF_MIN, |one| BACKOFF_MAX.min(one.backoff * 2));
+            let backoff = previous.map_or(BACKOFF.first, |failed| BACKOFF.after(failed.backoff));
             let at = Instant::now();
             self.failed.insert(path, FailedRead { state, at, backoff });
         }

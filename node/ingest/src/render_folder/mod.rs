@@ -26,7 +26,7 @@ use protocol::id::VideoId;
 use protocol::sequence::complete::{self, Completeness};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{FRAMES_MAX, FrameNumber, Settings};
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 use protocol::upload::FileState;
 pub(crate) use scanner::Listed;
 use scanner::Scanner;
@@ -38,8 +38,8 @@ pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
 pub(crate) const POLL_BUDGET: Duration = Duration::from_secs(1);
 /// Number of frames of one sequence that are checked in a poll.
 const CHECKS_AT_ONCE: usize = 5_000;
-/// The backoff after a failure starts at a second and doubles this often.
-const RETRY_DOUBLINGS: u32 = 8;
+/// Backoff after a failure.
+const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(1), Span::from_secs(256));
 
 /// Shown while the cluster can't store sequences.
 pub(crate) const NEEDS_UPGRADE: &str =
@@ -267,7 +267,7 @@ impl RenderFolder {
             }
             Err(reason) => {
                 let failures = shot.retry.map_or(0, |(failures, _)| failures);
-                let backoff = Span::from_secs(1 << failures.min(RETRY_DOUBLINGS));
+                let backoff = BACKOFF.delay(failures);
                 shot.retry = Some((failures.saturating_add(1), now + backoff));
                 // A single failure is usually a change of leader.
                 shot.problem = (failures > 0).then(|| {

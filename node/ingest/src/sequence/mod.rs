@@ -22,6 +22,7 @@ use node_storage::blob::replicate::reachable_nodes;
 use node_storage::blob::{Fetcher, reading, transfer};
 use node_storage::sequence::{self, ProposeError, Reader};
 use protocol::id::{NodeId, VideoId};
+use protocol::time::Backoff;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -29,9 +30,8 @@ use tracing::warn;
 
 /// Number of sequences that are indexed at once.
 const AT_ONCE: usize = 8;
-/// Backoff after a sequence could not be indexed, and its upper bound.
-const BACKOFF: Duration = Duration::from_millis(500);
-const BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// Backoff after a sequence could not be indexed.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 /// Interval between two checks for packs to merge and for lost lists.
 const MAINTAIN_EVERY: Duration = Duration::from_secs(5);
 /// How long a sequence is skipped after a merge or a rebuild has failed.
@@ -95,14 +95,15 @@ impl Service {
             tokio::select! {
                 Some((video, result)) = running.next() => {
                     busy.remove(&video);
-                    let pause = failed.remove(&video).map_or(BACKOFF, |(_, pause)| pause * 2);
+                    let previous = failed.remove(&video);
                     if let Err(error) = result {
                         warn!(%video, %error, "cannot add uploaded frames to a sequence yet");
-                        failed.insert(video, (Instant::now(), pause.min(BACKOFF_MAX)));
+                        let pause = previous.map_or(BACKOFF.first, |(_, last)| BACKOFF.after(last));
+                        failed.insert(video, (Instant::now(), pause));
                     }
                 }
                 Ok(()) = changes.changed() => {}
-                () = sleep(BACKOFF), if !failed.is_empty() => {}
+                () = sleep(BACKOFF.first), if !failed.is_empty() => {}
                 else => return,
             }
         }

@@ -37,7 +37,7 @@ use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
 use protocol::id::{ProjectId, VideoId};
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 use protocol::upload::card::{self, CardLocation};
 use sequences::Sequences;
 use tokio::sync::watch;
@@ -56,10 +56,8 @@ const KNOWN_WITHIN: Duration = Duration::from_secs(10);
 /// How long a file that was moved away is watched for more data from a writer on another machine.
 const ASIDE_WATCHED: Span = Span::from_secs(3600);
 
-/// Initial backoff before a failed file is retried. It doubles with each failure, up to about 17
-/// hours.
-const RETRY_MIN: Span = Span::from_secs(60);
-const RETRY_DOUBLINGS_MAX: u32 = 10;
+/// Backoff before a failed file is retried, up to about 17 hours.
+const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(60), Span::from_secs(60 * 1024));
 
 /// Maximum number of problems kept in the status.
 const PROBLEMS_MAX: usize = 20;
@@ -494,8 +492,8 @@ impl Service {
             Some((before, times, _)) if *before == stamp => times + 1,
             _ => 1,
         };
-        let doublings = (times - 1).min(RETRY_DOUBLINGS_MAX);
-        let wait = Span::from_millis(RETRY_MIN.as_millis() << doublings);
+
+        let wait = BACKOFF.delay(times - 1);
         self.failed.insert(path, (stamp, times, now + wait));
     }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use node_base::delivery_journal::record::Subject;
 use protocol::id::BlobHash;
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 
 use super::plan::Write;
 
@@ -23,9 +23,8 @@ const SETTLED: Span = Span::from_secs(60);
 /// Delay before checking again on a file that another node is writing.
 const BUSY: Span = Span::from_secs(15);
 
-/// Initial backoff after a failure. It doubles with each failure, up to about an hour.
-const RETRY_MIN: Span = Span::from_secs(15);
-const DOUBLINGS_MAX: u32 = 8;
+/// Backoff after a failure, up to about an hour.
+const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(15), Span::from_secs(15 * 256));
 
 /// An operation on a delivery folder.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -124,7 +123,7 @@ impl Queue {
     /// Requeues a failed step with backoff.
     pub(super) fn failed(&mut self, step: Step, now: Timestamp) {
         let failures = self.pauses.get(&step).map_or(0, |pause| pause.failures);
-        let pause = RETRY_MIN.saturating_mul(1 << failures.min(DOUBLINGS_MAX));
+        let pause = BACKOFF.delay(failures);
         self.pause(step, now + pause, failures + 1);
     }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
+use protocol::time::Backoff;
 use tokio::time::Instant;
 
 /// Number of units published concurrently: enough to keep the origin's concurrent writes busy while
@@ -24,9 +25,8 @@ const LIMITED_UNITS_AT_ONCE: usize = 2;
 /// Additional units that can start if they are on-demand renders, which viewers are waiting for.
 const ON_DEMAND_AT_ONCE: usize = 32;
 
-/// Initial backoff after a failure; it doubles with each further one.
-const BACKOFF: Duration = Duration::from_secs(2);
-const BACKOFF_MAX: Duration = Duration::from_secs(15);
+/// Backoff after a failure.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_secs(15));
 
 /// A unit in this node's outbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,14 +54,14 @@ pub(super) enum Outcome {
 pub(super) struct Queue {
     waiting: VecDeque<Finished>,
     running: BTreeSet<Key>,
-    failed: BTreeMap<Key, Backoff>,
-    outage: Option<Backoff>,
+    failed: BTreeMap<Key, Retry>,
+    outage: Option<Retry>,
     /// Whether a bandwidth limit applies to the origin.
     is_limited: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Backoff {
+struct Retry {
     delay: Duration,
     until: Instant,
 }
@@ -123,11 +123,11 @@ impl Queue {
             Outcome::Done => self.outage = None,
             Outcome::Failed => {
                 let previous = self.failed.get(&key).copied();
-                self.failed.insert(key, Backoff::after(previous, now));
+                self.failed.insert(key, Retry::after(previous, now));
             }
             // Units that fail together count as one failure.
             Outcome::Outage if self.outage.is_some_and(|backoff| backoff.until > now) => {}
-            Outcome::Outage => self.outage = Some(Backoff::after(self.outage, now)),
+            Outcome::Outage => self.outage = Some(Retry::after(self.outage, now)),
         }
     }
 
@@ -138,9 +138,9 @@ impl Queue {
     }
 }
 
-impl Backoff {
+impl Retry {
     fn after(previous: Option<Self>, now: Instant) -> Self {
-        let delay = previous.map_or(BACKOFF, |previous| (previous.delay * 2).min(BACKOFF_MAX));
+        let delay = previous.map_or(BACKOFF.first, |previous| BACKOFF.after(previous.delay));
         Self {
             delay,
             until: now + delay,

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use protocol::gpu::{Api, Gpu, GpuEncoder, GpuState, GpuStatus, Stages};
 use protocol::id::VideoId;
+use protocol::time::{Backoff, Span};
 
 use super::fallback::{self, Cause, Step};
 use super::status;
@@ -22,10 +23,10 @@ const REMEMBER_MS: u64 = 10 * 60_000;
 const BUSY_PERMILLE: u16 = 250;
 /// How long a GPU stays busy after that load has ended.
 const BUSY_MS: u64 = 30_000;
-/// First and longest delay before the next trial of a disabled GPU.
-const DISABLED_BACKOFF_MS: (u64, u64) = (60_000, 10 * 60_000);
+/// Backoff before the next trial of a disabled GPU.
+const DISABLED_BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(60), Span::from_secs(600));
 /// The same for an unusable GPU, whose driver may be installed later.
-const UNUSABLE_BACKOFF_MS: (u64, u64) = (10_000, 60 * 60_000);
+const UNUSABLE_BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(10), Span::from_secs(3600));
 
 /// The settings that determine the number of GPU slots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -315,19 +316,17 @@ impl Pool {
 
     /// Returns true if a trial must start now. Nothing is lent until [`Pool::trial_ended`].
     pub fn begin_trial(&mut self, now_ms: u64) -> bool {
-        let backoff_ms = |(first_ms, max_ms): (u64, u64)| -> u64 {
-            (first_ms << self.retries.min(16)).min(max_ms)
-        };
+        let backoff_ms = |backoff: Backoff<Span>| backoff.delay(self.retries).as_millis();
         let is_idle = self.entries.iter().all(|entry| entry.jobs == 0);
         let any_usable = self.entries.iter().any(|entry| entry.gpu.is_usable());
         // A trial interrupts the working GPUs, so it is rare if there are any.
         let unusable_ms = if any_usable {
-            UNUSABLE_BACKOFF_MS.1
+            UNUSABLE_BACKOFF.max.as_millis()
         } else {
-            backoff_ms(UNUSABLE_BACKOFF_MS)
+            backoff_ms(UNUSABLE_BACKOFF)
         };
         let is_due = self.entries.iter().any(|entry| match &entry.disabled {
-            Some((_, since_ms)) => now_ms >= since_ms + backoff_ms(DISABLED_BACKOFF_MS),
+            Some((_, since_ms)) => now_ms >= since_ms + backoff_ms(DISABLED_BACKOFF),
             None => entry.may_improve() && is_idle && now_ms >= self.tested_ms + unusable_ms,
         });
         if is_due {

@@ -14,6 +14,7 @@ use protocol::failure::Failure;
 use protocol::http::job::LogLine;
 use protocol::id::{ClusterId, JobId, NodeId};
 use protocol::media::manifest::Manifest;
+use protocol::time::Backoff;
 use quinn::{RecvStream, SendStream, WriteError};
 use tokio::io::AsyncReadExt as _;
 use tokio::time::{Instant, timeout};
@@ -27,8 +28,8 @@ use super::{BLOCK_BYTES, BLOCK_WITHIN, block_len, pacing};
 const WAIT_MAX: Duration = Duration::from_mins(1);
 /// After this time, a node that can't publish is better than none.
 const LAST_RESORT_AFTER: Duration = Duration::from_secs(10);
-/// Initial and maximum backoff after all receivers have been tried.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(2));
+/// Backoff after all receivers have been tried.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(2));
 /// How long a receiver that failed is tried last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
 /// Time limit for the receiver to verify, sync and commit a small result.
@@ -106,7 +107,7 @@ impl Sender {
             is_last_resort: false,
         };
         let mut began = Instant::now();
-        let (mut backoff, backoff_max) = BACKOFF;
+        let mut backoff = BACKOFF.first;
         let mut why = "no voter or learner has an address".to_owned();
         loop {
             let mut is_any_busy = false;
@@ -146,7 +147,7 @@ impl Sender {
             }
             offer.is_last_resort = !is_any_busy && began.elapsed() >= LAST_RESORT_AFTER;
             tokio::time::sleep(backoff).await;
-            backoff = (backoff * 2).min(backoff_max);
+            backoff = BACKOFF.after(backoff);
         }
     }
 

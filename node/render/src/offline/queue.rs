@@ -16,11 +16,10 @@ use catalog::upload::offline::{File, Render};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 
-/// Initial backoff after a failure; it doubles with each further one.
-const BACKOFF: Span = Span::from_secs(5);
-const BACKOFF_MAX: Span = Span::from_secs(600);
+/// Backoff after a failure.
+const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(5), Span::from_secs(600));
 
 /// One step of an offline render.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -85,7 +84,7 @@ impl Queue {
         self.running.remove(&key);
         let previous = self.failed.remove(&key);
         if !is_done {
-            let backoff = previous.map_or(BACKOFF, |(it, _)| it.saturating_mul(2).min(BACKOFF_MAX));
+            let backoff = previous.map_or(BACKOFF.first, |(delay, _)| BACKOFF.after(delay));
             self.failed.insert(key, (backoff, now + backoff));
         }
     }

@@ -5,6 +5,7 @@ use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
+use protocol::time::Backoff;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitOptions};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -24,9 +25,8 @@ pub(super) struct Ended {
     pub(super) by_itself: bool,
 }
 
-/// Initial and maximum interval for polling an expected exit. Most children exit almost
-/// immediately.
-const POLL: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(16));
+/// Intervals for polling an expected exit. Most children exit almost immediately.
+const POLL: Backoff = Backoff::new(Duration::from_millis(1), Duration::from_millis(16));
 /// Timeout for reaping a killed process. Only a broken driver or file system takes longer.
 const REAP_MAX: Duration = Duration::from_secs(30);
 
@@ -51,10 +51,10 @@ impl Group {
     pub(super) async fn end(mut self, grace: Duration) -> io::Result<Ended> {
         let deadline = Instant::now() + grace;
         let mut by_itself = self.has_exited()?;
-        let (mut wait, longest) = POLL;
+        let mut wait = POLL.first;
         while !by_itself && Instant::now() < deadline {
             tokio::time::sleep(wait).await;
-            wait = (wait * 2).min(longest);
+            wait = POLL.after(wait);
             by_itself = self.has_exited()?;
         }
         let status = tokio::time::timeout(REAP_MAX, self.kill())

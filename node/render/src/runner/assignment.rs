@@ -17,6 +17,7 @@ use node_telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId};
 use protocol::job::Unit;
+use protocol::time::Backoff;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -179,7 +180,9 @@ impl Assignment {
 /// Reports a result to the catalogue, retrying until it is accepted or rejected. Reporting is
 /// idempotent.
 async fn report(catalogue: &raft::Handle, mut command: Command) {
-    let mut wait = Duration::from_millis(100);
+    const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(2));
+
+    let mut wait = BACKOFF.first;
     loop {
         match catalogue.propose(Caller::Node, command.clone()).await {
             Ok(_) => return,
@@ -210,7 +213,7 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
             Err(error) => {
                 warn!(%error, "cannot report the result yet");
                 tokio::time::sleep(wait).await;
-                wait = (wait * 2).min(Duration::from_secs(2));
+                wait = BACKOFF.after(wait);
             }
         }
     }

@@ -17,6 +17,7 @@ use node_cluster::membership::pool_join::{self, Joined};
 use node_cluster::node_status::{self, sample::Share};
 use node_render::{Preflight, preflight};
 use protocol::cluster::join::Token;
+use protocol::time::Backoff;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
@@ -30,8 +31,8 @@ use self::session::{End, Session};
 use super::start::render;
 use super::{allow_open_files, environment, slots};
 
-/// Minimum and maximum backoff between attempts to join.
-const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
+/// Backoff between attempts to join.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(10));
 /// How long the process waits for blocking I/O when it exits.
 const EXIT_WITHIN: Duration = Duration::from_millis(100);
 
@@ -190,7 +191,7 @@ impl Worker<'_> {
     /// Joins the pool, with backoff. Returns `None` if it was still full at the idle deadline.
     async fn join(&self) -> anyhow::Result<Option<Joined>> {
         let key = MemoryKey::generate()?;
-        let (mut backoff, longest) = BACKOFF;
+        let mut backoff = BACKOFF.first;
         let mut logged = String::new();
         let mut token = self.options.token.clone();
         token.addresses.extend_from_slice(&self.voters.borrow());
@@ -221,7 +222,7 @@ impl Worker<'_> {
             let jitter = backoff * u32::from(authority::random_secret()?[0]) / 512;
             let next = now + backoff / 2 + jitter;
             tokio::time::sleep_until(deadline.map_or(next, |deadline| deadline.min(next))).await;
-            backoff = (backoff * 2).min(longest);
+            backoff = BACKOFF.after(backoff);
         }
     }
 }

@@ -13,7 +13,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::runtime::now;
 use node_cluster::node_status::Table;
 use protocol::id::{ClusterId, NodeId, VideoId};
-use protocol::time::Timestamp;
+use protocol::time::{Backoff, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
@@ -32,9 +32,8 @@ const CHECK_EVERY: Duration = Duration::from_secs(20);
 const RETRY_EVERY: Duration = Duration::from_secs(3);
 /// Batches per archive. With several, small folders keep the transfers busy.
 const BATCHES_AT_ONCE: usize = 4;
-/// Backoff after the first failure, and its upper bound.
-const BACKOFF: Duration = Duration::from_secs(2);
-const BACKOFF_MAX: Duration = Duration::from_mins(5);
+/// Backoff after a failure.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_mins(5));
 
 /// The services and state that archiving uses.
 #[derive(Debug, Clone)]
@@ -47,7 +46,7 @@ pub struct Options {
 
 /// The failures of one folder.
 #[derive(Debug)]
-struct Backoff {
+struct Retry {
     /// The files to leave out until `until`; the whole folder if it is empty.
     videos: BTreeSet<VideoId>,
     until: Instant,
@@ -179,7 +178,7 @@ impl Options {
     async fn work(&self, target: &Arc<Target>) {
         let mut running = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
-        let mut backoffs = BTreeMap::<FolderId, Backoff>::new();
+        let mut backoffs = BTreeMap::<FolderId, Retry>::new();
         let mut polls = tokio::time::interval(POLL_EVERY);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         // The first change in each interval is inspected at once, because a user may be waiting.
@@ -220,7 +219,7 @@ impl Options {
         target: &Target,
         online: &BTreeSet<NodeId>,
         busy: &BTreeSet<FolderId>,
-        backoffs: &mut BTreeMap<FolderId, Backoff>,
+        backoffs: &mut BTreeMap<FolderId, Retry>,
     ) -> Vec<Batch> {
         let room = BATCHES_AT_ONCE.saturating_sub(busy.len());
         if room == 0 {
@@ -260,7 +259,7 @@ impl Options {
 /// Updates the backoff and the reported problem of a folder after a batch.
 fn record(
     target: &Target,
-    backoffs: &mut BTreeMap<FolderId, Backoff>,
+    backoffs: &mut BTreeMap<FolderId, Retry>,
     folder: FolderId,
     result: anyhow::Result<Failures>,
 ) {
@@ -285,14 +284,14 @@ fn record(
     target.set_failure(folder, Some(problem));
     let delay = old
         .as_ref()
-        .map_or(BACKOFF, |old| (old.delay * 2).min(BACKOFF_MAX));
+        .map_or(BACKOFF.first, |old| BACKOFF.after(old.delay));
     if let Some(old) = old.filter(|old| old.until > at && !failures.videos.is_empty()) {
         failures.videos.extend(old.videos);
     }
     let (videos, until) = (failures.videos, at + delay);
     backoffs.insert(
         folder,
-        Backoff {
+        Retry {
             videos,
             until,
             delay,

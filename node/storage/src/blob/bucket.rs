@@ -11,6 +11,7 @@ use bytes::{Bytes, BytesMut};
 use futures::StreamExt;
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
+use protocol::time::Backoff;
 use protocol::upload::ChunkHash;
 use protocol::upload::FileState;
 use rustix::fs::{Advice, fadvise};
@@ -24,8 +25,8 @@ use crate::origin::{self, ObjectStream, Origin};
 
 /// Maximum consecutive attempts without progress.
 const TRIES: u32 = 4;
-/// Initial backoff; doubles after each failed attempt.
-const PAUSE: Duration = Duration::from_secs(1);
+/// Backoff between those attempts.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(4));
 /// Longest time without data.
 const STALL: Duration = Duration::from_secs(30);
 /// Bytes that are hashed and written at once, on another thread.
@@ -115,7 +116,7 @@ impl Object {
     pub(super) async fn download(&self, path: &Path) -> Result<Hashed, Error> {
         let (path, size_bytes) = (path.to_owned(), self.state.size_bytes);
         let mut download = blocking(move || Download::open(&path, size_bytes)).await?;
-        let (mut tries, mut pause) = (0, PAUSE);
+        let mut tries = 0;
         let progress = self.archived.as_ref().map(Archived::progress);
         while download.offset < size_bytes {
             let before = download.offset;
@@ -125,14 +126,13 @@ impl Object {
                 Err(error) => (download, Some(error)),
             };
             match failure.unwrap_or_else(wrong_length) {
-                _ if download.offset > before => (tries, pause) = (0, PAUSE),
+                _ if download.offset > before => tries = 0,
                 Error::Store(error) if error.is_archived() || error.is_not_found() => {
                     return Err(error.into());
                 }
                 Error::Store(_) | Error::Broken(_) if tries + 1 < TRIES => {
+                    tokio::time::sleep(BACKOFF.delay(tries)).await;
                     tries += 1;
-                    tokio::time::sleep(pause).await;
-                    pause *= 2;
                 }
                 error => return Err(error),
             }

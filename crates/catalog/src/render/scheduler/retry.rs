@@ -3,7 +3,7 @@
 //! Works on numbers only: `apply` calls it, so it must not depend on the state of the cluster.
 
 use protocol::failure::FailureClass;
-use protocol::time::Span;
+use protocol::time::{Backoff, Span};
 
 /// Maximum backoff after a failure.
 pub const BACKOFF_MAX: Span = Span::from_secs(3600);
@@ -26,9 +26,9 @@ pub fn after_failure(
     if !class.is_retryable() || failed >= max_attempts {
         return RetryDecision::GiveUp;
     }
-    let doublings = failed.saturating_sub(1).min(32);
+
     RetryDecision::Again {
-        after: backoff.saturating_mul(1 << doublings).min(BACKOFF_MAX),
+        after: Backoff::new(backoff, BACKOFF_MAX).delay(failed.saturating_sub(1)),
     }
 }
 
@@ -47,9 +47,9 @@ pub fn after_loss(lost: u32, free: u32, max_lost: u32, backoff: Span) -> RetryDe
             after: Span::from_millis(0),
         };
     };
-    let after = backoff.saturating_mul(1 << doublings.min(32));
+
     RetryDecision::Again {
-        after: after.min(LOST_BACKOFF_MAX),
+        after: Backoff::new(backoff, LOST_BACKOFF_MAX).delay(doublings),
     }
 }
 

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::Catalog;
 use catalog::placement::{Holding, Policy, Presence, Source};
 use protocol::id::{BlobHash, NodeId, VideoId};
-use protocol::time::{Span, Timestamp};
+use protocol::time::{Backoff, Span, Timestamp};
 
 use super::balance::{self, Balancer};
 use super::decision::{Start, View, Work, decide};
@@ -30,9 +30,8 @@ const BATCH: usize = 1_000;
 const LARGE_BYTES: u64 = 64 << 20;
 /// Number of copies that are taken over from fuller nodes at once.
 const MOVES_AT_ONCE: usize = 2;
-/// Backoff after the first failure, and its upper bound.
-const BACKOFF: Span = Span::from_secs(5);
-const BACKOFF_MAX: Span = Span::from_secs(300);
+/// Backoff after a failure.
+const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(5), Span::from_secs(300));
 
 /// Work to start now.
 #[derive(Debug)]
@@ -247,8 +246,7 @@ impl Tracker {
         };
         // Pause after a success too, because the replica may not show the result yet.
         entry.failures = if is_done { 0 } else { entry.failures + 1 };
-        let backoff = BACKOFF.saturating_mul(1 << entry.failures.saturating_sub(1).min(16));
-        entry.retry_at = now + backoff.min(BACKOFF_MAX);
+        entry.retry_at = now + BACKOFF.delay(entry.failures.saturating_sub(1));
         self.changed(video);
     }
 
