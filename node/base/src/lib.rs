@@ -14,4 +14,5 @@ pub mod runtime;
 pub mod test_overrides;
 pub mod text_file;
 pub mod upload_client;
+pub mod url_text;
 pub mod whisper;

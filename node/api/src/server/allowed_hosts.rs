@@ -8,6 +8,7 @@
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use node_base::config::PublicUrl;
+use node_base::url_text::without_scheme;
 
 /// Host names that a node on loopback accepts. Any other name indicates DNS rebinding: a foreign
 /// site whose name was made to resolve to this machine.
@@ -58,7 +59,7 @@ impl Names {
         let site = headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
         let is_elsewhere = matches!(site, Some(b"cross-site" | b"same-site"));
         let origin = str::from_utf8(origin).unwrap_or_default();
-        !is_elsewhere && authority_of(origin) == Some(host)
+        !is_elsewhere && without_scheme(origin) == Some(host)
     }
 
     /// Whether this request to `host` comes from another node's web UI.
@@ -68,14 +69,14 @@ impl Names {
             .nodes
             .iter()
             .find(|node| Some(node.as_bytes()) == origin);
-        let Some((page, from)) = known.and_then(|node| Some((node, authority_of(node)?))) else {
+        let Some((page, from)) = known.and_then(|node| Some((node, without_scheme(node)?))) else {
             return false;
         };
         // The browser addressed this node directly, not through a proxy.
         let is_direct = self
             .nodes
             .iter()
-            .any(|node| authority_of(node) == Some(host));
+            .any(|node| without_scheme(node) == Some(host));
         // Between two nodes without TLS, browsers send this header only if both are on one machine,
         // and then as `same-site`. `cross-site` therefore means that a TLS proxy forwarded the
         // request, and that the page came from a machine in the visitor's network that has the same
@@ -87,11 +88,6 @@ impl Names {
         let is_same_side = is_loopback(from) == is_loopback(host);
         from != host && is_direct && !is_proxied && is_same_side
     }
-}
-
-/// The host and port of a web origin.
-fn authority_of(origin: &str) -> Option<&str> {
-    origin.split_once("://").map(|(_, authority)| authority)
 }
 
 /// Whether `host` names the loopback interface.

@@ -9,6 +9,7 @@ use std::net::SocketAddr;
 use axum::extract::{FromRequestParts, Request};
 use axum::http::header::{self, HeaderMap, HeaderName};
 use axum::http::request::Parts;
+use node_base::url_text::without_scheme;
 
 use super::middleware;
 use crate::error::Error;
@@ -103,8 +104,7 @@ fn is_cross_origin(request: &Request) -> bool {
     let origin = request.headers().get(header::ORIGIN);
     origin.is_some_and(|origin| {
         let origin = origin.to_str().unwrap_or_default();
-        let authority = origin.split_once("://").map(|(_, authority)| authority);
-        authority != middleware::authority(request)
+        without_scheme(origin) != middleware::authority(request)
     })
 }
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 use super::units::{ByteSize, Span};
+use crate::url_text::without_http_scheme;
 
 /// Minimum size of the memory cache. A smaller one cannot hold one segment of a large video.
 const MEMORY_MIN: u64 = 16 << 20;
@@ -123,9 +124,7 @@ fn is_base_url(text: &str) -> bool {
     if text.is_empty() {
         return true;
     }
-    let rest = text
-        .strip_prefix("https://")
-        .or_else(|| text.strip_prefix("http://"));
+    let rest = without_http_scheme(text);
     let plain = |b: u8| b.is_ascii_alphanumeric() || b".-_~:/[]".contains(&b);
     rest.is_some_and(|rest| {
         !rest.is_empty()

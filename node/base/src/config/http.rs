@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 use super::address::PublicUrl;
+use crate::url_text::without_http_scheme;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -19,9 +20,7 @@ pub struct Http {
 impl Http {
     pub(super) fn check(&self) -> Result<(), Error> {
         for origin in &self.cors_origins {
-            let rest = origin
-                .strip_prefix("https://")
-                .or_else(|| origin.strip_prefix("http://"));
+            let rest = without_http_scheme(origin);
             let is_origin = rest.is_some_and(|host| {
                 !host.is_empty() && !host.contains(['/', '?', '#', '@', ' ', ',', '*'])
             });

@@ -117,15 +117,7 @@ impl Node {
 
     /// URL of the web UI, or `None` if the configuration does not determine it.
     pub fn page_url(&self) -> Option<String> {
-        let host = if self.http.ip().is_unspecified() {
-            // The node listens on all addresses: use the host that other nodes connect to.
-            let peer = self.peer_address()?;
-            peer.rsplit_once(':').map(|(host, _)| host.to_owned())?
-        } else if self.http.is_ipv6() {
-            format!("[{}]", self.http.ip())
-        } else {
-            self.http.ip().to_string()
-        };
+        let host = self.page_host()?;
         let scheme = if self.certificate.as_os_str().is_empty() {
             "http"
         } else {
@@ -136,9 +128,15 @@ impl Node {
 
     /// Host name or IP address of the web UI, or `None` if the configuration does not determine it.
     pub fn page_host(&self) -> Option<String> {
-        let url = self.page_url()?;
-        let (_, authority) = url.split_once("://")?;
-        authority.rsplit_once(':').map(|(host, _)| host.to_owned())
+        if self.http.ip().is_unspecified() {
+            // The node listens on all addresses: use the host that other nodes connect to.
+            let peer = self.peer_address()?;
+            peer.rsplit_once(':').map(|(host, _)| host.to_owned())
+        } else if self.http.is_ipv6() {
+            Some(format!("[{}]", self.http.ip()))
+        } else {
+            Some(self.http.ip().to_string())
+        }
     }
 
     /// Whether the node can only be reached from this machine.

@@ -10,6 +10,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::url_text::without_scheme;
+
 /// Provider of the store, which determines the meaning of `auto` in other keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -140,8 +142,6 @@ impl fmt::Display for Provider {
 }
 
 fn host(endpoint: &str) -> &str {
-    let rest = endpoint
-        .split_once("://")
-        .map_or(endpoint, |(_, rest)| rest);
+    let rest = without_scheme(endpoint).unwrap_or(endpoint);
     rest.split([':', '/']).next().unwrap_or(rest)
 }

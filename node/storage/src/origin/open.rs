@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use node_base::config;
 use node_base::config::Provider;
+use node_base::url_text::without_scheme;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum, S3ConditionalPut};
 use object_store::azure::{MicrosoftAzure, MicrosoftAzureBuilder};
 use object_store::gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder};
@@ -338,7 +339,7 @@ fn azure(
 /// Reads the account from `https://ACCOUNT.blob.core.windows.net`, or `http://host:port/ACCOUNT` of
 /// an emulator.
 fn account(endpoint: &str) -> Option<String> {
-    let (_, rest) = endpoint.split_once("://")?;
+    let rest = without_scheme(endpoint)?;
     match rest.split_once('/') {
         Some((_, account)) => Some(account.to_owned()),
         None => Some(rest.split_once(".blob.")?.0.to_owned()),

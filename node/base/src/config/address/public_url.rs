@@ -12,6 +12,7 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
 use super::url_problem;
+use crate::url_text::without_scheme;
 
 /// First segments of the node's own routes. A base path can't start with one, because the node
 /// accepts requests both with and without the base path.
@@ -49,7 +50,7 @@ impl PublicUrl {
 
     /// Host and port, as in the `Host` header.
     pub fn authority(&self) -> &str {
-        self.origin().split_once("://").map_or("", |(_, rest)| rest)
+        without_scheme(self.origin()).unwrap_or_default()
     }
 
     pub fn is_https(&self) -> bool {

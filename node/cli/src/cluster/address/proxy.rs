@@ -135,13 +135,9 @@ fn has_certificate(node: &Node) -> bool {
 
 /// Host and port at which a proxy reaches `node`.
 fn host(node: &Node) -> String {
-    let url = node.page_url();
-    let host = url.as_deref().and_then(|url| url.split_once("://"));
     // Only a standalone node can omit its address, so assume that the proxy is on the same machine.
-    host.map_or_else(
-        || format!("127.0.0.1:{}", node.http.port()),
-        |(_scheme, host)| host.to_owned(),
-    )
+    let host = node.page_host().unwrap_or_else(|| "127.0.0.1".to_owned());
+    format!("{host}:{}", node.http.port())
 }
 
 /// Host name and port of the address that browsers use.
