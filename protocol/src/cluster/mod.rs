@@ -8,6 +8,7 @@ pub mod check;
 pub mod join;
 pub mod node_status;
 pub mod raft;
+pub mod rendezvous;
 pub mod rendition;
 pub mod result;
 pub mod settings;

@@ -6,7 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{BlobHash, NodeId, ProjectId};
+use protocol::cluster::rendezvous;
+use protocol::id::{NodeId, ProjectId};
 
 use super::{Holding, Source};
 use crate::Catalog;
@@ -107,7 +108,7 @@ impl Policy {
             .collect();
         nodes.sort_by_cached_key(|(node, site)| {
             let is_far = !sources.contains(site.as_str());
-            (is_far, rendezvous_hash(seed, **node))
+            (is_far, rendezvous::score(seed, **node))
         });
         nodes.into_iter().map(|(node, _)| *node).collect()
     }
@@ -146,7 +147,7 @@ impl Policy {
         }
         let mut others: Vec<NodeId> = self.nodes.keys().copied().collect();
         others.retain(|node| !holders.contains(node) && presence(*node) == Presence::Ready);
-        others.sort_by_cached_key(|node| rendezvous_hash(seed, *node));
+        others.sort_by_cached_key(|node| rendezvous::score(seed, *node));
         others.into_iter().find_map(|to| {
             let all: Vec<NodeId> = holders.iter().copied().chain([to]).collect();
             let keepers = self.choose(seed, &all, |node| all.contains(&node));
@@ -198,7 +199,11 @@ impl Policy {
             .collect();
         candidates.sort_by_cached_key(|(node, _)| {
             let fill = self.fill_percent.get(*node).copied();
-            (!holders.contains(node), fill, rendezvous_hash(seed, **node))
+            (
+                !holders.contains(node),
+                fill,
+                rendezvous::score(seed, **node),
+            )
         });
         let mut covered = BTreeSet::new();
         let mut ranked = Vec::with_capacity(candidates.len());
@@ -270,8 +275,4 @@ impl Catalog {
             None => video.id.as_uuid().as_bytes().to_vec(),
         }
     }
-}
-
-fn rendezvous_hash(seed: &[u8], node: NodeId) -> BlobHash {
-    BlobHash::of(&[seed, node.0.to_be_bytes().as_slice()].concat())
 }

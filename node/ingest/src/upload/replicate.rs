@@ -18,7 +18,8 @@ use catalog::upload::resume::{IngestCommand, Mirror, MirrorUpload};
 use futures::{StreamExt, stream};
 use node_base::runtime::blocking;
 use protocol::cluster::alpn::peer_name;
-use protocol::id::{NodeId, UploadId};
+use protocol::cluster::rendezvous;
+use protocol::id::NodeId;
 use protocol::upload::spool::{Answer, Request};
 use protocol::upload::{ChunkHash, Put, Refused};
 use tokio::task::JoinHandle;
@@ -263,7 +264,7 @@ fn choose(
             .min_by_key(|node| {
                 (
                     Some(&node.site) != site.as_ref(),
-                    rendezvous_hash(live.upload(), node.id),
+                    rendezvous::score(live.upload().as_uuid().as_bytes(), node.id),
                 )
             })
             .map(|node| SecondNode {
@@ -271,13 +272,6 @@ fn choose(
                 address: node.address.clone(),
             })
     })
-}
-
-fn rendezvous_hash(upload: UploadId, node: NodeId) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(upload.as_uuid().as_bytes());
-    hasher.update(&node.0.to_be_bytes());
-    *hasher.finalize().as_bytes()
 }
 
 async fn record_mirror(

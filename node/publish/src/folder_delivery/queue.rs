@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use node_base::delivery_journal::record::Subject;
-use protocol::id::BlobHash;
+use protocol::cluster::rendezvous;
 use protocol::time::{Backoff, Span, Timestamp};
 
 use super::plan::Write;
@@ -174,7 +174,7 @@ impl Step {
 /// Returns the rank of `node` among `nodes` for the key `share`, by rendezvous hashing. Rank 0 goes
 /// first.
 pub(super) fn turn(share: &str, node: &str, nodes: &[String]) -> u64 {
-    let rank = |node: &str| BlobHash::of(format!("{share} {node}").as_bytes());
+    let rank = |node: &str| rendezvous::score_by_name(share, node);
     let own = rank(node);
     let before = nodes.iter().filter(|other| rank(other) < own);
     before.count() as u64

@@ -6,7 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::id::{BlobHash, JobId, NodeId};
+use protocol::cluster::rendezvous;
+use protocol::id::{JobId, NodeId};
 
 /// A node that may accept a result.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,12 +24,10 @@ pub(super) struct Candidate {
 /// spreads the jobs evenly over equal receivers.
 pub(super) fn sort(candidates: &mut [Candidate], job: JobId) {
     candidates.sort_by_cached_key(|candidate| {
-        let node = candidate.node.0.to_be_bytes();
-        let key = [job.as_uuid().as_bytes().as_slice(), node.as_slice()].concat();
         (
             candidate.failed_recently,
             candidate.is_remote,
-            BlobHash::of(&key),
+            rendezvous::score(job.as_uuid().as_bytes(), candidate.node),
         )
     });
 }

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use catalog::Catalog;
 use catalog::archive::{ArchiveCopy, Deletion, Folder, FolderId};
+use protocol::cluster::rendezvous;
 use protocol::id::{BlobHash, NodeId, VideoId};
 
 use super::manifest;
@@ -110,7 +111,6 @@ pub(super) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>)
         .filter(|node| online.contains(node))
         .min_by_key(|node| {
             let is_far = !holders.iter().any(|holder| site(*holder) == site(*node));
-            let seed = [id.to_be_bytes().as_slice(), &node.0.to_be_bytes()].concat();
-            (is_far, BlobHash::of(&seed))
+            (is_far, rendezvous::score(&id.to_be_bytes(), *node))
         })
 }

@@ -13,6 +13,7 @@ use catalog::cluster::node::{Node, Role};
 use catalog::command::UnitTotals;
 use catalog::render::generation::{Generation, Stage, UnitState};
 use protocol::cluster::node_status::StatusReport;
+use protocol::cluster::rendezvous;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId};
 use protocol::time::{Span, Timestamp};
 
@@ -78,14 +79,13 @@ impl Rule {
     /// The node that fetches `generation`: the one that rendered it offline, or else one chosen by
     /// rendezvous hashing.
     pub(super) fn fetcher(&self, generation: &Generation) -> Option<NodeId> {
-        let hash = |node: &NodeId| {
-            let video = generation.video.as_uuid().as_bytes();
-            BlobHash::of(&[video.as_slice(), node.0.to_be_bytes().as_slice()].concat())
-        };
+        let video = generation.video.as_uuid().as_bytes();
+        let score = |node: &NodeId| rendezvous::score(video, *node);
+
         let renderer = generation
             .rendered_offline_on
             .filter(|it| self.fetchers.contains(it));
-        renderer.or_else(|| self.fetchers.iter().copied().min_by_key(hash))
+        renderer.or_else(|| self.fetchers.iter().copied().min_by_key(score))
     }
 }
 
