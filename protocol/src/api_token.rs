@@ -34,7 +34,7 @@ impl fmt::Debug for Secret {
 impl fmt::Display for Secret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(PREFIX)?;
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -50,14 +50,9 @@ impl FromStr for Secret {
 
     fn from_str(text: &str) -> Result<Self, ParseSecretError> {
         let digits = text.trim().strip_prefix(PREFIX).ok_or(ParseSecretError)?;
-        if digits.len() != 64 || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return Err(ParseSecretError);
-        }
+
         let mut bytes = [0; 32];
-        for (at, byte) in bytes.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(&digits[2 * at..2 * at + 2], 16)
-                .map_err(|_| ParseSecretError)?;
-        }
+        hex::decode_to_slice(digits, &mut bytes).map_err(|_| ParseSecretError)?;
         Ok(Self(bytes))
     }
 }

@@ -59,7 +59,7 @@ impl Golden {
         for (&level, known) in self.known.range(first..) {
             let hex = known.get(name);
             let bytes = match codec::encode_at(FormatLevel::new(level), value) {
-                Ok(bytes) => to_hex(&bytes[1..]),
+                Ok(bytes) => hex::encode(&bytes[1..]),
                 Err(codec::Error::NeedsLevel { .. }) => {
                     assert_eq!(hex, None, "{name} was stored at level {level}");
                     continue;
@@ -67,7 +67,7 @@ impl Golden {
                 Err(error) => panic!("{name}: {error}"),
             };
             if let Some(hex) = hex {
-                let old = [vec![level], from_hex(hex)].concat();
+                let old = [vec![level], hex::decode(hex).expect("hexadecimal")].concat();
                 let decoded: T = codec::decode(&old).expect("old bytes decode");
                 assert_eq!(&decoded, value, "{name} at level {level}");
                 assert_eq!(
@@ -120,18 +120,4 @@ impl Golden {
 
 fn path(folder: &str, level: u8) -> String {
     format!("{folder}/level-{level}.txt")
-}
-
-fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut hex, byte| {
-        write!(hex, "{byte:02x}").expect("a string takes all");
-        hex
-    })
-}
-
-fn from_hex(hex: &str) -> Vec<u8> {
-    (0..hex.len())
-        .step_by(2)
-        .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("hexadecimal"))
-        .collect()
 }

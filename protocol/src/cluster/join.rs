@@ -50,7 +50,7 @@ impl fmt::Display for Token {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = codec::encode(self).map_err(|_| fmt::Error)?;
         f.write_str(PREFIX)?;
-        bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex::encode(bytes))
     }
 }
 
@@ -64,14 +64,12 @@ impl FromStr for Token {
 
     fn from_str(text: &str) -> Result<Self, ParseTokenError> {
         let digits = text.trim().strip_prefix(PREFIX).ok_or(ParseTokenError)?;
-        if digits.len() > TEXT_MAX || !digits.is_ascii() || !digits.len().is_multiple_of(2) {
+        if digits.len() > TEXT_MAX {
             return Err(ParseTokenError);
         }
-        let bytes: Option<Vec<u8>> = (0..digits.len())
-            .step_by(2)
-            .map(|at| u8::from_str_radix(&digits[at..at + 2], 16).ok())
-            .collect();
-        codec::decode(&bytes.ok_or(ParseTokenError)?).map_err(|_| ParseTokenError)
+
+        let bytes = hex::decode(digits).map_err(|_| ParseTokenError)?;
+        codec::decode(&bytes).map_err(|_| ParseTokenError)
     }
 }
 

@@ -10,8 +10,6 @@
 
 pub mod mhl;
 
-use std::fmt::Write as _;
-
 use sha1::Digest as _;
 use sha1::Sha1;
 use sha2::{Sha256, Sha512};
@@ -110,19 +108,9 @@ impl Hasher {
         let bytes = self.finish();
         match self {
             Self::C4(_) => c4(&bytes),
-            _ => hex(&bytes),
+            _ => hex::encode(bytes),
         }
     }
-}
-
-/// Lower-case hexadecimal.
-pub fn hex(bytes: &[u8]) -> String {
-    bytes
-        .iter()
-        .fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        })
 }
 
 /// The digits of a C4 id: base 58, without characters that look alike.

@@ -11,6 +11,7 @@
 
 use protocol::id::ProjectId;
 use protocol::name::{fold_for_search, is_same};
+use strsim::levenshtein;
 
 use crate::table::printable;
 use crate::{Error, Kind};
@@ -273,19 +274,6 @@ fn stem(name: &str) -> &str {
     name.rsplit_once('.').map_or(name, |(stem, _)| stem)
 }
 
-fn levenshtein(one: &str, other: &str) -> usize {
-    let mut row: Vec<usize> = (0..=other.chars().count()).collect();
-    for (line, left) in one.chars().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], line + 1);
-        for (at, right) in other.chars().enumerate() {
-            let substitution = diagonal + usize::from(left != right);
-            diagonal = row[at + 1];
-            row[at + 1] = substitution.min(diagonal + 1).min(row[at] + 1);
-        }
-    }
-    row[row.len() - 1]
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -397,6 +385,5 @@ mod tests {
         assert_eq!(suggest("SC12B_TK02"), ["SC12A_TK02.mov", "SC12A_TK01.mov"]);
         assert!(suggest("trailer.mov").is_empty() && suggest("b.mov").is_empty());
         assert_eq!(halves("intervew.mov"), ["inte", "rvew"]);
-        assert_eq!(levenshtein("kitten", "sitting"), 3);
     }
 }

@@ -4,7 +4,6 @@
 //! link's path identifies the browser and records whether the password was entered.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -73,7 +72,7 @@ impl Browser {
     fn new() -> Option<Self> {
         let random = authority::random_secret().ok()?;
         Some(Self {
-            secret: digits(&random[..DIGITS / 2]),
+            secret: hex::encode(&random[..DIGITS / 2]),
             proof: String::new(),
         })
     }
@@ -90,7 +89,7 @@ impl Browser {
     /// the link's password invalidates it.
     fn proof_of(&self, LinkPasswordHash(hash): &LinkPasswordHash) -> String {
         let proof = BlobHash::of(format!("reelmesh passphrase {} {hash}", self.secret).as_bytes());
-        digits(&proof.as_bytes()[..DIGITS / 2])
+        hex::encode(&proof.as_bytes()[..DIGITS / 2])
     }
 
     fn is_unlocked(&self, hash: &LinkPasswordHash) -> bool {
@@ -114,17 +113,8 @@ impl Browser {
 /// The URL path of a review link.
 pub(crate) fn path(share: &Share) -> String {
     let ShareSecret(secret) = &share.secret;
-    let id = digits(share.id.as_uuid().as_bytes());
-    format!("/r/{id}{}", digits(secret))
-}
-
-fn digits(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len() * 2);
-    for byte in bytes {
-        // Writing to a string cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    let id = hex::encode(share.id.as_uuid().as_bytes());
+    format!("/r/{id}{}", hex::encode(secret))
 }
 
 /// Finds the review link with this token, if it is currently valid.
@@ -138,7 +128,7 @@ pub(super) fn find(api: &Api, link: &str) -> Result<Share, Error> {
         .read(|catalog| catalog.open_share(id, now).cloned());
     let share = share.filter(|share| {
         let ShareSecret(own) = &share.secret;
-        bool::from(digits(own).as_bytes().ct_eq(secret.as_bytes()))
+        bool::from(hex::encode(own).as_bytes().ct_eq(secret.as_bytes()))
     });
     share.ok_or_else(Error::link_not_found)
 }
