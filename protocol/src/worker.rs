@@ -204,11 +204,6 @@ impl Encoder {
         Self::SvtAv1,
     ];
 
-    /// Whether the encoder runs on the CPU rather than on a hardware device.
-    pub const fn is_software(self) -> bool {
-        matches!(self, Self::X264 | Self::SvtAv1)
-    }
-
     /// Name of the GStreamer element of a software encoder.
     pub const fn software_element(self) -> Option<&'static str> {
         match self {

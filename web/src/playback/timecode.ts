@@ -135,8 +135,3 @@ export function microseconds(seconds: number): number {
 export function framesPerSecond(rate: FrameRate): number {
   return nominalRate(rate);
 }
-
-/** Whole seconds before the start of a frame. */
-export function secondsAt(frame: number, rate: FrameRate): number {
-  return frame === 0 ? 0 : Number((BigInt(frame) * BigInt(rate.den)) / BigInt(rate.num));
-}

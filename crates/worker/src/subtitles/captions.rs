@@ -185,10 +185,18 @@ mod tests {
         sample
     }
 
-    fn check(triplets: &[[u8; 3]], expected: &[&str]) {
+    fn names_in(sample: &[u8]) -> Vec<String> {
         let mut captions = Captions::default();
-        captions.scan(&sample_with(triplets));
-        assert_eq!(captions.names(), expected, "{triplets:02x?}");
+        captions.scan(sample);
+        captions.names()
+    }
+
+    fn check(triplets: &[[u8; 3]], expected: &[&str]) {
+        assert_eq!(
+            names_in(&sample_with(triplets)),
+            expected,
+            "{triplets:02x?}"
+        );
     }
 
     #[test]
@@ -210,10 +218,22 @@ mod tests {
     #[test]
     fn damaged_data_is_ignored() {
         let whole = sample_with(&[[0xfc, 0x94, 0x20], [0xff, 0x02, 0x21]]);
-        for length in 0..whole.len() {
-            Captions::default().scan(&whole[..length]);
+
+        // The message is followed by a stop byte and the six bytes of the slice.
+        let message_end = whole.len() - 7;
+        for length in 0..message_end {
+            assert!(names_in(&whole[..length]).is_empty(), "{length} bytes");
         }
-        Captions::default().scan(&[0xff; 64]);
+        assert_eq!(names_in(&whole[..message_end]), ["CC1"]);
+
+        assert!(names_in(&[0xff; 64]).is_empty());
+
+        // A message that claims to be longer than its NAL unit doesn't hide the next unit.
+        let size_offset = 9;
+        let mut damaged = whole;
+        damaged[size_offset] = 200;
+        damaged.extend(sample_with(&[[0xfc, 0x1c, 0x20]]));
+        assert_eq!(names_in(&damaged), ["CC2"]);
     }
 
     #[test]
