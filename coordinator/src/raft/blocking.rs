@@ -9,6 +9,9 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
+    // Boxed, so that tokio's task code isn't compiled again for each caller.
+    let work: Box<dyn FnOnce() -> io::Result<T> + Send> = Box::new(work);
+
     if Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread {
         return work();
     }

@@ -527,10 +527,22 @@ impl Handle {
     /// `reader` must not read the catalogue again, not even through [`Self::level`] or
     /// [`Self::now`]: that can deadlock.
     pub fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
+        let mut reader = Some(reader);
+        let mut result = None;
+        self.read_dyn(&mut |catalog| {
+            if let Some(reader) = reader.take() {
+                result = Some(reader(catalog));
+            }
+        });
+        result.expect("the reader is always called")
+    }
+
+    /// Not generic, so that it isn't compiled again for each of the hundreds of readers.
+    fn read_dyn(&self, reader: &mut dyn FnMut(&Catalog)) {
         if self.has_local_view {
-            self.inner.view.read(self, reader)
+            self.inner.view.read(self, reader);
         } else {
-            self.inner.replica.read(reader)
+            self.inner.replica.read(reader);
         }
     }
 

@@ -9,6 +9,7 @@ pub mod cluster;
 mod editing;
 mod error;
 mod events;
+mod handler;
 mod html;
 mod library;
 mod notify;

@@ -27,6 +27,7 @@ use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use futures::future::LocalBoxFuture;
 use protocol::api_token::Secret;
 
 use client::unknown::json;
@@ -226,6 +227,11 @@ fn end_quietly_without_reader() {
 
 /// Client commands talk to one node, so a single-threaded runtime is enough.
 pub fn block_on(command: impl Future<Output = Result<(), Error>>) -> Result<ExitCode, Error> {
+    block_on_boxed(Box::pin(command))
+}
+
+/// Not generic, so that the runtime isn't compiled again for each command.
+fn block_on_boxed(command: LocalBoxFuture<'_, Result<(), Error>>) -> Result<ExitCode, Error> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

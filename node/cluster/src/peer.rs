@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use coordinator::raft::Handle;
 use node_base::authority::peers;
+use node_base::runtime::spawn;
 use protocol::id::{ClusterId, NodeId};
 use protocol::legacy::refusal::{REMOVED, Refusal};
 use quinn::Connection;
@@ -43,7 +44,7 @@ impl Peers {
         let node = close_if_refused(connection, judged)?;
         if node.is_pool_worker() {
             let (peers, connection) = (self.clone(), connection.clone());
-            tokio::spawn(async move {
+            spawn(async move {
                 while connection.close_reason().is_none() && peers.keep(&connection, node) {
                     tokio::time::sleep(RECHECK).await;
                 }

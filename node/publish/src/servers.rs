@@ -16,6 +16,7 @@ use catalog::library::video::Status;
 use media::hls::names;
 use media::hls::names::Kind;
 use node_base::config;
+use node_base::runtime::spawn;
 use node_storage::origin::Origin;
 use node_storage::origin::check;
 use node_storage::origin::check::Outcome;
@@ -231,7 +232,7 @@ async fn killed_in_the_middle(kind: ServerKind) {
     let options = fixture::options(outbox.path());
     let shutdown = CancellationToken::new();
     let service = Service::new(options.clone(), catalog.clone(), origin.clone());
-    let running = tokio::spawn(service.run(shutdown.clone()));
+    let running = spawn(service.run(shutdown.clone()));
     let ready = || {
         catalog.read(|c| {
             let ready =

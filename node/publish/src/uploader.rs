@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, try_blocking};
 use node_storage::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
@@ -211,7 +211,7 @@ async fn put_large(
     object: &Object,
 ) -> Result<(), Error> {
     let read = path.clone();
-    let hashed = tokio::task::spawn_blocking(move || {
+    let hashed = try_blocking(move || {
         let mut hasher = blake3::Hasher::new();
         hasher.update_reader(File::open(&read)?)?;
         Ok(BlobHash::from(hasher.finalize()))
@@ -266,7 +266,7 @@ async fn verify_put(
 
 /// Reads a whole file of the outbox. If it is missing or too long, the unit is lost.
 async fn read(path: PathBuf, max_bytes: u64) -> Result<Bytes, Error> {
-    let read = tokio::task::spawn_blocking(move || {
+    let read = try_blocking(move || {
         let mut bytes = Vec::new();
         match File::open(&path).and_then(|file| file.take(max_bytes + 1).read_to_end(&mut bytes)) {
             Ok(length) if length as u64 > max_bytes => {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::future::BoxFuture;
+use node_base::runtime::spawn;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
@@ -106,7 +107,7 @@ impl Services {
         let mut ends = JoinSet::new();
         let mut running = Vec::new();
         for (name, token, run, timeout) in self.parts {
-            let task = tokio::spawn(run);
+            let task = spawn(run);
             let watched = token.clone();
             // Reports a service that ends without being stopped.
             let (sender, heard) = tokio::sync::oneshot::channel();
@@ -116,7 +117,7 @@ impl Services {
                     _ => None,
                 }
             });
-            let task = tokio::spawn(async move {
+            let task = spawn(async move {
                 let result = match task.await {
                     Ok(result) => result,
                     Err(error) => Err(anyhow::anyhow!("panicked: {error}")),

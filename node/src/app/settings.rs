@@ -14,6 +14,7 @@ use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
 use node_base::config::shared::{RULES, Shared};
+use node_base::runtime::try_blocking;
 use node_cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
@@ -194,7 +195,7 @@ impl Service {
         let Some(path) = self.path.clone() else {
             return;
         };
-        let read = tokio::task::spawn_blocking(move || Config::load(Some(&path)));
+        let read = try_blocking(move || Config::load(Some(&path)));
         // The file is missing or incomplete: read it again at the next check.
         let Ok(Ok(config)) = read.await else { return };
         let file = config.shared();

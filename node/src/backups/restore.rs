@@ -20,7 +20,7 @@ use coordinator::raft::{self, Backup, NoPeers};
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
-use node_base::runtime::now;
+use node_base::runtime::{now, try_blocking};
 use node_publish::origin_marker::last_written;
 use node_storage::blob;
 use node_storage::origin::{self, Origin};
@@ -119,7 +119,7 @@ pub(crate) async fn restore(
         ..raft::Options::new(&beside, identity.node(), Arc::new(now))
     };
     let found = options.clone();
-    let made = tokio::task::spawn_blocking(move || backup.found(&found));
+    let made = try_blocking(move || backup.found(&found));
     let made = made.await.context("cannot write the catalogue")?;
     made.context("cannot write the catalogue")?;
     // Open the catalogue once, to know that it works before it replaces the old one.

@@ -9,6 +9,7 @@ use catalog::access::users::{Identity, SsoSignIn, UserCommand};
 use catalog::{Catalog, Command};
 use node_auth::oidc::policy::{self, Attempt, Decision, Denial};
 use node_auth::oidc::{self, Account, Flow, Provider, form_encoded};
+use node_base::runtime::spawn;
 use protocol::api_token::Secret;
 use protocol::id::UserId;
 use protocol::time::Span;
@@ -320,7 +321,7 @@ pub(crate) async fn enter(
             }
             // Revoke access in a separate task, so that closing the connection cannot interrupt it.
             let catalog = api.catalog.clone();
-            let revoked = tokio::spawn(async move {
+            let revoked = spawn(async move {
                 for command in revoke {
                     catalog
                         .propose(Caller::machine(catalog.node()), Command::Users(command))

@@ -4,6 +4,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
+use node_base::runtime::spawn;
 use protocol::codec;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
@@ -41,7 +42,7 @@ pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(
     // Use a separate task, which doesn't inherit the request's idempotency key. Saving a part is
     // already idempotent, and replaying stored replies would skip parts that have since been
     // dropped.
-    let parts = tokio::spawn(async move {
+    let parts = spawn(async move {
         for part in lut.parts() {
             let command = ProxyCommand::SaveLutPart(part);
             catalog.propose(caller, Command::Proxy(command)).await?;

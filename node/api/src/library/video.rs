@@ -21,7 +21,7 @@ use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use node_transcripts::Search;
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
@@ -409,7 +409,7 @@ fn probe_in_place(api: &Api, id: VideoId) {
     }
     let catalog = api.catalog.clone();
     let command = Command::InPlace(InPlaceCommand::Render { videos: vec![id] });
-    tokio::spawn(async move {
+    spawn(async move {
         if let Err(error) = catalog.propose(Caller::Node, command).await {
             tracing::debug!(video = %id, %error, "cannot queue the probe of an opened video");
         }

@@ -15,6 +15,7 @@ use coordinator::raft::{self};
 use node_auth::signed_url::grant::{self, Key};
 pub use node_auth::signed_url::key_derivation::{Announced, Options};
 use node_base::authority;
+use node_base::runtime::spawn;
 use protocol::http::playback::{FrameHint, Grant, SigningKey};
 use protocol::http::problem::Problem;
 use protocol::id::{GenerationId, VideoId};
@@ -185,7 +186,7 @@ pub(crate) async fn list_keys(
     // Write the audit log in the background, so that a CDN gets its keys even while the cluster
     // cannot commit changes.
     let task_api = api.clone();
-    tokio::spawn(async move {
+    spawn(async move {
         if let Err(error) = audit_log::record(&task_api, caller, AuditCommand::Keys).await {
             warn!(
                 error = error.detail(),
@@ -304,7 +305,7 @@ fn prioritise_piece<'a>(
         return;
     }
     let (catalog, id) = (api.catalog.clone(), generation.id);
-    tokio::spawn(async move {
+    spawn(async move {
         let command = DeliveryCommand::RequestUnit(RequestUnit {
             generation: id,
             unit,

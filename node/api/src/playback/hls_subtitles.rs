@@ -16,6 +16,7 @@ use media::hls::names::{self, Kind};
 use media::hls::subclip;
 use media::hls::transcript::{self as hls_text, FileRequest, Track};
 use media::transcript::{Edge, excerpt};
+use node_base::runtime::spawn;
 use protocol::id::{GenerationId, VideoId};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::transcript::{Cue, TranscriptId};
@@ -159,7 +160,7 @@ fn subclip_frames(playlist: &str) -> Option<FrameRange> {
 
 /// Runs `read` in a task, and returns `None` if it takes longer than [`TEXT_WAIT`].
 async fn in_time<T: Send + 'static>(read: impl Future<Output = T> + Send + 'static) -> Option<T> {
-    let task = tokio::spawn(timeout(TEXT_READ_MAX, read));
+    let task = spawn(timeout(TEXT_READ_MAX, read));
     timeout(TEXT_WAIT, task).await.ok()?.ok()?.ok()
 }
 

@@ -17,6 +17,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use node_base::runtime::spawn;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -158,7 +159,7 @@ async fn accept(
         match listener.accept().await {
             Ok((stream, address)) => {
                 let (connections, checks) = (connections.clone(), checks.clone());
-                tokio::spawn(async move {
+                spawn(async move {
                     match timeout(HEAD_TIMEOUT, begins_check(&stream)).await {
                         Ok(Ok(Some(true))) => checks.answer(stream, address).await,
                         Ok(Ok(Some(false))) => {

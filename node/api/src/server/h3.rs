@@ -11,6 +11,7 @@ use futures::future::BoxFuture;
 use futures::stream;
 use h3::server::RequestResolver;
 use http_body_util::BodyExt as _;
+use node_base::runtime::spawn;
 use quinn::{Connection, VarInt};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -82,7 +83,7 @@ impl Server {
             match accepted {
                 Ok(Some(resolver)) => {
                     let routes = self.routes.clone();
-                    tokio::spawn(async move {
+                    spawn(async move {
                         if let Err(error) = answer(resolver, routes, caller).await {
                             debug!(%caller, %error, "an HTTP/3 request failed");
                         }

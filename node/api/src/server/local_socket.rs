@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::Router;
 use hyper_util::server::graceful::GracefulShutdown;
 use node_base::local_socket::Socket;
+use node_base::runtime::spawn;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
@@ -32,7 +33,7 @@ pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: Cancellation
             }
         };
         let (routes, watcher) = (routes.clone(), graceful.watcher());
-        tokio::spawn(async move {
+        spawn(async move {
             if let Err(error) = serve_http(stream, Peer::Socket, routes, None, watcher).await {
                 debug!(error, "a connection failed");
             }

@@ -38,6 +38,7 @@ use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
 use local_client::{Loopback, Peer};
 use node_base::local_socket::Socket;
+use node_base::runtime::spawn;
 use tls_buffer::Corked;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -106,11 +107,11 @@ impl Server {
         } = self;
         let address = acceptor.address();
         acceptor.check_with(routes.clone());
-        let visits = tokio::spawn(guest::write_visits(api.clone(), shutdown.clone()));
-        tokio::spawn(crate::storage::last_use::run(api.clone(), shutdown.clone()));
-        let writer = tokio::spawn(events::run(api, shutdown.clone()));
+        let visits = spawn(guest::write_visits(api.clone(), shutdown.clone()));
+        spawn(crate::storage::last_use::run(api.clone(), shutdown.clone()));
+        let writer = spawn(events::run(api, shutdown.clone()));
         let socket = socket.map(|socket| {
-            tokio::spawn(local_socket::serve(
+            spawn(local_socket::serve(
                 socket,
                 routes.clone(),
                 shutdown.clone(),
@@ -143,7 +144,7 @@ impl Server {
             };
             let routes = if slot.is_reserved { &few } else { &routes };
             let (routes, tls, watcher) = (routes.clone(), tls.clone(), graceful.watcher());
-            tokio::spawn(async move {
+            spawn(async move {
                 if let Err(error) = serve(stream, caller, routes, tls, watcher).await {
                     debug!(error, "a connection failed");
                 }

@@ -8,6 +8,7 @@ use catalog::access::users::Permission;
 use catalog::archive::{Scope, Selection};
 use catalog::library::query::{PAGE_MAX, VideoQuery};
 use catalog::library::video::Video;
+use node_base::runtime::try_blocking;
 use percent_encoding::percent_decode_str;
 use protocol::http::storage::originals::OriginalSelection;
 use protocol::id::{CardId, ProjectId, VideoId};
@@ -142,7 +143,7 @@ pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce(&Api) -> Result<T, Error> + Send + 'static,
 ) -> Result<T, Error> {
     let api = Box::new(api.clone());
-    let task = tokio::task::spawn_blocking(move || work(&api));
+    let task = try_blocking(move || work(&api));
     task.await
         .map_err(|error| Error::internal("find the selected originals", &error))?
 }

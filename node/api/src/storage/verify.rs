@@ -12,6 +12,7 @@ use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::video::Video;
+use node_base::runtime::spawn;
 use protocol::http::problem::Problem;
 use protocol::http::storage::verify::{Verification, VerifyOriginals};
 use protocol::id::{BlobHash, VideoId};
@@ -85,7 +86,7 @@ pub(crate) async fn start(
     api.transient
         .verifications
         .add(Entry { id, account, state })?;
-    tokio::spawn(run.run());
+    spawn(run.run());
     Ok((StatusCode::ACCEPTED, axum::Json(started)))
 }
 

@@ -13,7 +13,7 @@ use catalog::transcript::{Source, TranscriptCommand};
 use catalog::{Catalog, Command};
 use coordinator::raft;
 use futures::StreamExt as _;
-use node_base::runtime::{blocking, join};
+use node_base::runtime::{blocking, join, spawn};
 use node_ingest::upload::generated::GeneratedFile;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
@@ -101,7 +101,7 @@ pub(crate) async fn import_transcript(
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
     // The task continues if the client disconnects.
-    let task = tokio::spawn(async move {
+    let task = spawn(async move {
         let upload = GeneratedFile {
             filename: provisional_name(&filename),
             size_bytes: bytes.len() as u64,

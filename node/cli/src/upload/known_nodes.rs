@@ -11,6 +11,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use node_base::authority;
 use node_base::config::Config;
+use node_base::runtime::spawn;
 use node_base::upload_client;
 use protocol::cluster::alpn;
 use protocol::http::upload::quic::Quic;
@@ -342,7 +343,7 @@ impl KnownNodes {
         };
         for address in unasked {
             let statuses = self.clone();
-            tokio::spawn(async move {
+            spawn(async move {
                 let answer = statuses.ask(&address, size_bytes).await;
                 if let Err(trouble) = answer {
                     if let Some(entry) = statuses.nodes().get_mut(&address) {

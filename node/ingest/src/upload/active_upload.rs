@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use node_base::runtime::{blocking, now};
+use node_base::runtime::{blocking, now, spawn};
 use node_storage::blob::Store;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::{ChunkHash, Layout};
@@ -109,7 +109,7 @@ impl ActiveUpload {
             verified_bytes: AtomicU64::new(0),
             is_rejected: AtomicBool::new(false),
         });
-        tokio::spawn(commit_loop(state, waiting, changed));
+        spawn(commit_loop(state, waiting, changed));
         live
     }
 
@@ -486,7 +486,7 @@ mod tests {
         let writer_lock = Arc::new(WriterLock::default());
         let old = writer_lock.take_over().await.unwrap();
         let op = writer_lock.enter(&old).await.unwrap();
-        let newer = tokio::spawn({
+        let newer = spawn({
             let writer_lock = Arc::clone(&writer_lock);
             async move { writer_lock.take_over().await }
         });

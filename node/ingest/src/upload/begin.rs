@@ -5,7 +5,7 @@ use std::sync::Arc;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::Upload;
-use node_base::runtime::{blocking, now};
+use node_base::runtime::{blocking, now, spawn};
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
@@ -267,7 +267,7 @@ impl Handle {
         // Spawn a task: the client may disconnect halfway, and an upload that is on disk by then
         // must still be registered.
         let handle = self.clone();
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             let _claim = claim;
             handle.make(caller, meta, layout).await
         });

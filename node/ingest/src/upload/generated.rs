@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use catalog::access::caller::Caller;
 use futures::stream::BoxStream;
+use node_base::runtime::spawn;
 use protocol::id::{BlobHash, VideoId};
 use tracing::{debug, warn};
 
@@ -52,7 +53,7 @@ impl Handle {
         };
         let opened = self.begin(caller, begin).await?;
         let video = opened.live.video();
-        let copy = tokio::spawn(self.clone().copy_or_abort(opened, bytes));
+        let copy = spawn(self.clone().copy_or_abort(opened, bytes));
         match tokio::time::timeout(wait, copy).await {
             Ok(result) => result.unwrap_or(Err(Error::ShuttingDown)),
             Err(_) => Ok(video),

@@ -13,7 +13,7 @@ use catalog::access::caller::Caller;
 use catalog::upload::Upload;
 use catalog::upload::resume::{Gathered, IngestCommand, MoveUpload};
 use futures::{StreamExt, stream};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use protocol::cluster::alpn::peer_name;
 use protocol::id::NodeId;
 use protocol::upload::spool::{ANSWER_MAX, Answer, LISTED_MAX, Request};
@@ -200,7 +200,7 @@ impl Handle {
         }
         let needed = live.session().promise(chunks);
         let (handle, live) = (self.clone(), Arc::clone(live));
-        tokio::spawn(async move {
+        spawn(async move {
             let count = needed.len();
             let result = handle.fetch_all(&live, &donor, needed).await;
             let failed_at = result.is_err().then(Instant::now);

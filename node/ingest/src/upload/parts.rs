@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use catalog::access::caller::Caller;
 use futures::Stream;
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use protocol::id::{BlobHash, UploadId};
 use protocol::upload::CHUNK_SIZE;
 use protocol::upload::card::CardLocation;
@@ -77,7 +77,7 @@ impl Handle {
     ) -> Result<Opened, Error> {
         let handle = self.clone();
         // Spawn a task: this replaces the upload in memory and must not be cancelled halfway.
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             handle
                 .measure_now(caller, upload, size_bytes, location)
                 .await
@@ -275,7 +275,7 @@ impl Handle {
     /// The disk fails, or a part is gone.
     pub async fn join(&self, live: &Arc<ActiveUpload>) -> Result<BlobHash, Error> {
         let (handle, live) = (self.clone(), Arc::clone(live));
-        let task = tokio::spawn(async move { handle.join_now(&live).await });
+        let task = spawn(async move { handle.join_now(&live).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
@@ -285,7 +285,7 @@ impl Handle {
             return;
         }
         let (handle, live) = (self.clone(), Arc::clone(live));
-        tokio::spawn(async move {
+        spawn(async move {
             match handle.join_now(&live).await {
                 Ok(_) => {}
                 Err(error @ Error::Part { .. }) => {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
+use node_base::runtime::spawn;
 use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
@@ -243,7 +244,7 @@ impl Peer {
         let read = stream::read_exact(recv, &mut contents);
         self.patiently(read).await?;
         // It must not stop halfway if the client disconnects.
-        let finished = tokio::spawn(self.handle.clone().finish_batch(batch, contents));
+        let finished = spawn(self.handle.clone().finish_batch(batch, contents));
         let outcomes = finished.await.unwrap_or(Err(Error::ShuttingDown))?;
         Ok(Answer::Batched(outcomes))
     }

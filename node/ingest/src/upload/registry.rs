@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use catalog::access::caller::Caller;
 use catalog::{Command, Rejection};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use node_cluster::node_status;
 use node_storage::blob;
 use protocol::id::{BlobHash, UploadId, VideoId};
@@ -177,7 +177,7 @@ impl Handle {
         expected: Option<BlobHash>,
     ) -> Result<BlobHash, Error> {
         let (handle, live) = (self.clone(), Arc::clone(live));
-        let task = tokio::spawn(async move { finish::finish(&handle, &live, expected).await });
+        let task = spawn(async move { finish::finish(&handle, &live, expected).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 

@@ -16,7 +16,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::node::Role;
 use catalog::upload::resume::{IngestCommand, Mirror, MirrorUpload};
 use futures::{StreamExt, stream};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::rendezvous;
 use protocol::id::NodeId;
@@ -144,7 +144,7 @@ impl Replicator {
         if !before.is_empty() {
             let (this, inner) = (Arc::clone(self), Arc::clone(inner));
             let (live, second) = (Arc::clone(live), chosen.clone());
-            tokio::spawn(async move { this.backfill(&inner, &live, &second, before).await });
+            spawn(async move { this.backfill(&inner, &live, &second, before).await });
         }
         Some(chosen)
     }
@@ -200,7 +200,7 @@ impl ChunkListener for Replicator {
             return None;
         }
         let live = Arc::clone(live);
-        Some(tokio::spawn(async move {
+        Some(spawn(async move {
             // Two attempts, in case the second node has just failed.
             for _ in 0..2 {
                 let Some(second) = self.second(&inner, &live).await else {

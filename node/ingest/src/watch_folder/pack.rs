@@ -12,8 +12,7 @@ use node_base::upload_client::pack::Pack;
 use node_storage::blob::in_place::state;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
-use protocol::upload::FileState;
-use protocol::upload::{ChunkHash, FileKey, Layout};
+use protocol::upload::{ChunkHash, FileKey, FileState, Layout};
 
 use crate::upload::begin::Begin;
 use crate::upload::registry::Handle;

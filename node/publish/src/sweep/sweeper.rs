@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
-use node_base::runtime::now;
+use node_base::runtime::{now, spawn};
 use node_storage::origin::Origin;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -56,7 +56,7 @@ impl Sweeper {
             state.running = Some(options.dry_run);
         }
         let sweeper = self.clone();
-        tokio::spawn(async move {
+        spawn(async move {
             // Allow the next sweep even if this one panics or is dropped.
             let _running = Running(&sweeper);
             let result = run(&origin, &catalog, options).await;

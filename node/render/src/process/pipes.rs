@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use node_base::runtime::spawn;
 use protocol::codec;
 use protocol::failure::Failure;
 use protocol::worker::{self, Event};
@@ -94,7 +95,7 @@ impl StderrTail {
     ) -> Self {
         let kept = Arc::new(Mutex::new(Vec::new()));
         let to = Arc::clone(&kept);
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             let mut chunk = [0; 4096];
             while let Ok(read @ 1..) = pipe.read(&mut chunk).await {
                 on_text(&String::from_utf8_lossy(&chunk[..read]));

@@ -13,6 +13,7 @@ use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};
 use coordinator::raft;
+use node_base::runtime::spawn;
 use node_telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId};
@@ -91,7 +92,7 @@ impl Assignment {
         } else if let Some(sender) = self.context.handover.clone() {
             // The slot is free for the next job in the meantime.
             let lines = self.context.logs.lines(job);
-            tokio::spawn(async move { sender.send_log(job, lines).await });
+            spawn(async move { sender.send_log(job, lines).await });
         }
         self.has_ended.store(true, Ordering::Relaxed);
         let end = match &outcome {

@@ -9,6 +9,7 @@ use catalog::command::JobResult;
 use catalog::sequence::unavailable::failure as frames_unavailable;
 use coordinator::raft;
 use media::verify;
+use node_base::runtime::try_blocking;
 use node_storage::blob;
 use node_storage::origin::Origin;
 use node_storage::sequence;
@@ -593,7 +594,7 @@ pub(super) fn absolute(path: &Path) -> Result<String, StopReason> {
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, Failure> {
-    match tokio::task::spawn_blocking(work).await {
+    match try_blocking(work).await {
         Ok(result) => result.map_err(|error| disk(&error)),
         Err(error) => Err(Failure::new(
             FailureClass::Internal,

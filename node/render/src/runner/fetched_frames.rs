@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use catalog::sequence::unavailable::FramePolicy;
 use futures::future::BoxFuture;
+use node_base::runtime::spawn;
 use node_storage::sequence::{Error, Reader};
 use protocol::id::{BlobHash, VideoId};
 use protocol::preset::Lut;
@@ -77,7 +78,7 @@ impl process::Frames for FetchedFrames {
             let (reader, video, list) = (self.reader.clone(), self.video, Arc::clone(&self.list));
             // This future isn't polled while a suspended worker's pipe is full. In a task of its
             // own, the transfer finishes instead of timing out.
-            let read = AbortOnDropHandle::new(tokio::spawn(async move {
+            let read = AbortOnDropHandle::new(spawn(async move {
                 let unlisted = || Error::Changed("it is not part of the sequence".to_owned());
                 let frame = list.get(number).ok_or_else(unlisted)?;
                 reader.frame(video, &list, frame).await

@@ -9,6 +9,7 @@ use catalog::command::ReleaseJob;
 use coordinator::raft;
 use futures::future::join_all;
 use node_base::config::YieldPolicy;
+use node_base::runtime::spawn;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::id::JobId;
 use tokio::sync::watch;
@@ -90,7 +91,7 @@ impl Service {
         if !released.is_empty() {
             info!(jobs = released.len(), "jobs released: {reason}");
             let (catalogue, rest) = (self.catalogue.clone(), self.options.rest.clone());
-            tokio::spawn(async move {
+            spawn(async move {
                 status_reported(rest).await;
                 release(&catalogue, released, reason).await;
             });

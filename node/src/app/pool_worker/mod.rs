@@ -12,7 +12,7 @@ use anyhow::{Context as _, ensure};
 use node_base::authority::{self, MemoryKey};
 use node_base::config::{self, Config, Slots, Work, YieldPolicy};
 use node_base::local_socket;
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use node_cluster::membership::pool_join::{self, Joined};
 use node_cluster::node_status::{self, sample::Share};
 use node_render::{Preflight, preflight};
@@ -235,7 +235,7 @@ fn stop_on_signal() -> std::io::Result<CancellationToken> {
         SignalKind::hangup(),
     ] {
         let (mut signals, stop) = (signal(kind)?, stop.clone());
-        tokio::spawn(async move {
+        spawn(async move {
             signals.recv().await;
             stop.cancel();
         });

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use node_base::config::{self, Config};
+use node_base::runtime::spawn;
 use node_ingest::{sequence, upload, watch_folder};
 use protocol::cluster::alpn;
 use protocol::id::UploadId;
@@ -133,7 +134,7 @@ fn upload_options(config: &Config) -> upload::Options {
 fn received_bytes(uploads: &upload::Handle) -> watch::Receiver<Arc<BTreeMap<UploadId, u64>>> {
     let mut progress = uploads.progress();
     let (sender, receiver) = watch::channel(Arc::default());
-    tokio::spawn(async move {
+    spawn(async move {
         loop {
             let bytes = progress
                 .borrow_and_update()

@@ -24,8 +24,7 @@ use node_base::config;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::cluster::node_status::ArchiveReport;
 use protocol::id::{BlobHash, VideoId};
-use protocol::upload::FileState;
-use protocol::upload::Layout;
+use protocol::upload::{FileState, Layout};
 pub use service::{Options, run};
 use tokio::sync::Semaphore;
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use node_base::runtime::spawn;
 use protocol::cluster::bandwidth::Class;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -17,7 +18,7 @@ pub(super) struct Gate(mpsc::UnboundedSender<Request>);
 impl Gate {
     pub(super) fn start() -> Self {
         let (sender, requests) = mpsc::unbounded_channel();
-        tokio::spawn(run(requests));
+        spawn(run(requests));
         Self(sender)
     }
 

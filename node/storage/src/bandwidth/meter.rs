@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use node_base::runtime::spawn;
 use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::id::NodeId;
 use quinn::Connection;
@@ -83,7 +84,7 @@ impl Link {
             // Clone first, because a task ends if it counts too few clones.
             let tasks = [Direction::In, Direction::Out].map(|it| (meter.clone(), it));
             for (meter, direction) in tasks {
-                tokio::spawn(meter.measure(connection.clone(), direction));
+                spawn(meter.measure(connection.clone(), direction));
             }
         }
         meter

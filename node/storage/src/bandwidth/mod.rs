@@ -20,6 +20,7 @@ use std::time::Duration;
 use coordinator::raft;
 pub use deadline::timeout;
 pub use meter::{Meter, Meters};
+use node_base::runtime::spawn;
 use protocol::cluster::bandwidth::Request;
 pub use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::cluster::node_status::SiteTraffic;
@@ -74,8 +75,8 @@ impl Link {
             ..Inner::default()
         });
         inner.refresh();
-        tokio::spawn(follow(Arc::downgrade(&inner)));
-        tokio::spawn(probe(Arc::downgrade(&inner)));
+        spawn(follow(Arc::downgrade(&inner)));
+        spawn(probe(Arc::downgrade(&inner)));
         Self { inner }
     }
 

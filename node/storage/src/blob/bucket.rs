@@ -12,8 +12,7 @@ use futures::StreamExt;
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
 use protocol::time::Backoff;
-use protocol::upload::ChunkHash;
-use protocol::upload::FileState;
+use protocol::upload::{ChunkHash, FileState};
 use rustix::fs::{Advice, fadvise};
 
 use super::Fetcher;

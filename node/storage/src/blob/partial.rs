@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use protocol::blob::PART_BYTES;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
@@ -207,7 +207,7 @@ impl Fetcher {
     /// Deletes the parts some time after the last render.
     fn forget_later(&self, partial: Weak<Partial>) {
         let fetcher = self.clone();
-        tokio::spawn(async move {
+        spawn(async move {
             loop {
                 tokio::time::sleep(KEPT_FOR).await;
                 let mut partials = fetcher.partials().lock().await;

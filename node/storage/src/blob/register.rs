@@ -12,7 +12,7 @@ use catalog::library::video::Video;
 use catalog::placement::{Holding, Source};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
-use node_base::runtime::now;
+use node_base::runtime::{now, try_blocking};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -95,7 +95,7 @@ async fn register_once(
     let (replica, listed) = (catalog.clone(), store.clone());
     // Merged packs come first, because the sweep soon moves them aside.
     let list = move || recover_packs(&replica, &listed).and_then(|()| listed.list());
-    let held = match tokio::task::spawn_blocking(list).await {
+    let held = match try_blocking(list).await {
         Ok(Ok(held)) => held,
         Ok(Err(error)) => {
             warn!(%error, "cannot list the originals");
@@ -119,7 +119,7 @@ async fn register_once(
         // Verify the original and reset its age. From now on it belongs to this node, and is
         // removed with its videos.
         let check = move || Ok::<_, super::Error>(read.verify(&hash)? && read.renew(&hash).is_ok());
-        match tokio::task::spawn_blocking(check).await {
+        match try_blocking(check).await {
             Ok(Ok(true)) => {}
             Ok(Ok(false)) => {
                 error!(blob = %hash, "an original on this node's disk is damaged; check the disk");

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use coordinator::raft::Handle;
+use node_base::runtime::try_blocking;
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -87,12 +88,12 @@ async fn due(store: &Store, held: Vec<BlobHash>, now: SystemTime) -> BTreeSet<Bl
             .filter(|hash| age(hash).is_some_and(is_new))
             .collect()
     };
-    tokio::task::spawn_blocking(pick).await.unwrap_or_default()
+    try_blocking(pick).await.unwrap_or_default()
 }
 
 async fn list(store: &Store) -> Vec<BlobHash> {
     let store = store.clone();
-    match tokio::task::spawn_blocking(move || store.list()).await {
+    match try_blocking(move || store.list()).await {
         Ok(Ok(held)) => held,
         Ok(Err(error)) => {
             warn!(%error, "cannot list the originals");
@@ -117,7 +118,7 @@ fn is_due(hash: &BlobHash, from: Timestamp, until: Timestamp) -> bool {
 /// Verifies one original. [`repair`] repairs it if it is damaged.
 async fn check(store: &Store, hash: BlobHash) {
     let verify = store.clone();
-    match tokio::task::spawn_blocking(move || verify.verify(&hash)).await {
+    match try_blocking(move || verify.verify(&hash)).await {
         Ok(Ok(true)) => debug!(blob = %hash, "original is intact"),
         Ok(Ok(false)) => store.report_damage(&hash),
         Ok(Err(error)) => warn!(blob = %hash, %error, "cannot read an original"),
@@ -134,7 +135,7 @@ async fn backfill_chunk_hashes(store: &Store) {
             let size_bytes = blobs.size(&hash).unwrap_or_default();
             size_bytes > 0 && blobs.chunk_hashes(&hash, size_bytes).is_none()
         };
-        if !tokio::task::spawn_blocking(is_new).await.unwrap_or(false) || store.is_damaged(&hash) {
+        if !try_blocking(is_new).await.unwrap_or(false) || store.is_damaged(&hash) {
             continue;
         }
         let began = Instant::now();

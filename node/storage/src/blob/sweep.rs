@@ -8,7 +8,7 @@ use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::{Catalog, Effect};
 use coordinator::raft::Handle;
-use node_base::runtime::{blocking, now};
+use node_base::runtime::{blocking, now, try_blocking};
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::watch;
@@ -172,7 +172,7 @@ pub async fn run(
         let is_cache = catalog.has_no_replica();
         let (catalog, blobs, unknown_originals) =
             (catalog.clone(), blobs.clone(), unknown_originals.clone());
-        let sweep = tokio::task::spawn_blocking(move || {
+        let sweep = try_blocking(move || {
             let fate = |hash: &BlobHash| {
                 // A holder can fail during a long sweep, so get the reports for each file.
                 let (reports, at) = (statuses.borrow().clone(), now());

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use catalog::cluster::node::Node;
 use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use node_cluster::rpc;
 use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::peer_name;
@@ -431,7 +431,7 @@ impl Fetcher {
                 let verify = blocking(move || store.verify(&hash).ok());
                 let verification = verify.boxed().shared();
                 // Continues if the caller is dropped, so that the next request finds the result.
-                tokio::spawn(verification.clone());
+                spawn(verification.clone());
                 verification
             };
             verifications.entry(hash).or_insert_with(begin).clone()

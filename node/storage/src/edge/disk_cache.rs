@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
+use node_base::runtime::try_blocking;
 use quick_cache::sync::Cache;
 use quick_cache::{Lifecycle, OptionsBuilder, Weighter};
 use tokio::sync::Semaphore;
@@ -147,7 +148,7 @@ impl DiskCache {
         let name = name_of(key);
         self.inner.index.get(&name)?;
         let inner = Arc::clone(&self.inner);
-        let read = tokio::task::spawn_blocking(move || {
+        let read = try_blocking(move || {
             let path = inner.path(&name);
             match read(&path) {
                 Ok(Some(bytes)) => Some(bytes),

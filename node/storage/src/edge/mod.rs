@@ -24,7 +24,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use futures::stream::BoxStream;
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use tokio::sync::Semaphore;
@@ -375,7 +375,7 @@ impl Edge {
                 return;
             };
             let edge = self.clone();
-            tokio::spawn(async move {
+            spawn(async move {
                 if let Err(error) = edge.read(&next).await {
                     debug!(%error, key = next, "cannot prefetch a segment");
                 }
@@ -387,7 +387,7 @@ impl Edge {
 
 /// Starts a read that completes even if all its viewers disconnect.
 fn begin(edge: Edge, key: String) -> Read {
-    let task = tokio::spawn(async move {
+    let task = spawn(async move {
         let read = bandwidth::timeout(READ_DEADLINE, edge.fill(&key)).await;
         let read =
             read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())));

@@ -16,6 +16,7 @@ use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt as _;
 use node_base::config;
+use node_base::runtime::spawn;
 use rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -93,7 +94,7 @@ impl FakeStore {
             contents: Arc::new(Mutex::new(contents)),
         };
         let routes = Router::new().fallback(answer).with_state(store.clone());
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        spawn(async move { axum::serve(listener, routes).await });
         store
     }
 
@@ -118,7 +119,7 @@ impl FakeStore {
             acceptor: TlsAcceptor::from(Arc::new(config)),
         };
         let routes = Router::new().fallback(answer).with_state(store.clone());
-        tokio::spawn(async move { axum::serve(listener, routes).await });
+        spawn(async move { axum::serve(listener, routes).await });
         (store, made.cert.pem())
     }
 

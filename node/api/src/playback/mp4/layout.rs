@@ -13,7 +13,7 @@ use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::hls::concat::{Concat, StoredSegment};
 use media::hls::cut;
 use media::hls::manifest::OBJECT_MAX_BYTES;
-use node_base::runtime::{blocking, join};
+use node_base::runtime::{blocking, join, spawn};
 use node_storage::edge::{self, Edge};
 use protocol::id::BlobHash;
 use quick_cache::sync::{Cache, DefaultLifecycle};
@@ -88,7 +88,7 @@ impl Layout {
     /// after a timeout doesn't start again.
     pub(super) async fn of(api: &Api, source: Source) -> Result<Arc<Self>, Error> {
         let api = api.clone();
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             let (cache, key) = (&api.transient.mp4_layouts.cache, source.key());
             let build = Box::pin(Self::build(&api, &source));
             cache.get_or_insert_async(&key, build).await
@@ -159,9 +159,7 @@ impl Layout {
             let batch = self.file.batch(range.clone())?;
             range.start = batch.range.end;
             // A task completes its reads while the client pauses, so they don't time out.
-            Some(join(tokio::spawn(
-                Arc::clone(&self).load(edge.clone(), batch),
-            )))
+            Some(join(spawn(Arc::clone(&self).load(edge.clone(), batch))))
         });
         stream::iter(batches).buffered(BATCHES_AHEAD).boxed()
     }

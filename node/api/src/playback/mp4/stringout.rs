@@ -11,7 +11,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
-use node_base::runtime::join;
+use node_base::runtime::{join, spawn};
 use node_ingest::upload::generated::GeneratedFile;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
@@ -74,7 +74,7 @@ pub(crate) async fn save_stringout_as_video(
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
     // The task continues if the client disconnects.
-    let task = tokio::spawn(async move {
+    let task = spawn(async move {
         let layout = Layout::of(&api, Source::Timeline(rendered)).await?;
         let size_bytes = layout.size_bytes();
         let file = GeneratedFile {

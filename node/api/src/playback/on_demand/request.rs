@@ -9,6 +9,7 @@ use catalog::render::generation::Generation;
 use catalog::render::on_demand::{self, RequestSegment, Stream};
 use catalog::render::scheduler::on_demand_obstacle;
 use catalog::{Catalog, Command};
+use node_base::runtime::spawn;
 use node_storage::renditions::is_adopted;
 use protocol::id::VideoId;
 use protocol::job::Unit;
@@ -47,7 +48,7 @@ pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) 
         return;
     };
     let catalog = api.catalog.clone();
-    tokio::spawn(async move {
+    spawn(async move {
         if let Err(error) = catalog.propose(Caller::Node, command(request)).await {
             debug!(%video, %error, "a prefetch request was not stored");
         }

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::{Stream, StreamExt};
 use http_body_util::BodyStream;
 use media::checksum::{Algorithm, Hasher};
-use node_base::runtime::now;
+use node_base::runtime::{now, spawn};
 use node_ingest::upload::active_upload::ActiveUpload;
 use node_ingest::upload::session::Stage;
 use node_ingest::upload::shape::Shape;
@@ -252,8 +252,7 @@ pub(super) async fn receive(
     let shared = Arc::clone(live);
     // Write in a separate task: this handler is dropped when the connection closes, but the data
     // received so far must still become durable.
-    let task =
-        tokio::spawn(async move { writer::append_with(&shared, &ticket, append, body).await });
+    let task = spawn(async move { writer::append_with(&shared, &ticket, append, body).await });
     let reached = task
         .await
         .unwrap_or(Err(upload::Error::ShuttingDown))
