@@ -33,7 +33,7 @@ pub(crate) async fn create(
     caller: Caller,
     _: Local,
     Json(request): Json<CreateApiToken>,
-) -> Result<(StatusCode, axum::Json<NewApiToken>), Error> {
+) -> Result<(StatusCode, Json<NewApiToken>), Error> {
     let secret = new_secret()?;
     let create = AccessCommand::CreateToken(api_token::CreateApiToken {
         token: secret.hash(),
@@ -46,7 +46,7 @@ pub(crate) async fn create(
         token: secret.to_string(),
         name: request.name,
     };
-    Ok((StatusCode::CREATED, axum::Json(made)))
+    Ok((StatusCode::CREATED, Json(made)))
 }
 
 /// Restrict the access of an API token
@@ -91,7 +91,7 @@ pub(crate) async fn replace_secret(
     _: Local,
     Path(name): Path<String>,
     Json(request): Json<ReplaceSecret>,
-) -> Result<axum::Json<NewApiToken>, Error> {
+) -> Result<Json<NewApiToken>, Error> {
     if request.previous_valid_for_s > PREVIOUS_MAX_S {
         return Err(Error::bad_request(
             "bad_span",
@@ -107,7 +107,7 @@ pub(crate) async fn replace_secret(
     api.catalog
         .propose(caller, Command::Access(replace))
         .await?;
-    Ok(axum::Json(NewApiToken {
+    Ok(Json(NewApiToken {
         token: secret.to_string(),
         name,
     }))
@@ -116,10 +116,7 @@ pub(crate) async fn replace_secret(
 /// List API tokens with their usage
 #[utoipa::path(get, path = "/api/v1/api-tokens", tag = "access",
     responses((status = 200, body = Page<ApiToken>), (status = 403, body = Problem)))]
-pub(crate) async fn list(
-    State(api): State<Api>,
-    _: Local,
-) -> Result<axum::Json<Page<ApiToken>>, Error> {
+pub(crate) async fn list(State(api): State<Api>, _: Local) -> Result<Json<Page<ApiToken>>, Error> {
     let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
         let tokens = catalog.api_tokens().map(|token| ApiToken {
             name: token.name.clone(),
@@ -137,7 +134,7 @@ pub(crate) async fn list(
     });
     items.sort_by_cached_key(|token| (natural_key(&token.name), token.created_at));
     let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         items,
         next_cursor: None,
         total,

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use super::permissions::Access;
 use crate::error::{Blocked, Error};
 use crate::library::video;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 /// For this long after a download is logged, further range requests count as part of it.
@@ -99,7 +99,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     Query(list): Query<ListQuery>,
-) -> Result<axum::Json<Page<AuditEntry>>, Error> {
+) -> Result<Json<Page<AuditEntry>>, Error> {
     let ListQuery {
         project,
         video,
@@ -122,7 +122,7 @@ pub(crate) async fn list(
         None => Start::Before(cursor),
     };
     let found = page::read(&api.catalog, api.edge.origin(), &filter, start, limit).await?;
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         Page {
             items: found
                 .entries

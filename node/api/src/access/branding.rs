@@ -26,8 +26,8 @@ pub(crate) const CHANGE_MAX_BYTES: usize = 8 << 20;
 /// Get the studio's name and logo
 #[utoipa::path(get, path = "/api/v1/branding", tag = "shares",
     responses((status = 200, body = Branding)))]
-pub(crate) async fn branding(State(api): State<Api>) -> axum::Json<Branding> {
-    axum::Json(Branding {
+pub(crate) async fn branding(State(api): State<Api>) -> Json<Branding> {
+    Json(Branding {
         studio: api.catalog.read(studio),
         logo_url: api.catalog.read(logo_url),
     })
@@ -40,7 +40,7 @@ pub(crate) async fn set_branding(
     State(api): State<Api>,
     caller: Caller,
     Json(change): Json<BrandingChange>,
-) -> Result<axum::Json<Branding>, Error> {
+) -> Result<Json<Branding>, Error> {
     let set = AccessCommand::SetBranding(SetBranding {
         studio: change.studio.map(|name| name.trim().to_owned()),
         logo: change.logo.as_deref().map(decode_logo).transpose()?,

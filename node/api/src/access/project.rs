@@ -98,7 +98,7 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
 
 /// The response to a change, with the caller's role after it. The change may have removed that
 /// role, for example when an administrator seals a project.
-fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
+fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<Json<Project>, Error> {
     let found = api.catalog.read(|catalog| {
         let now = access
             .0
@@ -107,9 +107,7 @@ fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Proje
         let level = now.as_ref().unwrap_or(&access.0).level(id);
         Some(described(catalog, catalog.project(id)?, level))
     });
-    found
-        .map(axum::Json)
-        .ok_or_else(|| Error::project_not_found(id))
+    found.map(Json).ok_or_else(|| Error::project_not_found(id))
 }
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
@@ -120,7 +118,7 @@ async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), 
 /// List the projects that you can see, by name
 #[utoipa::path(get, path = "/api/v1/projects", tag = "projects",
     responses((status = 200, body = Page<Project>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Project>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<Project>> {
     let mut items: Vec<Project> = api.catalog.read(|catalog| {
         let projects = catalog.projects();
         projects
@@ -128,7 +126,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
             .collect()
     });
     items.sort_by_cached_key(|project| (natural_key(&project.name), project.created_at));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -144,12 +142,12 @@ pub(crate) async fn create(
     _: Local,
     access: Access,
     Json(new): Json<NewProject>,
-) -> Result<(StatusCode, axum::Json<Project>), Error> {
+) -> Result<(StatusCode, Json<Project>), Error> {
     let project = ProjectId::from_uuid(crate::server::idempotency_header::new_id());
     let name = new.name.trim().to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;
-    found(&api, &access, project).map(|project| (StatusCode::CREATED, axum::Json(project)))
+    found(&api, &access, project).map(|project| (StatusCode::CREATED, Json(project)))
 }
 
 /// Get a project with its members
@@ -160,8 +158,8 @@ pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Id(id): Id<ProjectId>,
-) -> Result<axum::Json<Project>, Error> {
-    found(&api, &access, id).map(axum::Json)
+) -> Result<Json<Project>, Error> {
+    found(&api, &access, id).map(Json)
 }
 
 /// Change a project
@@ -174,7 +172,7 @@ pub(crate) async fn change(
     access: Access,
     Id(project): Id<ProjectId>,
     Json(change): Json<ProjectChange>,
-) -> Result<axum::Json<Project>, Error> {
+) -> Result<Json<Project>, Error> {
     found(&api, &access, project)?;
     if change.pools.is_some() {
         require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
@@ -250,7 +248,7 @@ pub(crate) async fn add_member(
     Path((project, name)): Path<(ProjectId, String)>,
     Query(expected): Query<Expected>,
     Json(MemberLevel { level }): Json<MemberLevel>,
-) -> Result<axum::Json<Project>, Error> {
+) -> Result<Json<Project>, Error> {
     let level = Some(level);
     set_member(&api, caller, &access, project, &name, level, &expected).await?;
     changed(&api, &access, project)
@@ -333,10 +331,10 @@ pub(crate) async fn preview_move(
     access: Access,
     Id(to): Id<ProjectId>,
     Json(Moved { videos }): Json<Moved>,
-) -> Result<axum::Json<MovePreview>, Error> {
+) -> Result<Json<MovePreview>, Error> {
     check_move(&api, &access, &videos, to)?;
     let now = api.catalog.now();
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         let plan = catalog.plan_move(&videos, to);
         let (bins, links) = catalog.left_by(&plan, now);
         let videos = plan.videos.iter().filter_map(|id| catalog.video(*id));

@@ -48,12 +48,12 @@ async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), 
 /// List users by name
 #[utoipa::path(get, path = "/api/v1/people", tag = "people",
     responses((status = 200, body = Page<User>)))]
-pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<User>> {
+pub(crate) async fn list(State(api): State<Api>) -> Json<Page<User>> {
     let mut items: Vec<User> = api
         .catalog
         .read(|catalog| catalog.users().map(shown).collect());
     items.sort_by_cached_key(|user| natural_key(&user.name));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -68,7 +68,7 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<User>> {
 pub(crate) async fn of_video(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Page<User>>, Error> {
+) -> Result<Json<Page<User>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
         let mut users = catalog.users_in_project(video.project);
@@ -77,7 +77,7 @@ pub(crate) async fn of_video(
         Some(users.map(shown).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -95,7 +95,7 @@ pub(crate) async fn create(
     caller: Caller,
     _: Local,
     Json(new): Json<NewUser>,
-) -> Result<(StatusCode, axum::Json<Invitation>), Error> {
+) -> Result<(StatusCode, Json<Invitation>), Error> {
     let user = UserId::from_uuid(uuid::Uuid::now_v7());
     let (path, invitation) = link(&api)?;
     let create = UserCommand::CreateUser(CreateUser {
@@ -107,7 +107,7 @@ pub(crate) async fn create(
     });
     propose(&api, caller, create).await?;
     let invitation = invitation_response(&api, user, path, invitation.valid_until).await?;
-    Ok((StatusCode::CREATED, axum::Json(invitation)))
+    Ok((StatusCode::CREATED, Json(invitation)))
 }
 
 /// Creates an invitation link, and the record that the catalogue stores for it.
@@ -134,7 +134,7 @@ pub(crate) async fn invite(
     caller: Caller,
     _: Local,
     Id(user): Id<UserId>,
-) -> Result<axum::Json<Invitation>, Error> {
+) -> Result<Json<Invitation>, Error> {
     one(&api, user)?;
     let (path, invitation) = link(&api)?;
     propose(
@@ -144,7 +144,7 @@ pub(crate) async fn invite(
     )
     .await?;
     let invitation = invitation_response(&api, user, path, invitation.valid_until).await?;
-    Ok(axum::Json(invitation))
+    Ok(Json(invitation))
 }
 
 /// Builds the invitation response. Also emails the link if email is configured and the user's name
@@ -178,7 +178,7 @@ pub(crate) async fn change(
     _: Local,
     Id(user): Id<UserId>,
     Json(change): Json<UserChange>,
-) -> Result<axum::Json<User>, Error> {
+) -> Result<Json<User>, Error> {
     one(&api, user)?;
     let change = UserCommand::ChangeUser(ChangeUser {
         user,
@@ -188,7 +188,7 @@ pub(crate) async fn change(
         is_disabled: change.is_disabled,
     });
     propose(&api, caller, change).await?;
-    one(&api, user).map(axum::Json)
+    one(&api, user).map(Json)
 }
 
 /// Remove a user
@@ -221,13 +221,13 @@ fn shown_group(group: &catalog::access::users::Group) -> Group {
 /// List groups by name
 #[utoipa::path(get, path = "/api/v1/groups", tag = "people",
     responses((status = 200, body = Page<Group>)))]
-pub(crate) async fn groups(State(api): State<Api>) -> axum::Json<Page<Group>> {
+pub(crate) async fn groups(State(api): State<Api>) -> Json<Page<Group>> {
     let groups = api
         .catalog
         .read(|catalog| catalog.groups().map(shown_group).collect::<Vec<_>>());
     let mut items = groups;
     items.sort_by_cached_key(|group| natural_key(&group.name));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -242,10 +242,10 @@ pub(crate) async fn create_group(
     caller: Caller,
     _: Local,
     Json(content): Json<GroupContent>,
-) -> Result<(StatusCode, axum::Json<Group>), Error> {
+) -> Result<(StatusCode, Json<Group>), Error> {
     let id = GroupId::from_uuid(crate::server::idempotency_header::new_id());
     let group = put_group(&api, caller, id, content).await?;
-    Ok((StatusCode::CREATED, axum::Json(group)))
+    Ok((StatusCode::CREATED, Json(group)))
 }
 
 /// Replace the name and the members of a group
@@ -258,8 +258,8 @@ pub(crate) async fn change_group(
     _: Local,
     Id(id): Id<GroupId>,
     Json(content): Json<GroupContent>,
-) -> Result<axum::Json<Group>, Error> {
-    put_group(&api, caller, id, content).await.map(axum::Json)
+) -> Result<Json<Group>, Error> {
+    put_group(&api, caller, id, content).await.map(Json)
 }
 
 async fn put_group(

@@ -11,14 +11,15 @@ use protocol::http::problem::Problem;
 
 use super::format_level::require_level;
 use crate::error::Error;
+use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
 
 /// Get the cluster's certificate authority
 #[utoipa::path(get, path = "/api/v1/cluster/ca", tag = "nodes",
     responses((status = 200, body = CaStatus), (status = 403, body = Problem)))]
-pub(crate) async fn ca_status(State(api): State<Api>, _: Local) -> axum::Json<CaStatus> {
-    axum::Json(describe(&api))
+pub(crate) async fn ca_status(State(api): State<Api>, _: Local) -> Json<CaStatus> {
+    Json(describe(&api))
 }
 
 /// Rotate the cluster's certificate authority
@@ -31,11 +32,11 @@ pub(crate) async fn rotate_ca(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-) -> Result<axum::Json<CaStatus>, Error> {
+) -> Result<Json<CaStatus>, Error> {
     require_level(&api, FormatLevel::manages_ca, "Rotating the CA")?;
     let rotate = Command::Cluster(ClusterCommand::Ca(CaCommand::Rotate));
     api.catalog.propose(caller, rotate).await?;
-    Ok(axum::Json(describe(&api)))
+    Ok(Json(describe(&api)))
 }
 
 fn describe(api: &Api) -> CaStatus {

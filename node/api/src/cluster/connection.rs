@@ -17,6 +17,7 @@ use protocol::time::{Span, Timestamp};
 use serde::Serialize;
 
 use crate::access::permissions::Access;
+use crate::server::extract::Json;
 use crate::state::Api;
 use crate::view::DOWN_AFTER;
 
@@ -28,8 +29,8 @@ const TIME_ONLY_MAX: Span = Span::from_secs(12 * 3600);
 /// Unlike other routes, this one still responds after `access_until`.
 #[utoipa::path(get, path = "/api/v1/connection", tag = "nodes",
     responses((status = 200, body = Connection)))]
-pub(crate) async fn connection(State(api): State<Api>, access: Access) -> axum::Json<Connection> {
-    axum::Json(Snapshot::of(&api).shown(&access.0))
+pub(crate) async fn connection(State(api): State<Api>, access: Access) -> Json<Connection> {
+    Json(Snapshot::of(&api).shown(&access.0))
 }
 
 /// What a node can do for a client that reaches it.
@@ -54,7 +55,7 @@ pub(crate) async fn ping(State(api): State<Api>) -> Response {
         (header::CACHE_CONTROL, "no-store"),
     ];
     let headers = headers.map(|(name, value)| (name, HeaderValue::from_static(value)));
-    (headers, axum::Json(ping)).into_response()
+    (headers, Json(ping)).into_response()
 }
 
 /// The connection at one moment, before it is filtered for a client.

@@ -7,14 +7,15 @@ use protocol::http::cluster::{ClusterLevel, Obstacle};
 use protocol::http::problem::Problem;
 
 use crate::error::Error;
+use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
 
 /// Get the cluster's format level
 #[utoipa::path(get, path = "/api/v1/cluster/level", tag = "nodes",
     responses((status = 200, body = ClusterLevel)))]
-pub(crate) async fn level(State(api): State<Api>) -> axum::Json<ClusterLevel> {
-    axum::Json(describe(&api))
+pub(crate) async fn level(State(api): State<Api>) -> Json<ClusterLevel> {
+    Json(describe(&api))
 }
 
 /// Raise the cluster's format level
@@ -25,7 +26,7 @@ pub(crate) async fn level(State(api): State<Api>) -> axum::Json<ClusterLevel> {
 pub(crate) async fn raise_level(
     State(api): State<Api>,
     _: Local,
-) -> Result<axum::Json<ClusterLevel>, Error> {
+) -> Result<Json<ClusterLevel>, Error> {
     let next = api.catalog.level().next();
     if next > FormatLevel::NEWEST {
         return Err(Error::conflict(
@@ -34,7 +35,7 @@ pub(crate) async fn raise_level(
         ));
     }
     api.catalog.raise_level(next).await?;
-    Ok(axum::Json(describe(&api)))
+    Ok(Json(describe(&api)))
 }
 
 /// Fails if the cluster's format level doesn't have `rule`, which `action` needs.

@@ -21,12 +21,13 @@ use serde::Serialize;
 
 use super::connection;
 use super::node_urls::url_for_links;
+use crate::server::extract::Json;
 use crate::state::Api;
 
 /// Liveness check: succeeds whenever the process can respond. Storage problems don't fail it,
 /// because a restart would not fix them.
 pub(crate) async fn healthz() -> Response {
-    uncached((StatusCode::OK, axum::Json(Health { ok: true })))
+    uncached((StatusCode::OK, Json(Health { ok: true })))
 }
 
 #[derive(Debug, Serialize)]
@@ -68,7 +69,7 @@ pub(crate) async fn readyz(
         warnings: warnings(&api),
         page_url: url_for_links(&api, &headers),
     };
-    uncached((status, axum::Json(body)))
+    uncached((status, Json(body)))
 }
 
 /// The `/readyz` response until the node has loaded its catalogue.
@@ -79,7 +80,7 @@ pub(crate) fn starting() -> Response {
         warnings: Vec::new(),
         page_url: None,
     };
-    uncached((StatusCode::SERVICE_UNAVAILABLE, axum::Json(body)))
+    uncached((StatusCode::SERVICE_UNAVAILABLE, Json(body)))
 }
 
 /// Reasons why this node is not ready, as full sentences; empty if it is ready.

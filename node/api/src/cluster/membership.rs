@@ -57,7 +57,7 @@ pub(crate) async fn create_token(
     caller: Caller,
     _: Local,
     Json(request): Json<CreateToken>,
-) -> Result<axum::Json<JoinToken>, Error> {
+) -> Result<Json<JoinToken>, Error> {
     let role = role(&request.role)?;
     if !(1..=TOKEN_MAX).contains(&request.valid_for_s) {
         return Err(Error::bad_request(
@@ -79,7 +79,7 @@ pub(crate) async fn create_token(
     api.catalog
         .propose(caller, Command::Cluster(create))
         .await?;
-    Ok(axum::Json(JoinToken {
+    Ok(Json(JoinToken {
         token: token.to_string(),
         role: role.as_str().to_owned(),
         expires_at: token.expires_at,
@@ -108,10 +108,7 @@ pub(super) fn new_token(api: &Api, expires_at: Timestamp) -> Result<Token, Error
 /// List unused join tokens
 #[utoipa::path(get, path = "/api/v1/tokens", tag = "nodes",
     responses((status = 200, body = Page<UnusedJoinToken>), (status = 403, body = Problem)))]
-pub(crate) async fn list_tokens(
-    State(api): State<Api>,
-    _: Local,
-) -> axum::Json<Page<UnusedJoinToken>> {
+pub(crate) async fn list_tokens(State(api): State<Api>, _: Local) -> Json<Page<UnusedJoinToken>> {
     let (now, time_of_day) = (api.catalog.now(), api.catalog.time_of_day());
     let mut items: Vec<_> = api.catalog.read(|catalog| {
         let shown = |token: &membership::Token| UnusedJoinToken {
@@ -123,7 +120,7 @@ pub(crate) async fn list_tokens(
         unused_tokens(catalog, now).map(shown).collect()
     });
     items.sort_by_key(|token| token.expires_at);
-    axum::Json(Page::of_all(items))
+    Json(Page::of_all(items))
 }
 
 /// Revoke an unused join token
@@ -194,7 +191,7 @@ pub(crate) async fn apply_file(
     caller: Caller,
     _: Local,
     Json(file): Json<Apply>,
-) -> Result<axum::Json<Applied>, Error> {
+) -> Result<Json<Applied>, Error> {
     if file.nodes.len() > MACHINES_MAX {
         return Err(Error::bad_request(
             "too_many_nodes",
@@ -220,7 +217,7 @@ pub(crate) async fn apply_file(
     let (roles, about_nodes) = plan(&api.catalog, &desired).await?;
     let mut sentences = settings::apply_with(&api.catalog, caller, &shared, roles).await?;
     sentences.extend(about_nodes);
-    Ok(axum::Json(Applied {
+    Ok(Json(Applied {
         sentences,
         compared_settings: true,
         started_with: settings::started_with(&api.catalog, &api.live.vitals),
@@ -312,12 +309,12 @@ pub(crate) async fn drain(
     access: Access,
     Path(name): Path<String>,
     Json(request): Json<Drain>,
-) -> Result<axum::Json<Node>, Error> {
+) -> Result<Json<Node>, Error> {
     let node = find(&api, &name)?;
     let draining = request.draining;
     let drain = ClusterCommand::DrainNode(DrainNode { node, draining });
     api.catalog.propose(caller, Command::Cluster(drain)).await?;
-    super::node::shown(&api, &access, &name).map(axum::Json)
+    super::node::shown(&api, &access, &name).map(Json)
 }
 
 /// Restart a node with the installed binary

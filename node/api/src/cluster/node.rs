@@ -12,6 +12,7 @@ use protocol::id::{NodeId, ProjectId};
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::server::extract::Json;
 use crate::state::Api;
 use crate::view::{self, Observer};
 
@@ -20,13 +21,13 @@ use crate::view::{self, Observer};
 /// Pool workers are listed by `GET /pools/{name}/workers` instead.
 #[utoipa::path(get, path = "/api/v1/nodes", tag = "nodes",
     responses((status = 200, body = Page<Node>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Node>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<Node>> {
     let names = FileNames::of(&api);
     let items: Vec<Node> = all(&api)
         .into_iter()
         .map(|node| names.shown(node, &access.0))
         .collect();
-    axum::Json(Page::of_all(items))
+    Json(Page::of_all(items))
 }
 
 /// Get a node or a pool worker
@@ -37,8 +38,8 @@ pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Path(name): Path<String>,
-) -> Result<axum::Json<Node>, Error> {
-    shown(&api, &access, &name).map(axum::Json)
+) -> Result<Json<Node>, Error> {
+    shown(&api, &access, &name).map(Json)
 }
 
 /// File names in this node's status. Each account only sees those in its own projects.

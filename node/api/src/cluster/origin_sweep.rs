@@ -37,7 +37,7 @@ pub(crate) async fn begin(
     State(api): State<Api>,
     _: Local,
     Json(request): Json<BeginSweep>,
-) -> Result<(StatusCode, axum::Json<Sweeps>), Error> {
+) -> Result<(StatusCode, Json<Sweeps>), Error> {
     let options = Options {
         grace: api.sweeping.grace,
         dry_run: request.dry_run,
@@ -53,17 +53,14 @@ pub(crate) async fn begin(
             "A sweep is already running. Check its progress with a GET request, and wait for it to finish before starting another.",
         ));
     }
-    Ok((StatusCode::ACCEPTED, axum::Json(shown(sweeper))))
+    Ok((StatusCode::ACCEPTED, Json(shown(sweeper))))
 }
 
 /// Get the progress and results of this node's sweeps
 #[utoipa::path(get, path = "/api/v1/origin/sweep", operation_id = "look", tag = "nodes",
     responses((status = 200, body = Sweeps), (status = 403, body = Problem)))]
-pub(crate) async fn progress(
-    State(api): State<Api>,
-    _: Local,
-) -> Result<axum::Json<Sweeps>, Error> {
-    Ok(axum::Json(shown(&api.sweeping.sweeper)))
+pub(crate) async fn progress(State(api): State<Api>, _: Local) -> Result<Json<Sweeps>, Error> {
+    Ok(Json(shown(&api.sweeping.sweeper)))
 }
 
 fn shown(sweeper: &Sweeper) -> Sweeps {

@@ -33,10 +33,10 @@ const VALID_MAX_DAYS: u64 = 3650;
 /// List worker pools with their demand
 #[utoipa::path(get, path = "/api/v1/pools", tag = "pools",
     responses((status = 200, body = Page<Pool>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Pool>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<Pool>> {
     let pools = all(&api).into_iter();
     let items = pools.map(|pool| view::visible_pool(pool, &access.0));
-    axum::Json(Page::of_all(items.collect()))
+    Json(Page::of_all(items.collect()))
 }
 
 /// Get a worker pool with its demand
@@ -49,8 +49,8 @@ pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Path(name): Path<String>,
-) -> Result<axum::Json<Pool>, Error> {
-    shown(&api, &access, &name).map(axum::Json)
+) -> Result<Json<Pool>, Error> {
+    shown(&api, &access, &name).map(Json)
 }
 
 /// List the workers of a pool
@@ -60,13 +60,13 @@ pub(crate) async fn one(
 pub(crate) async fn workers(
     State(api): State<Api>,
     Path(name): Path<String>,
-) -> Result<axum::Json<Page<Node>>, Error> {
+) -> Result<Json<Page<Node>>, Error> {
     find(&api, &name)?;
     let workers = node::matching(&api, |catalog, node| {
         let worker = catalog.pool_worker(node.id);
         worker.is_some_and(|worker| worker.pool == name)
     });
-    Ok(axum::Json(Page::of_all(workers)))
+    Ok(Json(Page::of_all(workers)))
 }
 
 /// Change a worker pool
@@ -80,13 +80,13 @@ pub(crate) async fn change(
     access: Access,
     Path(name): Path<String>,
     Json(request): Json<ChangePool>,
-) -> Result<axum::Json<Pool>, Error> {
+) -> Result<Json<Pool>, Error> {
     find(&api, &name)?;
     let change = api
         .catalog
         .read(|catalog| checked(catalog, &access, &name, request))?;
     propose(&api, caller, PoolCommand::ChangePool(change)).await?;
-    shown(&api, &access, &name).map(axum::Json)
+    shown(&api, &access, &name).map(Json)
 }
 
 /// Remove a worker pool with its tokens and workers
@@ -117,7 +117,7 @@ pub(crate) async fn create_token(
     access: Access,
     Path(name): Path<String>,
     Json(request): Json<CreatePoolToken>,
-) -> Result<(StatusCode, axum::Json<NewPoolToken>), Error> {
+) -> Result<(StatusCode, Json<NewPoolToken>), Error> {
     require_level(&api, FormatLevel::has_pools, "A worker pool")?;
     let valid_for = request.valid_for_s.map(lifetime).transpose()?;
     // A lagging replica might not know that the pool exists.
@@ -154,7 +154,7 @@ pub(crate) async fn create_token(
         pool: name,
         expires_at,
     };
-    Ok((StatusCode::CREATED, axum::Json(made)))
+    Ok((StatusCode::CREATED, Json(made)))
 }
 
 /// Revoke a pool token and remove the workers that joined with it

@@ -15,6 +15,7 @@ use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
 use super::connection::is_online;
+use crate::server::extract::Json;
 use crate::state::Api;
 
 /// List the sites and the state of their links
@@ -23,11 +24,11 @@ use crate::state::Api;
 /// are 0 below format level 3.
 #[utoipa::path(get, path = "/api/v1/sites", tag = "nodes",
     responses((status = 200, body = Page<Site>)))]
-pub(crate) async fn list_sites(State(api): State<Api>) -> axum::Json<Page<Site>> {
+pub(crate) async fn list_sites(State(api): State<Api>) -> Json<Page<Site>> {
     let reports = Table::clone(&api.live.vitals.borrow());
     let (me, now) = (api.catalog.node(), now());
     let sites = api.catalog.read(|catalog| all(catalog, &reports, me, now));
-    axum::Json(Page::of_all(sites))
+    Json(Page::of_all(sites))
 }
 
 fn all(catalog: &Catalog, reports: &Table, me: NodeId, now: Timestamp) -> Vec<Site> {

@@ -47,7 +47,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     Query(query): Query<ListQuery>,
-) -> axum::Json<Page<SyncedAudio>> {
+) -> Json<Page<SyncedAudio>> {
     api.catalog.read(|catalog| {
         let all: Box<dyn Iterator<Item = &pairs::SyncedAudio>> = match query.video {
             Some(video) => Box::new(catalog.audio_matches_of(video)),
@@ -72,7 +72,7 @@ pub(crate) async fn list(
             .collect();
         found.sort_by_key(|pair| std::cmp::Reverse(pair.video));
         let shown = found.iter().take(LISTED_MAX);
-        axum::Json(Page {
+        Json(Page {
             total: found.len() as u64,
             items: shown.filter_map(|pair| shown_pair(catalog, pair)).collect(),
             next_cursor: None,
@@ -94,7 +94,7 @@ pub(crate) async fn choose(
     Path((video, recording)): Path<(VideoId, VideoId)>,
     Query(expected): Query<Expected>,
     Json(choice): Json<AudioChoice>,
-) -> Result<axum::Json<SyncedAudio>, Error> {
+) -> Result<Json<SyncedAudio>, Error> {
     let is_used = choice.is_used.unwrap_or(true);
     let choice = DecideAudioMatch {
         video,
@@ -108,7 +108,7 @@ pub(crate) async fn choose(
         shown_pair(catalog, pair)
     });
     shown
-        .map(axum::Json)
+        .map(Json)
         .ok_or_else(|| Error::video_not_found(recording))
 }
 

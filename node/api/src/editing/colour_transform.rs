@@ -37,7 +37,7 @@ pub(crate) async fn set_colour_transform(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(change): Json<ColourTransformChange>,
-) -> Result<axum::Json<Option<body::ColourTransform>>, Error> {
+) -> Result<Json<Option<body::ColourTransform>>, Error> {
     let transform = change.colour_transform.as_deref().map(read).transpose()?;
     let of = api.catalog.read(|catalog| {
         let found = catalog.video(video);
@@ -59,7 +59,7 @@ pub(crate) async fn set_colour_transform(
     let shown = api
         .catalog
         .read(|catalog| shown(catalog, catalog.video(video)?));
-    Ok(axum::Json(shown))
+    Ok(Json(shown))
 }
 
 fn read(text: &str) -> Result<ColourTransform, Error> {

@@ -37,9 +37,9 @@ pub(crate) async fn set_grade(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(grade): Json<Cdl>,
-) -> Result<axum::Json<Option<Cdl>>, Error> {
+) -> Result<Json<Option<Cdl>>, Error> {
     let grade = grade.checked().map_err(|error| unusable("grade", &error))?;
-    set(&api, caller, video, grade).await.map(axum::Json)
+    set(&api, caller, video, grade).await.map(Json)
 }
 
 /// Remove the grade of a video
@@ -81,7 +81,7 @@ pub(crate) async fn import_grade(
     Id(video): Id<VideoId>,
     Query(query): Query<ImportQuery>,
     body: Bytes,
-) -> Result<axum::Json<Option<Cdl>>, Error> {
+) -> Result<Json<Option<Cdl>>, Error> {
     let is_dry_run = query.dry_run;
     let (stem, _) = stem_and_grade(&api, video)?;
     let own = api
@@ -92,9 +92,9 @@ pub(crate) async fn import_grade(
     let grade = blocking(select).await;
     let grade = grade.map_err(|error| unusable("file", &error))?;
     if is_dry_run {
-        return Ok(axum::Json(Some(grade).filter(|it| *it != Cdl::IDENTITY)));
+        return Ok(Json(Some(grade).filter(|it| *it != Cdl::IDENTITY)));
     }
-    set(&api, caller, video, grade).await.map(axum::Json)
+    set(&api, caller, video, grade).await.map(Json)
 }
 
 #[derive(Debug, Clone, Copy, Default, Deserialize, utoipa::ToSchema)]

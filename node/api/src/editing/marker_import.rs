@@ -19,7 +19,7 @@ use serde::Deserialize;
 use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
-use crate::server::extract::{Id, Query};
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
@@ -56,7 +56,7 @@ pub(crate) async fn import(
     Id(id): Id<VideoId>,
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
-) -> Result<axum::Json<MarkerList>, Error> {
+) -> Result<Json<MarkerList>, Error> {
     let refused = |error: markers::Error| {
         let detail = format!("The marker file could not be imported: {error}.");
         Error::bad_request("bad_marker_list", detail)
@@ -134,7 +134,7 @@ pub(crate) async fn import(
     if !how.dry_run {
         api.catalog.propose(caller, Command::Add(commands)).await?;
     }
-    Ok(axum::Json(MarkerList {
+    Ok(Json(MarkerList {
         new_markers,
         start: placed.start.map(|start| start.to_string()),
         warnings: warning.into_iter().collect(),

@@ -44,11 +44,11 @@ pub(crate) struct PresetQuery {
 pub(crate) async fn list(
     State(api): State<Api>,
     Query(query): Query<PresetQuery>,
-) -> axum::Json<Presets> {
+) -> Json<Presets> {
     let mut items = all(&api).items;
     items.retain(|preset| query.all_codecs || preset.codec != EditCodec::H264);
     let total = items.len() as u64;
-    axum::Json(Presets { items, total })
+    Json(Presets { items, total })
 }
 
 pub(crate) fn all(api: &Api) -> Presets {
@@ -76,7 +76,7 @@ pub(crate) async fn save(
     caller: Caller,
     Id(name): Id<String>,
     Json(change): Json<PresetChange>,
-) -> Result<axum::Json<Preset>, Error> {
+) -> Result<Json<Preset>, Error> {
     let lut = match &change.lut {
         Some(text) => Some(lut_hash(text)?),
         None => None,
@@ -131,7 +131,7 @@ pub(crate) async fn save(
         saved.map(|saved| shown(catalog, &saved))
     });
     let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
-    Ok(axum::Json(saved))
+    Ok(Json(saved))
 }
 
 fn logo_file(base64: &str) -> Result<Vec<u8>, Error> {
@@ -181,13 +181,13 @@ pub(crate) struct LutUploadQuery {
 /// List the LUTs that presets can apply
 #[utoipa::path(get, path = "/api/v1/luts", tag = "presets",
     responses((status = 200, body = Vec<Lut>)))]
-pub(crate) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
+pub(crate) async fn luts(State(api): State<Api>) -> Json<Vec<Lut>> {
     let mut luts: Vec<Lut> = api.catalog.read(|catalog| {
         let luts = catalog.luts();
         luts.filter_map(|(hash, _)| known(catalog, *hash)).collect()
     });
     luts.sort_by(|one, other| protocol::natural_cmp(&one.name, &other.name));
-    axum::Json(luts)
+    Json(luts)
 }
 
 /// Upload a LUT
@@ -204,7 +204,7 @@ pub(crate) async fn add_lut(
     access: Access,
     Query(named): Query<LutUploadQuery>,
     body: axum::body::Bytes,
-) -> Result<(StatusCode, axum::Json<Lut>), Error> {
+) -> Result<(StatusCode, Json<Lut>), Error> {
     if !api
         .catalog
         .read(|catalog| catalog.edits_any_project(&access.0))
@@ -251,7 +251,7 @@ pub(crate) async fn add_lut(
             answer.warnings.push(text.to_owned());
         }
     });
-    Ok((StatusCode::CREATED, axum::Json(answer)))
+    Ok((StatusCode::CREATED, Json(answer)))
 }
 
 /// All projects share the names of LUTs, so an editor must not change what one refers to.
@@ -283,7 +283,7 @@ pub(crate) async fn rename_lut(
     caller: Caller,
     Id(hash): Id<String>,
     Json(change): Json<LutChange>,
-) -> Result<axum::Json<Lut>, Error> {
+) -> Result<Json<Lut>, Error> {
     require_level(
         &api,
         FormatLevel::lets_editors_upload_luts,
@@ -293,9 +293,7 @@ pub(crate) async fn rename_lut(
     let command = Command::Proxy(ProxyCommand::RenameLut { lut, name });
     api.catalog.propose(caller, command).await?;
     let renamed = api.catalog.read(|catalog| known(catalog, lut));
-    Ok(axum::Json(
-        renamed.ok_or_else(|| Error::lut_not_found(&hash))?,
-    ))
+    Ok(Json(renamed.ok_or_else(|| Error::lut_not_found(&hash))?))
 }
 
 /// Delete a LUT that no preset uses

@@ -50,7 +50,7 @@ pub(crate) async fn make(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewProxy>,
-) -> Result<(StatusCode, axum::Json<Proxy>), Error> {
+) -> Result<(StatusCode, Json<Proxy>), Error> {
     let known = api.catalog.read(|catalog| {
         let record = catalog
             .video(video)
@@ -75,7 +75,7 @@ pub(crate) async fn make(
     })?;
     let (known, preset) = known;
     if let Some(known) = known {
-        return shown(&api, known).map(|proxy| (StatusCode::OK, axum::Json(proxy)));
+        return shown(&api, known).map(|proxy| (StatusCode::OK, Json(proxy)));
     }
     let id = ProxyId::from_uuid(new_id());
     let command = Command::Proxy(ProxyCommand::Create(CreateProxy {
@@ -84,7 +84,7 @@ pub(crate) async fn make(
         preset,
     }));
     api.catalog.propose(caller, command).await?;
-    shown(&api, id).map(|proxy| (StatusCode::CREATED, axum::Json(proxy)))
+    shown(&api, id).map(|proxy| (StatusCode::CREATED, Json(proxy)))
 }
 
 /// Finds the preset called `name`. Without a name, falls back to the project's preset and then to
@@ -108,8 +108,8 @@ pub(crate) fn preset(
 pub(crate) async fn list(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Proxies>, Error> {
-    of_video(&api, video).map(axum::Json)
+) -> Result<Json<Proxies>, Error> {
+    of_video(&api, video).map(Json)
 }
 
 pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Proxies, Error> {
@@ -139,7 +139,7 @@ pub(crate) async fn one(
     Query(wait): Query<Wait>,
 ) -> Result<Held<Proxy>, Error> {
     let hold = wait.hold(&api, wait::Subject::Proxy(id))?;
-    Ok((hold, axum::Json(shown(&api, id)?)))
+    Ok((hold, Json(shown(&api, id)?)))
 }
 
 /// Delete an edit proxy and its file
@@ -187,7 +187,7 @@ pub(crate) async fn download(
 pub(crate) async fn report(
     State(api): State<Api>,
     Id(id): Id<ProxyId>,
-) -> Result<axum::Json<Report>, Error> {
+) -> Result<Json<Report>, Error> {
     let made = RenderedProxy::of(&api, id).await?;
     let pair = relink::Pair {
         original: &made.original,
@@ -200,7 +200,7 @@ pub(crate) async fn report(
     } else {
         relink::rules(&pair)
     };
-    Ok(axum::Json(Report {
+    Ok(Json(Report {
         proxy_id: id,
         editors: relink::editors(&rules),
         rules,

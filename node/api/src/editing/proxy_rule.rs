@@ -67,14 +67,10 @@ fn known(catalog: &Catalog, access: &Access, id: RuleId) -> Result<Rule, Error> 
     rule.cloned().ok_or_else(|| Error::rule_not_found(id))
 }
 
-fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, Error> {
+fn one(api: &Api, access: &Access, id: RuleId) -> Result<Json<ProxyRule>, Error> {
     api.catalog.read(|catalog| {
         let rule = known(catalog, access, id)?;
-        Ok(axum::Json(shown(
-            catalog,
-            &rule,
-            &catalog.proxy_counts_by_rule(),
-        )))
+        Ok(Json(shown(catalog, &rule, &catalog.proxy_counts_by_rule())))
     })
 }
 
@@ -110,14 +106,14 @@ async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), 
 /// List edit proxy rules by name
 #[utoipa::path(get, path = "/api/v1/rules", tag = "rules",
     responses((status = 200, body = Page<ProxyRule>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ProxyRule>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<ProxyRule>> {
     let mut items: Vec<ProxyRule> = api.catalog.read(|catalog| {
         let made = catalog.proxy_counts_by_rule();
         let seen = catalog.rules().filter(|rule| sees(&access, rule.project));
         seen.map(|rule| shown(catalog, rule, &made)).collect()
     });
     items.sort_by_cached_key(|rule| protocol::name::natural_key(&rule.name));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -134,7 +130,7 @@ pub(crate) async fn create(
     caller: Caller,
     access: Access,
     Json(new): Json<NewProxyRule>,
-) -> Result<(StatusCode, axum::Json<ProxyRule>), Error> {
+) -> Result<(StatusCode, Json<ProxyRule>), Error> {
     let preset = api.catalog.read(|catalog| {
         let preset = preset_of(catalog, &access, &new)?;
         check_filter(catalog, &new).map(|()| preset)
@@ -161,7 +157,7 @@ pub(crate) async fn estimate(
     State(api): State<Api>,
     access: Access,
     Json(new): Json<NewProxyRule>,
-) -> Result<axum::Json<ProxyRuleEstimate>, Error> {
+) -> Result<Json<ProxyRuleEstimate>, Error> {
     api.catalog.read(|catalog| {
         let preset = preset_of(catalog, &access, &new)?;
         let rule = RuleSelector {
@@ -171,7 +167,7 @@ pub(crate) async fn estimate(
         };
         let all = catalog.forecast(&rule, &preset);
         let all = all.map_err(|error| Error::bad_request("bad_filter", error.to_string()))?;
-        Ok(axum::Json(ProxyRuleEstimate {
+        Ok(Json(ProxyRuleEstimate {
             proxies: all.proxies,
             duration_ms: all.duration_ms,
             size_bytes: all.size_bytes,
@@ -191,7 +187,7 @@ pub(crate) async fn change(
     access: Access,
     Id(id): Id<RuleId>,
     Json(change): Json<ProxyRuleChange>,
-) -> Result<axum::Json<ProxyRule>, Error> {
+) -> Result<Json<ProxyRule>, Error> {
     let put = api.catalog.read(|catalog| {
         let rule = known(catalog, &access, id)?;
         let has_new_filter = change.filter.is_some();

@@ -39,7 +39,7 @@ pub(crate) async fn mark(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewClip>,
-) -> Result<(StatusCode, axum::Json<Clip>), Error> {
+) -> Result<(StatusCode, Json<Clip>), Error> {
     let source = Source::of(&api, video)?;
     let start = source.point(
         Point::In,
@@ -78,7 +78,7 @@ pub(crate) async fn mark(
         commands.push(Command::RenderClip { clip: id });
     }
     api.catalog.propose_all(caller, commands).await?;
-    shown(&api, id).map(|clip| (StatusCode::CREATED, axum::Json(clip)))
+    shown(&api, id).map(|clip| (StatusCode::CREATED, Json(clip)))
 }
 
 /// Get a subclip
@@ -93,7 +93,7 @@ pub(crate) async fn one(
     Query(wait): Query<Wait>,
 ) -> Result<Held<Clip>, Error> {
     let hold = wait.hold(&api, wait::Subject::Clip(id))?;
-    Ok((hold, axum::Json(shown(&api, id)?)))
+    Ok((hold, Json(shown(&api, id)?)))
 }
 
 /// Change a subclip
@@ -108,7 +108,7 @@ pub(crate) async fn change(
     Id(id): Id<ClipId>,
     Query(expected): Query<Expected>,
     Json(change): Json<ClipChange>,
-) -> Result<axum::Json<Clip>, Error> {
+) -> Result<Json<Clip>, Error> {
     let (video, old) = api.catalog.read(|catalog| {
         let clip = catalog.clip(id).ok_or_else(|| Error::clip_not_found(id))?;
         Ok::<_, Error>((clip.video, clip.frames))
@@ -141,7 +141,7 @@ pub(crate) async fn change(
     });
     let guarded = expected.guard([Subject::Frames(id)], [command]);
     api.catalog.propose_all(caller, guarded).await?;
-    shown(&api, id).map(axum::Json)
+    shown(&api, id).map(Json)
 }
 
 /// Move a subclip to the trash, and delete its rendered file
@@ -171,7 +171,7 @@ pub(crate) async fn render(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<ClipId>,
-) -> Result<(StatusCode, axum::Json<Clip>), Error> {
+) -> Result<(StatusCode, Json<Clip>), Error> {
     let (video, mode) = api.catalog.read(|catalog| {
         let clip = catalog.clip(id).ok_or_else(|| Error::clip_not_found(id))?;
         Ok::<_, Error>((clip.video, clip.mode))
@@ -180,7 +180,7 @@ pub(crate) async fn render(
     api.catalog
         .propose(caller, Command::RenderClip { clip: id })
         .await?;
-    shown(&api, id).map(|clip| (StatusCode::ACCEPTED, axum::Json(clip)))
+    shown(&api, id).map(|clip| (StatusCode::ACCEPTED, Json(clip)))
 }
 
 /// Download a rendered subclip

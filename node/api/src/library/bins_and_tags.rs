@@ -38,8 +38,8 @@ const NAMES_MAX: usize = 200;
 /// List the values that the library can be filtered by
 #[utoipa::path(get, path = "/api/v1/facets", tag = "review",
     responses((status = 200, body = Facets)))]
-pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json<Facets> {
-    axum::Json(api.catalog.read(|catalog| {
+pub(crate) async fn facets(State(api): State<Api>, access: Access) -> Json<Facets> {
+    Json(api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let tags = by_name(catalog.tags(&scope)).map(|(name, videos)| Tag {
             name: name.to_owned(),
@@ -153,16 +153,16 @@ pub(super) fn skip_hidden(
     Ok(if skipped.is_empty() {
         StatusCode::NO_CONTENT.into_response()
     } else {
-        axum::Json(SkippedVideos { skipped }).into_response()
+        Json(SkippedVideos { skipped }).into_response()
     })
 }
 
 /// List bins
 #[utoipa::path(get, path = "/api/v1/bins", tag = "review",
     responses((status = 200, body = Page<Bin>)))]
-pub(crate) async fn bins(State(api): State<Api>, access: Access) -> axum::Json<Page<Bin>> {
-    let axum::Json(facets) = facets(State(api), access).await;
-    axum::Json(Page {
+pub(crate) async fn bins(State(api): State<Api>, access: Access) -> Json<Page<Bin>> {
+    let Json(facets) = facets(State(api), access).await;
+    Json(Page {
         total: facets.bins.len() as u64,
         items: facets.bins,
         next_cursor: None,
@@ -177,7 +177,7 @@ pub(crate) async fn create_bin(
     caller: Caller,
     access: Access,
     Json(request): Json<BinName>,
-) -> Result<(StatusCode, axum::Json<Bin>), Error> {
+) -> Result<(StatusCode, Json<Bin>), Error> {
     let bin = BinId::from_uuid(new_id());
     let name = request.name.trim().to_owned();
     let project = match request.parent {
@@ -195,7 +195,7 @@ pub(crate) async fn create_bin(
         parent: request.parent,
     });
     propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
-    shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
+    shown(&api, bin).map(|bin| (StatusCode::CREATED, Json(bin)))
 }
 
 /// Rename a bin
@@ -207,7 +207,7 @@ pub(crate) async fn rename_bin(
     caller: Caller,
     Id(bin): Id<BinId>,
     Json(request): Json<BinName>,
-) -> Result<axum::Json<Bin>, Error> {
+) -> Result<Json<Bin>, Error> {
     let known = shown(&api, bin)?;
     let name = request.name.trim().to_owned();
     check_bin_name(&api, &name, Some(bin), BinLocation::of(&known))?;
@@ -217,7 +217,7 @@ pub(crate) async fn rename_bin(
         ReviewCommand::RenameBin(RenameBin { bin, name }),
     )
     .await?;
-    shown(&api, bin).map(axum::Json)
+    shown(&api, bin).map(Json)
 }
 
 /// Move a bin into another bin
@@ -233,7 +233,7 @@ pub(crate) async fn move_bin(
     Id(bin): Id<BinId>,
     Query(expected): Query<Expected>,
     Json(BinParent { parent }): Json<BinParent>,
-) -> Result<axum::Json<Bin>, Error> {
+) -> Result<Json<Bin>, Error> {
     let known = shown(&api, bin)?;
     if let Some(parent) = parent {
         outer(&api, &access, parent)?;
@@ -246,7 +246,7 @@ pub(crate) async fn move_bin(
     let moved = ReviewCommand::MoveBin(MoveBin { bin, parent });
     let guarded = expected.guard([Subject::Parent(bin)], [Command::Review(moved)]);
     api.catalog.propose_all(caller, guarded).await?;
-    shown(&api, bin).map(axum::Json)
+    shown(&api, bin).map(Json)
 }
 
 /// Delete a bin
@@ -274,7 +274,7 @@ pub(crate) async fn order_clips(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(request): Json<ClipOrder>,
-) -> Result<axum::Json<Page<Clip>>, Error> {
+) -> Result<Json<Page<Clip>>, Error> {
     let known = api.catalog.read(|catalog| catalog.video(video).is_some());
     if !known {
         return Err(Error::video_not_found(video));
@@ -293,7 +293,7 @@ pub(crate) async fn order_clips(
             .map(|clip| view::clip(catalog, &figures, clip))
             .collect()
     });
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,

@@ -20,7 +20,7 @@ use serde::Deserialize;
 use crate::access::permissions::{Access, check_synced};
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -56,7 +56,7 @@ pub(crate) async fn import_fields(
     access: Access,
     Query(query): Query<FieldImportQuery>,
     body: axum::body::Bytes,
-) -> Result<axum::Json<FieldImport>, Error> {
+) -> Result<Json<FieldImport>, Error> {
     let project = query.project;
     if project.is_some() {
         access.project(&api.catalog, project)?;
@@ -86,7 +86,7 @@ pub(crate) async fn import_fields(
         Error::bad_request("bad_field_list", detail)
     })?;
     if query.dry_run {
-        return Ok(axum::Json(report));
+        return Ok(Json(report));
     }
     require_level(&api, FormatLevel::has_transactions, "Importing fields")?;
     check_limits(&report)?;
@@ -97,7 +97,7 @@ pub(crate) async fn import_fields(
         .map(|(video, changes)| ChangeFields { video, changes }.into())
         .collect();
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(report))
+    Ok(Json(report))
 }
 
 fn check_limits(report: &FieldImport) -> Result<(), Error> {

@@ -37,10 +37,7 @@ const CHANGES_MAX_BYTES: usize = 32 << 20;
 /// Returns up to 200 fields by name.
 #[utoipa::path(get, path = "/api/v1/fields", tag = "videos",
     responses((status = 200, body = Page<FieldValues>)))]
-pub(crate) async fn list_fields(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<Page<FieldValues>> {
+pub(crate) async fn list_fields(State(api): State<Api>, access: Access) -> Json<Page<FieldValues>> {
     let mut items: Vec<FieldValues> = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let found = catalog.field_values(&scope, LISTED_MAX).into_iter();
@@ -54,7 +51,7 @@ pub(crate) async fn list_fields(
     for field in &mut items {
         field.values.sort_by_cached_key(|value| natural_key(value));
     }
-    axum::Json(Page::of_all(items))
+    Json(Page::of_all(items))
 }
 
 /// Change the fields of several videos at once
@@ -108,7 +105,7 @@ pub(crate) async fn change(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(changes): Json<BTreeMap<String, Option<String>>>,
-) -> Result<axum::Json<Video>, Error> {
+) -> Result<Json<Video>, Error> {
     let current = api
         .catalog
         .read(|catalog| Some(catalog.video(video)?.fields.clone()));
@@ -121,7 +118,7 @@ pub(crate) async fn change(
     check(&current, &changes)?;
     let command = ChangeFields { video, changes };
     api.catalog.propose(caller, command.into()).await?;
-    shown(&api, video).map(axum::Json)
+    shown(&api, video).map(Json)
 }
 
 /// Checks that `changes` can be applied to `current`.

@@ -16,7 +16,7 @@ use super::fields::FieldQuery;
 use super::video::{self, List};
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::{Id, Query};
+use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -36,7 +36,7 @@ pub(crate) async fn folders(
     State(api): State<Api>,
     access: Access,
     Query(query): Query<FolderQuery>,
-) -> axum::Json<Folders> {
+) -> Json<Folders> {
     let within = query.within.filter(|within| !within.is_empty());
     let items = api.catalog.read(|catalog| {
         let projects = catalog.visible(&access.0);
@@ -78,7 +78,7 @@ pub(crate) async fn of_card(
     access: Access,
     Id(card): Id<CardId>,
     parameters: FieldQuery<List>,
-) -> Result<axum::Json<Folders>, Error> {
+) -> Result<Json<Folders>, Error> {
     let mut query = video::query(&api, &access, parameters)?;
     let project = query.projects.take().and_then(|all| all.first().copied());
     query.card = Some(card);
@@ -113,7 +113,7 @@ pub(crate) async fn of_card(
     Ok(folders.await)
 }
 
-fn sorted(mut items: Vec<FolderCount>) -> axum::Json<Folders> {
+fn sorted(mut items: Vec<FolderCount>) -> Json<Folders> {
     items.sort_by(|one, other| natural_cmp(&one.name, &other.name));
-    axum::Json(Folders { items })
+    Json(Folders { items })
 }

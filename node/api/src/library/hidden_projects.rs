@@ -6,6 +6,7 @@ use protocol::http::library::video::HiddenProjects;
 use protocol::http::problem::Problem;
 
 use crate::access::permissions::Access;
+use crate::server::extract::Json;
 use crate::state::Api;
 
 /// Count the restricted projects that you can't see
@@ -13,17 +14,14 @@ use crate::state::Api;
 /// Projects without videos or card files are not counted.
 #[utoipa::path(get, path = "/api/v1/hidden-projects", tag = "projects",
     responses((status = 200, body = HiddenProjects), (status = 403, body = Problem)))]
-pub(crate) async fn count_hidden(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<HiddenProjects> {
+pub(crate) async fn count_hidden(State(api): State<Api>, access: Access) -> Json<HiddenProjects> {
     let count = api.catalog.read(|catalog| {
         let ids = catalog.projects().map(|project| project.id);
         ids.filter(|id| !access.0.sees(*id) && !catalog.manages(&access.0, *id))
             .filter(|id| catalog.count_in_project(*id) > 0 || catalog.bytes_in_project(*id) > 0)
             .count()
     });
-    axum::Json(HiddenProjects {
+    Json(HiddenProjects {
         count: count as u64,
     })
 }

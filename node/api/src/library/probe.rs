@@ -16,7 +16,7 @@ use protocol::media::probe::Probe;
 use protocol::name::fitted;
 
 use crate::error::Error;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::server::immutable;
 use crate::state::Api;
 use media::hls::{manifest, names};
@@ -37,7 +37,7 @@ const CONCURRENT_READS: usize = 16;
 pub(crate) async fn facts(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Probe>, Error> {
+) -> Result<Json<Probe>, Error> {
     api.catalog.read(|catalog| {
         let video = catalog.video(id);
         let video = video.ok_or_else(|| Error::video_not_found(id))?;
@@ -50,7 +50,7 @@ pub(crate) async fn facts(
                 track.layout = speaker;
             }
         }
-        Ok(axum::Json(probe))
+        Ok(Json(probe))
     })
 }
 
@@ -88,7 +88,7 @@ pub(crate) async fn raw(
 pub(crate) async fn frames(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<FrameMap>, Error> {
+) -> Result<Json<FrameMap>, Error> {
     let (generation, video) = generation(&api, id)?;
     let probe = video.probe.as_deref();
     let video = &probe.ok_or_else(|| Error::video_not_probed(id))?.video;
@@ -103,7 +103,7 @@ pub(crate) async fn frames(
     let manifests = stream::iter(pieces).map(|piece| listed(&api, id, generation, piece));
     let manifests: Vec<Manifest> = manifests.buffered(CONCURRENT_READS).try_collect().await?;
     let maps = manifests.into_iter().filter_map(|found| found.frame_map);
-    Ok(axum::Json(FrameMap {
+    Ok(Json(FrameMap {
         frame_rate: video.frame_rate,
         source_frames: maps.flatten().collect(),
     }))

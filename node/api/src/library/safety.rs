@@ -13,7 +13,7 @@ use serde::Deserialize;
 use super::video::limit;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -40,9 +40,9 @@ pub(crate) struct FileQuery {
 /// The numbers cover the projects that you can see, including sidecar files and the trash.
 #[utoipa::path(get, path = "/api/v1/originals", tag = "videos", operation_id = "originals_summary",
     responses((status = 200, body = SafetySummary)))]
-pub(crate) async fn summary(State(api): State<Api>, access: Access) -> axum::Json<SafetySummary> {
+pub(crate) async fn summary(State(api): State<Api>, access: Access) -> Json<SafetySummary> {
     let online = api.live.reachable();
-    axum::Json(api.catalog.read(|catalog| {
+    Json(api.catalog.read(|catalog| {
         catalog.safety_summary(|id| access.0.sees(id), |node| online.contains(&node))
     }))
 }
@@ -59,7 +59,7 @@ pub(crate) async fn files(
     State(api): State<Api>,
     access: Access,
     Query(query): Query<FileQuery>,
-) -> Result<axum::Json<Page<OriginalFile>>, Error> {
+) -> Result<Json<Page<OriginalFile>>, Error> {
     let limit = limit(query.limit)?;
     let filter = query.original.as_deref().map(states).transpose()?;
     let after = query.cursor.as_deref().map(str::parse::<VideoId>);
@@ -69,7 +69,7 @@ pub(crate) async fn files(
     let only_on = only_on.transpose()?;
     let online = api.live.reachable();
     let is_online = |node: NodeId| online.contains(&node);
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         let matches = |holding: &Holding| {
             let state = || catalog.safety_state(holding, &is_online);
             access.0.sees(holding.project)

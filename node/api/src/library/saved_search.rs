@@ -21,14 +21,11 @@ use crate::view;
 /// List saved searches
 #[utoipa::path(get, path = "/api/v1/searches", tag = "review",
     responses((status = 200, body = Page<SavedSearch>)))]
-pub(crate) async fn searches(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<Page<SavedSearch>> {
+pub(crate) async fn searches(State(api): State<Api>, access: Access) -> Json<Page<SavedSearch>> {
     let items = api
         .catalog
         .read(|catalog| view::searches(catalog, &access.0));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -43,7 +40,7 @@ pub(crate) async fn save_search(
     caller: Caller,
     access: Access,
     Json(request): Json<NewSearch>,
-) -> Result<(StatusCode, axum::Json<SavedSearch>), Error> {
+) -> Result<(StatusCode, Json<SavedSearch>), Error> {
     let search = SearchId::from_uuid(new_id());
     let project = access.project(&api.catalog, request.project)?;
     let save = ReviewCommand::SaveSearch(SaveSearch {
@@ -57,7 +54,7 @@ pub(crate) async fn save_search(
         .catalog
         .read(|catalog| catalog.search(search).map(view::search));
     let saved = saved.ok_or_else(|| Error::search_not_found(search))?;
-    Ok((StatusCode::CREATED, axum::Json(saved)))
+    Ok((StatusCode::CREATED, Json(saved)))
 }
 
 /// Delete a saved search

@@ -15,7 +15,7 @@ use super::{cursor, video};
 use crate::access::permissions::Access;
 use crate::editing::colour_transform;
 use crate::error::Error;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::{Api, LiveStats};
 use crate::view;
 
@@ -45,7 +45,7 @@ pub(crate) async fn list_subclips(
     State(api): State<Api>,
     access: Access,
     Query(list): Query<ListQuery>,
-) -> Result<axum::Json<Page<ListedClip>>, Error> {
+) -> Result<Json<Page<ListedClip>>, Error> {
     let order = match list.sort.as_deref() {
         None | Some("-created_at") => ClipOrder::Newest,
         Some("created_at") => ClipOrder::Oldest,
@@ -68,7 +68,7 @@ pub(crate) async fn list_subclips(
         limit: video::limit(list.limit)?,
     };
     let figures = api.live.snapshot();
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         query.projects = video::seen(catalog, &access, list.project);
         let page = catalog.page_of_clips(&query);
         Page {

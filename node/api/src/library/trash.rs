@@ -19,7 +19,7 @@ use super::{thumbnail, video};
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::{Id, Query};
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 use crate::view::{Format, WIDTH_CLASSES};
@@ -59,7 +59,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
 /// List deleted videos that can be restored, newest first
 #[utoipa::path(get, path = "/api/v1/trash", tag = "trash",
     responses((status = 200, body = Page<TrashedVideo>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<TrashedVideo>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<TrashedVideo>> {
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
         let trash = catalog
             .trash()
@@ -67,7 +67,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
         trash.map(|trashed| shown(catalog, trashed)).collect()
     });
     items.sort_by_key(|trashed| std::cmp::Reverse((trashed.deleted_at, trashed.id)));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -108,13 +108,13 @@ pub(crate) async fn restore(
     access: Access,
     repeated: Option<Extension<Repeated>>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Video>, Error> {
+) -> Result<Json<Video>, Error> {
     if repeated.is_none() || !can_see(&api, &access, |_| Some(id)) {
         check(&api, &access, Permission::Edit, id)?;
         let restore = TrashCommand::Restore { video: id };
         api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
-    video::shown(&api, id).map(axum::Json)
+    video::shown(&api, id).map(Json)
 }
 
 /// Whether the caller can see the video that `find` returns, which must be outside the trash.

@@ -18,7 +18,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::editing::subclip;
 use crate::error::Error;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 
@@ -31,13 +31,13 @@ use crate::state::Api;
 pub(crate) async fn list_subclips(
     State(api): State<Api>,
     access: Access,
-) -> axum::Json<Page<TrashedClip>> {
+) -> Json<Page<TrashedClip>> {
     let mut items: Vec<TrashedClip> = api.catalog.read(|catalog| {
         let clips = catalog.trashed_clips();
         clips.filter_map(|it| shown(catalog, &access, it)).collect()
     });
     items.sort_by_key(|clip| std::cmp::Reverse((clip.deleted_at, clip.id)));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -56,12 +56,12 @@ pub(crate) async fn restore_subclip(
     access: Access,
     repeated: Option<Extension<Repeated>>,
     Id(id): Id<ClipId>,
-) -> Result<axum::Json<Clip>, Error> {
+) -> Result<Json<Clip>, Error> {
     if repeated.is_none() || !can_see(&api, &access, |all| Some(all.clip(id)?.video)) {
         let restore = TrashCommand::RestoreClip(video_of(&api, &access, id)?, id);
         api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
-    subclip::shown(&api, id).map(axum::Json)
+    subclip::shown(&api, id).map(Json)
 }
 
 /// Permanently delete a subclip in the trash

@@ -17,7 +17,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::review::comment;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 
@@ -29,7 +29,7 @@ use crate::state::Api;
 pub(crate) async fn list_comments(
     State(api): State<Api>,
     access: Access,
-) -> axum::Json<Page<TrashedComment>> {
+) -> Json<Page<TrashedComment>> {
     let mut items: Vec<TrashedComment> = api.catalog.read(|catalog| {
         let threads = catalog.trashed_threads();
         threads
@@ -37,7 +37,7 @@ pub(crate) async fn list_comments(
             .collect()
     });
     items.sort_by_key(|comment| std::cmp::Reverse((comment.deleted_at, comment.id)));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -57,7 +57,7 @@ pub(crate) async fn restore_comment(
     access: Access,
     repeated: Option<Extension<Repeated>>,
     Id(id): Id<MarkerId>,
-) -> Result<axum::Json<Marker>, Error> {
+) -> Result<Json<Marker>, Error> {
     let reply = CommentId::from_uuid(*id.as_uuid());
     let video = |all: &Catalog| {
         all.marker(id)
@@ -71,7 +71,7 @@ pub(crate) async fn restore_comment(
     let parent = api
         .catalog
         .read(|catalog| catalog.comment(reply).map(|it| it.marker));
-    comment::shown(&api, parent.unwrap_or(id)).map(axum::Json)
+    comment::shown(&api, parent.unwrap_or(id)).map(Json)
 }
 
 /// Permanently delete a comment in the trash

@@ -156,15 +156,15 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     query: FieldQuery<List>,
-) -> Result<axum::Json<Page<Video>>, Error> {
+) -> Result<Json<Page<Video>>, Error> {
     if let Some(hash) = &query.rest.blake3 {
-        return duplicates(&api, &access, hash).map(axum::Json);
+        return duplicates(&api, &access, hash).map(Json);
     }
     let project = query.rest.project;
     let mut query = self::query(&api, &access, query)?;
     query.projects = api.catalog.read(|catalog| seen(catalog, &access, project));
     let Some(search) = spoken_search(&api, &query) else {
-        return Ok(axum::Json(page(&api, &query)));
+        return Ok(Json(page(&api, &query)));
     };
     let permit = Arc::clone(&api.transient.spoken_searches).acquire_owned();
     let (permit, api) = (permit.await, Box::new(api));
@@ -175,7 +175,7 @@ pub(crate) async fn list(
         drop(permit);
         page
     });
-    Ok(axum::Json(page.await))
+    Ok(Json(page.await))
 }
 
 /// The search in transcripts for `query`; `None` if it has no text or this node has no index.
@@ -390,7 +390,7 @@ pub(crate) async fn one(
     let mut video = shown(&api, id)?;
     last_use::opened(&api, [id]);
     super::sequence::status::name_bad_frames(&api, &mut video).await;
-    Ok((hold, axum::Json(video)))
+    Ok((hold, Json(video)))
 }
 
 /// Queues the probe of an in-place video that a user has opened, ahead of the rest of its folder.
@@ -425,7 +425,7 @@ pub(crate) async fn change(
     caller: Caller,
     Id(id): Id<VideoId>,
     Json(change): Json<VideoChange>,
-) -> Result<axum::Json<Video>, Error> {
+) -> Result<Json<Video>, Error> {
     let max = api
         .catalog
         .read(|catalog| catalog.settings().filename_max_chars);
@@ -465,7 +465,7 @@ pub(crate) async fn change(
         }));
     }
     api.catalog.propose_all(caller, commands).await?;
-    shown(&api, id).map(axum::Json)
+    shown(&api, id).map(Json)
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

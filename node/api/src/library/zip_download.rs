@@ -35,7 +35,7 @@ use crate::access::permissions::Access;
 use crate::editing::export::model::{MediaFiles, newest_proxy};
 use crate::editing::proxy;
 use crate::error::Error;
-use crate::server::extract::{Form, Id, Query};
+use crate::server::extract::{Form, Id, Json, Query};
 use crate::state::Api;
 use crate::view;
 
@@ -134,7 +134,7 @@ pub(crate) async fn of_videos(
         let is_part =
             |file: &&File| matches!(file.content, Content::Original(id) if parts.contains(&id));
         let parts = files.iter().filter(is_part).count();
-        return Ok(axum::Json(ArchiveSummary {
+        return Ok(Json(ArchiveSummary {
             files: (files.len() - parts) as u64,
             parts: parts as u64,
             size_bytes: files.iter().map(|file| file.size_bytes).sum(),

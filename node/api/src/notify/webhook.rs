@@ -125,7 +125,7 @@ fn new_secret() -> Result<Secret, Error> {
 /// List the webhooks that you can manage, oldest first
 #[utoipa::path(get, path = "/api/v1/webhooks", tag = "webhooks",
     responses((status = 200, body = Page<Webhook>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Webhook>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<Webhook>> {
     let mut items: Vec<Webhook> = api.catalog.read(|catalog| {
         let may = |webhook: &&Known| catalog.can_manage_webhooks(&access.0, webhook.project);
         let mine = catalog.webhooks().filter(may);
@@ -134,7 +134,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     // Sort by creation time, because ids that are derived from idempotency keys are not in
     // chronological order.
     items.sort_by_key(|webhook| webhook.created_at);
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -151,7 +151,7 @@ pub(crate) async fn create(
     caller: Caller,
     access: Access,
     Json(new): Json<NewWebhook>,
-) -> Result<(StatusCode, axum::Json<WebhookSecret>), Error> {
+) -> Result<(StatusCode, Json<WebhookSecret>), Error> {
     if let Some(project) = new.project.filter(|project| !access.0.sees(*project)) {
         return Err(Error::project_not_found(project));
     }
@@ -179,7 +179,7 @@ fn with_secret(
     access: &Access,
     webhook: WebhookId,
     secret: Secret,
-) -> Result<axum::Json<WebhookSecret>, Error> {
+) -> Result<Json<WebhookSecret>, Error> {
     let (webhook, stored) = read_webhook(api, access, webhook, |catalog, webhook| {
         (shown(catalog, webhook), webhook.secret)
     })?;
@@ -188,7 +188,7 @@ fn with_secret(
         let detail = "The request succeeded, but the webhook's secret has since been rotated. Rotate it again to get a new one.";
         return Err(Error::conflict("secret_replaced", detail));
     }
-    Ok(axum::Json(WebhookSecret {
+    Ok(Json(WebhookSecret {
         webhook,
         secret: node_notify::secret_text(&stored),
     }))
@@ -204,7 +204,7 @@ pub(crate) async fn change(
     access: Access,
     Id(webhook): Id<WebhookId>,
     Json(change): Json<WebhookChange>,
-) -> Result<axum::Json<Webhook>, Error> {
+) -> Result<Json<Webhook>, Error> {
     let project = read_webhook(&api, &access, webhook, |_, webhook| webhook.project)?;
     check_alerts(change.alerts == Some(true), project)?;
     let change = NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
@@ -216,7 +216,7 @@ pub(crate) async fn change(
         alerts: change.alerts,
     }));
     propose(&api, caller, change).await?;
-    read_webhook(&api, &access, webhook, shown).map(axum::Json)
+    read_webhook(&api, &access, webhook, shown).map(Json)
 }
 
 /// Delete a webhook and its queued messages
@@ -245,7 +245,7 @@ pub(crate) async fn replace_secret(
     caller: Caller,
     access: Access,
     Id(webhook): Id<WebhookId>,
-) -> Result<axum::Json<WebhookSecret>, Error> {
+) -> Result<Json<WebhookSecret>, Error> {
     read_webhook(&api, &access, webhook, |_, _| ())?;
     let secret = new_secret()?;
     propose(
@@ -284,12 +284,12 @@ pub(crate) async fn deliveries(
     State(api): State<Api>,
     access: Access,
     Id(webhook): Id<WebhookId>,
-) -> Result<axum::Json<Page<WebhookDelivery>>, Error> {
+) -> Result<Json<Page<WebhookDelivery>>, Error> {
     let items: Vec<WebhookDelivery> = read_webhook(&api, &access, webhook, |catalog, webhook| {
         let messages = catalog.deliveries(webhook.id).rev();
         messages.map(|one| delivery(one)).collect()
     })?;
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,

@@ -121,7 +121,7 @@ pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Erro
 pub(crate) async fn give(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Grant>, Error> {
+) -> Result<Json<Grant>, Error> {
     let now = api.catalog.time_of_day();
     last_use::opened(&api, [id]);
     let Options { scheme, life, .. } = api.delivery.read();
@@ -139,7 +139,7 @@ pub(crate) async fn give(
         let prefix = prefix(&api, catalog, id, &grant::sign(scheme, key, id, expires_at));
         let plays = view::plays(catalog, video);
         let left = expires_at.since(now).as_millis();
-        Ok(axum::Json(Grant {
+        Ok(Json(Grant {
             hls_url: plays.map(|generation| {
                 let url = hls_audio_sync::master_url(catalog, id, generation);
                 format!("{prefix}{}", url.strip_prefix("/hls/").unwrap_or(&url))
@@ -182,7 +182,7 @@ pub(crate) async fn list_keys(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-) -> Result<axum::Json<Vec<SigningKey>>, Error> {
+) -> Result<Json<Vec<SigningKey>>, Error> {
     // Write the audit log in the background, so that a CDN gets its keys even while the cluster
     // cannot commit changes.
     let task_api = api.clone();
@@ -197,7 +197,7 @@ pub(crate) async fn list_keys(
     let keys = api
         .catalog
         .read(|catalog| listed(catalog, api.delivery.read()));
-    Ok(axum::Json(keys))
+    Ok(Json(keys))
 }
 
 /// Selects the next signing key.
@@ -220,7 +220,7 @@ pub(crate) async fn add_key(
     caller: Caller,
     _: Local,
     Query(RotateQuery { announced }): Query<RotateQuery>,
-) -> Result<axum::Json<Vec<SigningKey>>, Error> {
+) -> Result<Json<Vec<SigningKey>>, Error> {
     let newest = |catalog: &Catalog| catalog.signing_keys().last().map_or(0, |key| key.id);
     let (after, next) = api
         .catalog
@@ -238,7 +238,7 @@ pub(crate) async fn add_key(
     let keys = api
         .catalog
         .read(|catalog| listed(catalog, api.delivery.read()));
-    Ok(axum::Json(keys))
+    Ok(Json(keys))
 }
 
 /// Prioritise the frame that a viewer is waiting for

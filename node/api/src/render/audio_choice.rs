@@ -31,7 +31,7 @@ pub(crate) async fn set_audio_choice(
     caller: Caller,
     Id(id): Id<VideoId>,
     Json(choice): Json<AudioChoice>,
-) -> Result<axum::Json<body::Video>, Error> {
+) -> Result<Json<body::Video>, Error> {
     api.catalog.read(|catalog| {
         let video = catalog.video(id);
         let video = video.ok_or_else(|| Error::video_not_found(id))?;
@@ -45,7 +45,7 @@ pub(crate) async fn set_audio_choice(
     check_original(&api, id)?;
     let command = Command::Delivery(DeliveryCommand::SetAudioChoice(id, choice));
     api.catalog.propose(caller, command).await?;
-    video::shown(&api, id).map(axum::Json)
+    video::shown(&api, id).map(Json)
 }
 
 /// The tracks that a video plays by default; `None` if it has no audio to play.

@@ -52,7 +52,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     Query(list): Query<ListQuery>,
-) -> Result<axum::Json<Page<Job>>, Error> {
+) -> Result<Json<Page<Job>>, Error> {
     let query = JobQuery {
         projects: api.catalog.read(|catalog| catalog.visible(&access.0)),
         phase: list.state.map(phase),
@@ -60,7 +60,7 @@ pub(crate) async fn list(
         after: list.cursor.as_deref().map(read_cursor).transpose()?,
         limit: video::limit(list.limit)?,
     };
-    Ok(axum::Json(if list.unpublished == Some(true) {
+    Ok(Json(if list.unpublished == Some(true) {
         shown_page(&api, |catalog| unpublished(catalog, &query))
     } else {
         page(&api, &query)
@@ -154,11 +154,8 @@ fn read_cursor(text: &str) -> Result<JobCursor, Error> {
 #[utoipa::path(get, path = "/api/v1/jobs/{id}", tag = "jobs",
     params(("id" = JobId, Path)),
     responses((status = 200, body = Job), (status = 404, body = Problem)))]
-pub(crate) async fn one(
-    State(api): State<Api>,
-    Id(id): Id<JobId>,
-) -> Result<axum::Json<Job>, Error> {
-    shown(&api, id).map(axum::Json)
+pub(crate) async fn one(State(api): State<Api>, Id(id): Id<JobId>) -> Result<Json<Job>, Error> {
+    shown(&api, id).map(Json)
 }
 
 /// Retry a failed or cancelled job
@@ -169,7 +166,7 @@ pub(crate) async fn retry(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<JobId>,
-) -> Result<axum::Json<Job>, Error> {
+) -> Result<Json<Job>, Error> {
     shown(&api, id)?;
     let retried = api
         .catalog
@@ -185,7 +182,7 @@ pub(crate) async fn retry(
         ));
     }
     retried?;
-    shown(&api, id).map(axum::Json)
+    shown(&api, id).map(Json)
 }
 
 /// Cancel a job
@@ -196,12 +193,12 @@ pub(crate) async fn cancel(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<JobId>,
-) -> Result<axum::Json<Job>, Error> {
+) -> Result<Json<Job>, Error> {
     shown(&api, id)?;
     api.catalog
         .propose(caller, Command::CancelJob { job: id })
         .await?;
-    shown(&api, id).map(axum::Json)
+    shown(&api, id).map(Json)
 }
 
 /// Change the priority of a video's jobs
@@ -216,11 +213,11 @@ pub(crate) async fn prioritise(
     caller: Caller,
     Id(id): Id<JobId>,
     Json(PriorityChange { priority }): Json<PriorityChange>,
-) -> Result<axum::Json<Job>, Error> {
+) -> Result<Json<Job>, Error> {
     shown(&api, id)?;
     let set = PriorityCommand::Set(SetPriority { job: id, priority });
     api.catalog.propose(caller, Command::Priority(set)).await?;
-    shown(&api, id).map(axum::Json)
+    shown(&api, id).map(Json)
 }
 
 /// Get the log of a job's last attempt
@@ -230,10 +227,7 @@ pub(crate) async fn prioritise(
 #[utoipa::path(get, path = "/api/v1/jobs/{id}/log", tag = "jobs",
     params(("id" = JobId, Path)),
     responses((status = 200, body = JobLog), (status = 404, body = Problem)))]
-pub(crate) async fn log(
-    State(api): State<Api>,
-    Id(id): Id<JobId>,
-) -> Result<axum::Json<JobLog>, Error> {
+pub(crate) async fn log(State(api): State<Api>, Id(id): Id<JobId>) -> Result<Json<JobLog>, Error> {
     let (node, name) = api.catalog.read(|catalog| {
         let job = catalog.job(id).ok_or_else(|| Error::job_not_found(id))?;
         let node = match job.state {
@@ -244,7 +238,7 @@ pub(crate) async fn log(
         Ok::<_, Error>((node, known.map(|node| node.name.clone())))
     })?;
     let Some(node) = node else {
-        return Ok(axum::Json(JobLog {
+        return Ok(Json(JobLog {
             node: None,
             lines: Vec::new(),
             missing_because: Some("No node has started this job yet.".to_owned()),
@@ -273,7 +267,7 @@ pub(crate) async fn log(
             (Vec::new(), Some(why))
         }
     };
-    Ok(axum::Json(JobLog {
+    Ok(Json(JobLog {
         node: name,
         lines,
         missing_because,

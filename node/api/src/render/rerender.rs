@@ -35,20 +35,20 @@ pub(crate) async fn again(
     caller: Caller,
     Id(id): Id<VideoId>,
     Json(request): Json<RenderAgain>,
-) -> Result<axum::Json<RenderedAgain>, Error> {
+) -> Result<Json<RenderedAgain>, Error> {
     video::shown(&api, id)?;
     if request.all_renditions {
         if request.missing {
             let detail = "`all_renditions` and `missing` can't be combined. Send one of them.";
             return Err(Error::bad_body(StatusCode::BAD_REQUEST, detail));
         }
-        return all_renditions(&api, caller, id).await.map(axum::Json);
+        return all_renditions(&api, caller, id).await.map(Json);
     }
     let can_rejoin = |catalog: &catalog::Catalog| !catalog.files_to_rejoin(id).is_empty();
     if !request.missing && api.catalog.read(can_rejoin) {
         let command = Command::Delivery(DeliveryCommand::RetryJoin(id));
         api.catalog.propose(caller, command).await?;
-        return Ok(axum::Json(RenderedAgain {
+        return Ok(Json(RenderedAgain {
             renditions: true,
             ..RenderedAgain::default()
         }));
@@ -95,7 +95,7 @@ pub(crate) async fn again(
         }
     }
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(done))
+    Ok(Json(done))
 }
 
 /// Queues the renditions that a lazy video lacks. Does nothing for other videos.

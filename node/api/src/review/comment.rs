@@ -31,8 +31,8 @@ use crate::view;
 pub(crate) async fn list(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Page<Marker>>, Error> {
-    of_video(&api, video).map(axum::Json)
+) -> Result<Json<Page<Marker>>, Error> {
+    of_video(&api, video).map(Json)
 }
 
 pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Page<Marker>, Error> {
@@ -68,7 +68,7 @@ pub(crate) async fn pin(
     access: Access,
     Id(video): Id<VideoId>,
     Json(new): Json<NewMarker>,
-) -> Result<(StatusCode, axum::Json<Marker>), Error> {
+) -> Result<(StatusCode, Json<Marker>), Error> {
     let source = Source::of(&api, video)?;
     let start = source.point(
         Point::In,
@@ -103,7 +103,7 @@ pub(crate) async fn pin(
     };
     let command = drawing::with_drawings(create, new.strokes);
     api.catalog.propose(caller, command).await?;
-    shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
+    shown(&api, marker).map(|marker| (StatusCode::CREATED, Json(marker)))
 }
 
 /// Get a comment with its replies
@@ -113,8 +113,8 @@ pub(crate) async fn pin(
 pub(crate) async fn one(
     State(api): State<Api>,
     Id(id): Id<MarkerId>,
-) -> Result<axum::Json<Marker>, Error> {
-    shown(&api, id).map(axum::Json)
+) -> Result<Json<Marker>, Error> {
+    shown(&api, id).map(Json)
 }
 
 /// Move, edit or resolve a comment
@@ -127,7 +127,7 @@ pub(crate) async fn change(
     access: Access,
     Id(id): Id<MarkerId>,
     Json(change): Json<MarkerChange>,
-) -> Result<axum::Json<Marker>, Error> {
+) -> Result<Json<Marker>, Error> {
     let old = shown(&api, id)?;
     let source = Source::of(&api, old.video_id)?;
     let start = source.point(
@@ -167,7 +167,7 @@ pub(crate) async fn change(
     let changed = propose(&api, caller, command).await;
     let current = shown(&api, id)?;
     check_previous(changed, change.previous_text.as_deref(), &current.text)?;
-    Ok(axum::Json(current))
+    Ok(Json(current))
 }
 
 /// Delete a comment and its replies
@@ -197,7 +197,7 @@ pub(crate) async fn comment(
     access: Access,
     Id(marker): Id<MarkerId>,
     Json(new): Json<NewComment>,
-) -> Result<(StatusCode, axum::Json<Marker>), Error> {
+) -> Result<(StatusCode, Json<Marker>), Error> {
     shown(&api, marker)?;
     let command = ReviewCommand::CreateComment(CreateComment {
         comment: CommentId::from_uuid(new_id()),
@@ -207,7 +207,7 @@ pub(crate) async fn comment(
         is_shared: new.shared,
     });
     propose(&api, caller, command).await?;
-    shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
+    shown(&api, marker).map(|marker| (StatusCode::CREATED, Json(marker)))
 }
 
 /// Edit a reply
@@ -219,7 +219,7 @@ pub(crate) async fn reword(
     caller: Caller,
     Id(comment): Id<CommentId>,
     Json(change): Json<CommentChange>,
-) -> Result<axum::Json<Marker>, Error> {
+) -> Result<Json<Marker>, Error> {
     let (marker, old) = reply(&api, comment)?;
     let command = ReviewCommand::ChangeComment(ChangeComment {
         comment,
@@ -232,7 +232,7 @@ pub(crate) async fn reword(
     let current = marker.comments.iter().find(|known| known.id == comment);
     let current = current.map_or("", |known| known.text.as_str());
     check_previous(changed, change.previous_text.as_deref(), current)?;
-    Ok(axum::Json(marker))
+    Ok(Json(marker))
 }
 
 /// Reports a rejected edit as a conflict if the text was changed concurrently.

@@ -29,10 +29,10 @@ pub(crate) async fn draw(
     caller: Caller,
     Id(marker): Id<MarkerId>,
     Json(new): Json<NewStroke>,
-) -> Result<(StatusCode, axum::Json<Marker>), Error> {
+) -> Result<(StatusCode, Json<Marker>), Error> {
     shown(&api, marker)?;
     propose(&api, caller, command(marker, new)).await?;
-    shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
+    shown(&api, marker).map(|marker| (StatusCode::CREATED, Json(marker)))
 }
 
 /// Remove a drawing

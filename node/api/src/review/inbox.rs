@@ -56,12 +56,12 @@ pub(crate) async fn list_inbox(
     State(api): State<Api>,
     access: Access,
     Query(query): Query<InboxQuery>,
-) -> Result<axum::Json<Page<InboxItem>>, Error> {
+) -> Result<Json<Page<InboxItem>>, Error> {
     let limit = video::limit(query.limit)?;
     let after = query.cursor.as_deref().map(|text| cursor::read(text, 0));
     let after: Option<(Timestamp, u8, CommentId)> = after.transpose()?;
     let reader = reader(&access, query.author.as_deref());
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, item.video.project);
         let matches = |item: &Item<'_>| {
             let is_hidden = query.unread && item.is_read;

@@ -37,7 +37,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     headers: HeaderMap,
-) -> axum::Json<Page<Share>> {
+) -> Json<Page<Share>> {
     let site = LinkContext::of(&api, &access, &headers);
     let mut items: Vec<Share> = api.catalog.read(|catalog| {
         let shares = catalog.shares();
@@ -46,7 +46,7 @@ pub(crate) async fn list(
         own.map(|share| site.shown(catalog, share)).collect()
     });
     items.reverse();
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -64,7 +64,7 @@ pub(crate) async fn create(
     access: Access,
     headers: HeaderMap,
     Json(new): Json<NewShare>,
-) -> Result<(StatusCode, axum::Json<Share>), Error> {
+) -> Result<(StatusCode, Json<Share>), Error> {
     let items = items(&new.items)?;
     let (project, name) = api
         .catalog
@@ -106,7 +106,7 @@ pub(crate) async fn create(
     api.catalog.propose(caller, Command::Share(create)).await?;
     let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)
-        .map(|share| (StatusCode::CREATED, axum::Json(share)))
+        .map(|share| (StatusCode::CREATED, Json(share)))
 }
 
 /// Get a review link and its visits
@@ -118,10 +118,10 @@ pub(crate) async fn one(
     access: Access,
     Id(id): Id<ShareId>,
     headers: HeaderMap,
-) -> Result<axum::Json<Share>, Error> {
+) -> Result<Json<Share>, Error> {
     LinkContext::of(&api, &access, &headers)
         .find(&api, id)
-        .map(axum::Json)
+        .map(Json)
 }
 
 /// Change, disable or re-enable a review link
@@ -135,7 +135,7 @@ pub(crate) async fn change(
     Id(id): Id<ShareId>,
     headers: HeaderMap,
     Json(change): Json<ShareChange>,
-) -> Result<axum::Json<Share>, Error> {
+) -> Result<Json<Share>, Error> {
     let site = LinkContext::of(&api, &access, &headers);
     let old = site.find(&api, id)?;
     let items = change.items.as_deref().map(items).transpose()?;
@@ -168,7 +168,7 @@ pub(crate) async fn change(
         options,
     }));
     api.catalog.propose(caller, Command::Share(change)).await?;
-    site.find(&api, id).map(axum::Json)
+    site.find(&api, id).map(Json)
 }
 
 /// Delete a review link and its visit records

@@ -37,8 +37,8 @@ use crate::view;
 pub(crate) async fn list(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Versions>, Error> {
-    shown(&api, video).map(axum::Json)
+) -> Result<Json<Versions>, Error> {
+    shown(&api, video).map(Json)
 }
 
 /// Add another video as the next version of this one
@@ -54,7 +54,7 @@ pub(crate) async fn add(
     Id(onto): Id<VideoId>,
     Query(expected): Query<Expected>,
     Json(NewVersion { video }): Json<NewVersion>,
-) -> Result<axum::Json<Versions>, Error> {
+) -> Result<Json<Versions>, Error> {
     api.catalog.read(|catalog| {
         access.check(catalog, Permission::Edit, video)?;
         let is_there = catalog.video(video).is_some();
@@ -69,7 +69,7 @@ pub(crate) async fn add(
     });
     let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(add)]);
     api.catalog.propose_all(caller, guarded).await?;
-    shown(&api, onto).map(axum::Json)
+    shown(&api, onto).map(Json)
 }
 
 /// Remove a video from its version stack
@@ -96,14 +96,14 @@ pub(crate) async fn remove(
 pub(crate) async fn approvals(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Page<Approval>>, Error> {
+) -> Result<Json<Page<Approval>>, Error> {
     let items = api.catalog.read(|catalog| {
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
         Ok::<_, Error>(view::approvals(catalog, video.id))
     })?;
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -120,7 +120,7 @@ pub(crate) async fn decide(
     access: Access,
     Id(video): Id<VideoId>,
     Json(new): Json<NewApproval>,
-) -> Result<axum::Json<Page<Approval>>, Error> {
+) -> Result<Json<Page<Approval>>, Error> {
     shown(&api, video)?;
     let set = ReviewCommand::SetApproval(SetApproval {
         video,
@@ -139,7 +139,7 @@ pub(crate) async fn decide(
 pub(crate) async fn reviewers(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Page<Reviewer>>, Error> {
+) -> Result<Json<Page<Reviewer>>, Error> {
     let mut items: Vec<Reviewer> = api.catalog.read(|catalog| {
         let video = catalog
             .video(video)
@@ -152,7 +152,7 @@ pub(crate) async fn reviewers(
         Ok::<_, Error>(reviewers.collect())
     })?;
     items.sort_by_cached_key(|reviewer| protocol::name::natural_key(&reviewer.name));
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -168,7 +168,7 @@ pub(crate) async fn ask(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewReviewer>,
-) -> Result<axum::Json<Page<Awaited>>, Error> {
+) -> Result<Json<Page<Awaited>>, Error> {
     shown(&api, video)?;
     let reviewer = match new.user {
         Some(user) => catalog::review::approval::Reviewer::User(user),
@@ -182,7 +182,7 @@ pub(crate) async fn ask(
     });
     propose(&api, caller, ask).await?;
     let items = api.catalog.read(|catalog| view::awaited(catalog, video));
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,

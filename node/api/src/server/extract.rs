@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use axum::extract::{
     FromRequest, FromRequestParts, Request, rejection::FormRejection, rejection::JsonRejection,
 };
-use axum::http::{HeaderMap, HeaderName, Uri, request};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header, request};
+use axum::response::{IntoResponse, Response};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::error::Error;
@@ -88,9 +90,24 @@ fn join_lists(query: &str) -> Option<Uri> {
     is_repeated.then(|| format!("/?{}", pairs.join("&")).parse().ok())?
 }
 
-/// A JSON body.
+/// The JSON body of a request or a response.
 #[derive(Debug)]
 pub(crate) struct Json<T>(pub T);
+
+impl<T: Serialize> IntoResponse for Json<T> {
+    fn into_response(self) -> Response {
+        // `axum::Json` writes to a `BytesMut`, which is slower than a `Vec` for many small writes.
+        json_response(serde_json::to_vec(&self.0))
+    }
+}
+
+fn json_response(body: serde_json::Result<Vec<u8>>) -> Response {
+    let content_type = HeaderValue::from_static("application/json");
+    match body {
+        Ok(body) => ([(header::CONTENT_TYPE, content_type)], body).into_response(),
+        Err(error) => Error::internal("encode the response", &error).into_response(),
+    }
+}
 
 impl<S, T> FromRequest<S> for Json<T>
 where

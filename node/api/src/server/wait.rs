@@ -5,12 +5,12 @@
 
 use std::time::Duration;
 
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use axum::{Extension, Json};
 use catalog::Catalog;
 use catalog::editing::{proxy, subclip};
 use catalog::library::video::Status;
@@ -18,6 +18,7 @@ use protocol::id::{ClipId, ProxyId, VideoId};
 use serde::Deserialize;
 
 use crate::error::Error;
+use crate::server::extract::Json;
 use crate::state::Api;
 use crate::view;
 

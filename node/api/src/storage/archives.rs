@@ -11,6 +11,7 @@ use protocol::id::ProjectId;
 
 use super::selection::{permits, sees};
 use crate::access::permissions::Access;
+use crate::server::extract::Json;
 use crate::state::{Api, LiveStats};
 
 /// List archives
@@ -19,9 +20,9 @@ use crate::state::{Api, LiveStats};
 /// archives that no node has been able to open yet.
 #[utoipa::path(get, path = "/api/v1/originals/archives", tag = "videos", operation_id = "originals_archives",
     responses((status = 200, body = Page<ArchiveInfo>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ArchiveInfo>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<ArchiveInfo>> {
     let live = api.live.snapshot();
-    axum::Json(Page::of_all(api.catalog.read(|catalog| {
+    Json(Page::of_all(api.catalog.read(|catalog| {
         let mut projects = catalog
             .projects()
             .map(|it| it.id)

@@ -53,7 +53,7 @@ pub(crate) async fn import_archive(
     State(api): State<Api>,
     caller: Caller,
     Json(request): Json<ImportArchive>,
-) -> Result<axum::Json<ArchiveImport>, Error> {
+) -> Result<Json<ArchiveImport>, Error> {
     let name = request.archive.as_str();
     let is_cold = api
         .catalog
@@ -100,7 +100,7 @@ pub(crate) async fn import_archive(
             None => import.fail(&key, &"it is not a valid index"),
         }
     }
-    Ok(axum::Json(import.result))
+    Ok(Json(import.result))
 }
 
 impl Import<'_> {

@@ -44,7 +44,7 @@ pub(crate) async fn archive(
     caller: Caller,
     access: Access,
     Json(request): Json<ArchiveOriginals>,
-) -> Result<axum::Json<OriginalsChange>, Error> {
+) -> Result<Json<OriginalsChange>, Error> {
     require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let (name, frees) = (request.archive.clone(), !request.keep_local);
     let plan = selection::blocking(&api, move |api| plan_archiving(api, &access, &request)).await?;
@@ -56,7 +56,7 @@ pub(crate) async fn archive(
         })
     });
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(change))
+    Ok(Json(change))
 }
 
 /// Restore originals from their archives
@@ -71,12 +71,12 @@ pub(crate) async fn restore(
     caller: Caller,
     access: Access,
     Json(request): Json<RestoreOriginals>,
-) -> Result<axum::Json<OriginalsChange>, Error> {
+) -> Result<Json<OriginalsChange>, Error> {
     require_level(&api, FormatLevel::manages_storage, "Restoring originals")?;
     let plan = selection::blocking(&api, move |api| plan_restore(api, &access, &request)).await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Restore(ids(files)));
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(change))
+    Ok(Json(change))
 }
 
 /// Stop archiving or restoring originals
@@ -91,7 +91,7 @@ pub(crate) async fn cancel(
     caller: Caller,
     access: Access,
     Json(request): Json<CancelOriginals>,
-) -> Result<axum::Json<OriginalsChange>, Error> {
+) -> Result<Json<OriginalsChange>, Error> {
     require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let plan = selection::blocking(&api, move |api| {
         let scope = selection::resolve(api, &access, &request.selection)?;
@@ -104,7 +104,7 @@ pub(crate) async fn cancel(
     let plan = plan.await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Cancel(ids(files)));
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(change))
+    Ok(Json(change))
 }
 
 /// What a request does with one file.

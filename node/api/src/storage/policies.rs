@@ -28,16 +28,13 @@ const LISTED_MAX: usize = 100;
 /// List storage policies by name
 #[utoipa::path(get, path = "/api/v1/storage/policies", tag = "policies",
     responses((status = 200, body = Page<StoragePolicy>)))]
-pub(crate) async fn list(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<Page<StoragePolicy>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<StoragePolicy>> {
     let mut items: Vec<StoragePolicy> = api.catalog.read(|catalog| {
         let policies = visible(catalog, &access);
         policies.map(|policy| shown(catalog, policy)).collect()
     });
     items.sort_by_cached_key(|policy| natural_key(&policy.settings.name));
-    axum::Json(Page::of_all(items))
+    Json(Page::of_all(items))
 }
 
 /// Create a storage policy
@@ -50,7 +47,7 @@ pub(crate) async fn create(
     caller: Caller,
     access: Access,
     Json(settings): Json<PolicySettings>,
-) -> Result<(StatusCode, axum::Json<StoragePolicy>), Error> {
+) -> Result<(StatusCode, Json<StoragePolicy>), Error> {
     let id = PolicyId::from_uuid(new_id());
     let created = save(&api, caller, &access, id, settings).await?;
     Ok((StatusCode::CREATED, created))
@@ -66,7 +63,7 @@ pub(crate) async fn replace(
     access: Access,
     Id(id): Id<PolicyId>,
     Json(settings): Json<PolicySettings>,
-) -> Result<axum::Json<StoragePolicy>, Error> {
+) -> Result<Json<StoragePolicy>, Error> {
     check_exists(&api, &access, id)?;
     save(&api, caller, &access, id, settings).await
 }
@@ -98,7 +95,7 @@ pub(crate) async fn preview(
     State(api): State<Api>,
     access: Access,
     Json(settings): Json<PolicySettings>,
-) -> Result<axum::Json<PolicyPreview>, Error> {
+) -> Result<Json<PolicyPreview>, Error> {
     let policy = validated(&api, &access, PolicyId::default(), settings)?;
     let (mut tally, mut after, now) = (Tally::default(), None, api.catalog.now());
     loop {
@@ -120,7 +117,7 @@ pub(crate) async fn preview(
         files,
         size_bytes,
     });
-    Ok(axum::Json(PolicyPreview {
+    Ok(Json(PolicyPreview {
         skipped: skipped.collect(),
         notes: api.catalog.read(|catalog| notes(catalog, &policy, now)),
         ..tally.preview
@@ -242,7 +239,7 @@ async fn save(
     access: &Access,
     id: PolicyId,
     settings: PolicySettings,
-) -> Result<axum::Json<StoragePolicy>, Error> {
+) -> Result<Json<StoragePolicy>, Error> {
     let policy = validated(api, access, id, settings)?;
     let is_namesake = |other: &Policy| other.id != id && is_same(&other.name, &policy.name);
     if api
@@ -254,9 +251,7 @@ async fn save(
     }
     let command = Command::Policy(PolicyCommand::Put(Box::new(policy.clone())));
     api.catalog.propose(caller, command).await?;
-    Ok(axum::Json(
-        api.catalog.read(|catalog| shown(catalog, &policy)),
-    ))
+    Ok(Json(api.catalog.read(|catalog| shown(catalog, &policy))))
 }
 
 fn shown(catalog: &Catalog, policy: &Policy) -> StoragePolicy {

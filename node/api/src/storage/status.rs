@@ -36,7 +36,7 @@ pub(crate) async fn status(
     State(api): State<Api>,
     access: Access,
     Json(request): Json<OriginalsStatusQuery>,
-) -> Result<axum::Json<OriginalsStatus>, Error> {
+) -> Result<Json<OriginalsStatus>, Error> {
     // A replica that lacks the client's request would report that no work remains.
     let caught_up = tokio::time::timeout(CATCH_UP_WITHIN, api.catalog.linearize()).await;
     if !caught_up.is_ok_and(|result| result.is_ok()) && api.catalog.is_catching_up() {
@@ -45,7 +45,7 @@ pub(crate) async fn status(
     }
     require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let found = selection::blocking(&api, move |api| find(api, &access, &request));
-    found.await.map(axum::Json)
+    found.await.map(Json)
 }
 
 fn find(

@@ -16,6 +16,7 @@ use protocol::http::storage::usage::{
 use protocol::id::NodeId;
 
 use crate::access::permissions::Access;
+use crate::server::extract::Json;
 use crate::state::Api;
 
 /// Show what uses the storage space
@@ -23,14 +24,11 @@ use crate::state::Api;
 /// Administrators get the whole cluster. Other accounts get the projects that they manage.
 #[utoipa::path(get, path = "/api/v1/storage", tag = "nodes",
     responses((status = 200, body = StorageReport)))]
-pub(crate) async fn storage_report(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<StorageReport> {
+pub(crate) async fn storage_report(State(api): State<Api>, access: Access) -> Json<StorageReport> {
     let online = api.live.reachable();
     let reports = Arc::clone(&api.live.vitals.borrow());
     let now = node_base::runtime::now();
-    axum::Json(api.catalog.read(|catalog| {
+    Json(api.catalog.read(|catalog| {
         let usage = catalog.usage(&reports);
         let projects = projects(catalog, &usage, &access.0);
         if !access.0.is_admin {

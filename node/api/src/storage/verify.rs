@@ -76,7 +76,7 @@ pub(crate) async fn start(
     caller: Caller,
     access: Access,
     Json(request): Json<VerifyOriginals>,
-) -> Result<(StatusCode, axum::Json<Verification>), Error> {
+) -> Result<(StatusCode, Json<Verification>), Error> {
     let (id, account) = (Uuid::now_v7(), access.0.account);
     let prepared = selection::blocking(&api, move |api| prepare(api, caller, access, &request));
     let run = prepared.await?;
@@ -87,7 +87,7 @@ pub(crate) async fn start(
         .verifications
         .add(Entry { id, account, state })?;
     spawn(run.run());
-    Ok((StatusCode::ACCEPTED, axum::Json(started)))
+    Ok((StatusCode::ACCEPTED, Json(started)))
 }
 
 /// Get the progress and results of a verification
@@ -100,7 +100,7 @@ pub(crate) async fn show(
     State(api): State<Api>,
     access: Access,
     Id(id): Id<Uuid>,
-) -> Result<axum::Json<Verification>, Error> {
+) -> Result<Json<Verification>, Error> {
     let runs = api
         .transient
         .verifications
@@ -112,7 +112,7 @@ pub(crate) async fn show(
         .find(|it| it.id == id && it.account == access.0.account);
     let own = own.ok_or_else(Error::verification_not_found)?;
     let state = own.state.borrow().clone();
-    Ok(axum::Json(state))
+    Ok(Json(state))
 }
 
 /// Checks the request and the permissions, and counts the copies. Blocks.

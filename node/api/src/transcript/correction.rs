@@ -34,7 +34,7 @@ pub(crate) async fn change_transcript(
     repeated: Option<Extension<Repeated>>,
     TranscriptPath(video, id): TranscriptPath,
     Json(change): Json<TranscriptChange>,
-) -> Result<axum::Json<TranscriptText>, Error> {
+) -> Result<Json<TranscriptText>, Error> {
     find(&api, video, id)?;
     // Read before the text, so that the catalogue rejects a change that came in between.
     let stored = api.catalog.read(|catalog| catalog.corrections(video, id));

@@ -190,7 +190,7 @@ pub(crate) async fn attach_subtitle_file(
 pub(crate) async fn list_subtitle_files(
     State(api): State<Api>,
     access: Access,
-) -> axum::Json<Page<UnattachedSubtitles>> {
+) -> Json<Page<UnattachedSubtitles>> {
     let files = api.catalog.read(|catalog| {
         let files = catalog.unattached_subtitles();
         let files = files.filter(|(file, _)| access.0.sees(file.project));
@@ -203,7 +203,7 @@ pub(crate) async fn list_subtitle_files(
         });
         files.collect()
     });
-    axum::Json(Page::of_all(files))
+    Json(Page::of_all(files))
 }
 
 /// The name under which a file is stored. Its format is detected from its content.
@@ -266,5 +266,5 @@ async fn respond(
     file: VideoId,
 ) -> Result<Response, Error> {
     let info = find(api, video, TranscriptId::File(file))?;
-    Ok((status, axum::Json(summary(api, &info).await)).into_response())
+    Ok((status, Json(summary(api, &info).await)).into_response())
 }

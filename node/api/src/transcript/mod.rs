@@ -29,7 +29,7 @@ use protocol::transcript::{TranscriptId, name};
 use serde::Deserialize;
 
 use crate::error::{Error, sentence};
-use crate::server::extract::{Id, Query};
+use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 use crate::view::job::RecognitionProgress;
 
@@ -70,7 +70,7 @@ pub(crate) async fn list_transcripts(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
     Query(query): Query<ListQuery>,
-) -> Result<axum::Json<Page<Transcript>>, Error> {
+) -> Result<Json<Page<Transcript>>, Error> {
     check_exists(&api, id)?;
     let infos = if let Some(language) = query.language.as_deref() {
         let text = export::default_text(&api, id, Some(language)).await?;
@@ -82,7 +82,7 @@ pub(crate) async fn list_transcripts(
     for info in infos {
         transcripts.push(summary(&api, &info).await);
     }
-    Ok(axum::Json(Page::of_all(transcripts)))
+    Ok(Json(Page::of_all(transcripts)))
 }
 
 /// Get the text of a transcript
@@ -97,7 +97,7 @@ pub(crate) async fn list_transcripts(
 pub(crate) async fn get_transcript(
     State(api): State<Api>,
     TranscriptPath(video, id): TranscriptPath,
-) -> Result<axum::Json<TranscriptText>, Error> {
+) -> Result<Json<TranscriptText>, Error> {
     with_text(&api, video, id).await
 }
 
@@ -153,13 +153,13 @@ async fn with_text(
     api: &Api,
     video: VideoId,
     id: TranscriptId,
-) -> Result<axum::Json<TranscriptText>, Error> {
+) -> Result<Json<TranscriptText>, Error> {
     check_exists(api, video)?;
     let text = api.transcripts.text(video, id).await?;
     let (rate, frames) = timing(api, video)?;
     let mut warnings = text.warnings.clone();
     warnings.extend(fallback_warning(&text));
-    Ok(axum::Json(TranscriptText {
+    Ok(Json(TranscriptText {
         transcript: describe_text(api, &text).await,
         warnings,
         cues: media::transcript::with_cut_points(&text.cues, rate, frames),

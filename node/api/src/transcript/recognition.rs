@@ -40,7 +40,7 @@ pub(crate) async fn create_transcript(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewTranscript>,
-) -> Result<(StatusCode, axum::Json<Transcript>), Error> {
+) -> Result<(StatusCode, Json<Transcript>), Error> {
     check_exists(&api, video)?;
     let language = spoken_language(&new)?;
     propose(
@@ -50,17 +50,14 @@ pub(crate) async fn create_transcript(
     )
     .await?;
     let info = find(&api, video, TranscriptId::Speech)?;
-    Ok((StatusCode::ACCEPTED, axum::Json(summary(&api, &info).await)))
+    Ok((StatusCode::ACCEPTED, Json(summary(&api, &info).await)))
 }
 
 /// Get the speech recognition setup
 #[utoipa::path(get, path = "/api/v1/speech", tag = "transcripts",
     responses((status = 200, body = SpeechSetup)))]
-pub(crate) async fn get_speech_setup(
-    State(api): State<Api>,
-    access: Access,
-) -> axum::Json<SpeechSetup> {
-    axum::Json(setup(&api, &access))
+pub(crate) async fn get_speech_setup(State(api): State<Api>, access: Access) -> Json<SpeechSetup> {
+    Json(setup(&api, &access))
 }
 
 /// Set the speech model
@@ -73,7 +70,7 @@ pub(crate) async fn set_speech_model(
     caller: Caller,
     access: Access,
     Json(NewSpeechModel { file }): Json<NewSpeechModel>,
-) -> Result<axum::Json<SpeechSetup>, Error> {
+) -> Result<Json<SpeechSetup>, Error> {
     api.catalog
         .read(|catalog| access.check(catalog, Permission::Watch, file))?;
     let model = original::find(&api, file).await?;
@@ -88,7 +85,7 @@ pub(crate) async fn set_speech_model(
         Error::bad_request("speech_model_invalid", detail)
     })?;
     propose(&api, caller, RecognitionCommand::SetModel { file }).await?;
-    Ok(axum::Json(setup(&api, &access)))
+    Ok(Json(setup(&api, &access)))
 }
 
 /// Transcribe a project's videos automatically
@@ -101,14 +98,14 @@ pub(crate) async fn set_speech_rule(
     access: Access,
     Id(project): Id<ProjectId>,
     Json(new): Json<NewTranscript>,
-) -> Result<axum::Json<SpeechRule>, Error> {
+) -> Result<Json<SpeechRule>, Error> {
     check_manager(&api, &access, project)?;
     let language = spoken_language(&new)?;
     let rule = Some(Rule {
         language: language.clone(),
     });
     propose(&api, caller, RecognitionCommand::SetRule { project, rule }).await?;
-    Ok(axum::Json(SpeechRule { project, language }))
+    Ok(Json(SpeechRule { project, language }))
 }
 
 /// Stop transcribing a project's videos automatically

@@ -13,7 +13,7 @@ use super::timeline::Sources;
 use super::{check_exists, label, readable};
 use crate::editing::stringout;
 use crate::error::Error;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::state::Api;
 
 /// List the subtitles of a video
@@ -26,7 +26,7 @@ use crate::state::Api;
 pub(crate) async fn list_subtitles(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Page<PlayerSubtitles>>, Error> {
+) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     check_exists(&api, id)?;
     api.transcripts.check_file(id).await?;
     let found = readable(&api, id).await;
@@ -46,7 +46,7 @@ pub(crate) async fn list_subtitles(
 pub(crate) async fn list_stringout_subtitles(
     State(api): State<Api>,
     Id(id): Id<StringoutId>,
-) -> Result<axum::Json<Page<PlayerSubtitles>>, Error> {
+) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     let timeline = stringout::timeline(&api, id)?;
     let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
     page(sources.subtitles(Edge::Overlapping), sources.outage)
@@ -56,10 +56,10 @@ pub(crate) async fn list_stringout_subtitles(
 pub(crate) fn page(
     tracks: Vec<PlayerSubtitles>,
     outage: Option<node_transcripts::Error>,
-) -> Result<axum::Json<Page<PlayerSubtitles>>, Error> {
+) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     match outage {
         Some(error) if tracks.is_empty() => Err(error.into()),
-        _ => Ok(axum::Json(Page::of_all(tracks))),
+        _ => Ok(Json(Page::of_all(tracks))),
     }
 }
 

@@ -47,7 +47,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     Query(list): Query<ListQuery>,
-) -> Result<axum::Json<Page<Card>>, Error> {
+) -> Result<Json<Page<Card>>, Error> {
     let limit = video::limit(list.limit)?;
     let after: Option<CardId> = list
         .cursor
@@ -57,7 +57,7 @@ pub(crate) async fn list(
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
     let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
-    Ok(axum::Json(api.catalog.read(|catalog| {
+    Ok(Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
         if !access.0.sees_all() {
             cards.retain(|card| sees(catalog, &access, card.id));
@@ -88,7 +88,7 @@ pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Id(id): Id<CardId>,
-) -> Result<axum::Json<CardContents>, Error> {
+) -> Result<Json<CardContents>, Error> {
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
     let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
@@ -96,7 +96,7 @@ pub(crate) async fn one(
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let mut contents = view::contents(catalog, &access.0, card, &is_online);
         contents.card = with_node_state(&live, is_removed, catalog, contents.card);
-        Ok(axum::Json(contents))
+        Ok(Json(contents))
     })
 }
 
@@ -136,7 +136,7 @@ pub(crate) async fn file(
     caller: Caller,
     access: Access,
     Json(request): Json<CardFiling>,
-) -> Result<axum::Json<Card>, Error> {
+) -> Result<Json<Card>, Error> {
     check_path(&request.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
     if request.key.is_empty() || request.key.len() > KEY_MAX {
         return Err(Error::bad_query(format!(
@@ -185,9 +185,7 @@ pub(crate) async fn file(
             .card(card)
             .ok_or_else(|| Error::card_not_found(card))?;
         let card = view::card(catalog, &access.0, card, &is_online);
-        Ok(axum::Json(with_node_state(
-            &live, is_removed, catalog, card,
-        )))
+        Ok(Json(with_node_state(&live, is_removed, catalog, card)))
     })
 }
 

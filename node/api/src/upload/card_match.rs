@@ -28,7 +28,7 @@ pub(crate) async fn match_card(
     State(api): State<Api>,
     access: Access,
     Json(manifest): Json<CardManifest>,
-) -> Result<axum::Json<CardMatch>, Error> {
+) -> Result<Json<CardMatch>, Error> {
     let project = access.project(&api.catalog, manifest.project)?;
     if manifest.files.len() > FILES_MAX {
         return Err(Error::bad_query(format!(
@@ -36,7 +36,7 @@ pub(crate) async fn match_card(
         )));
     }
     let (matcher, history) = (matcher(&api, project), CardHistory::default());
-    Ok(axum::Json(matcher.identify(&manifest, &history).await))
+    Ok(Json(matcher.identify(&manifest, &history).await))
 }
 
 /// Chooses the card for a stored video (or an empty file, if `video` is `None`) so that no

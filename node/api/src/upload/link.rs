@@ -43,9 +43,9 @@ pub(crate) async fn list_links(
     State(api): State<Api>,
     access: Access,
     headers: HeaderMap,
-) -> axum::Json<Page<UploadLink>> {
+) -> Json<Page<UploadLink>> {
     let items = visible(&api, &access, &headers);
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,
@@ -63,7 +63,7 @@ pub(crate) async fn create_link(
     access: Access,
     headers: HeaderMap,
     Json(new): Json<NewUploadLink>,
-) -> Result<(StatusCode, axum::Json<UploadLink>), Error> {
+) -> Result<(StatusCode, Json<UploadLink>), Error> {
     let project = access.project(&api.catalog, new.project)?;
     check_limits(&api, Some(new.expires_at), Some(new.limit_bytes))?;
     let id = UploadLinkId::from_uuid(new_id());
@@ -91,7 +91,7 @@ pub(crate) async fn change_link(
     Id(id): Id<UploadLinkId>,
     headers: HeaderMap,
     Json(change): Json<UploadLinkChange>,
-) -> Result<axum::Json<UploadLink>, Error> {
+) -> Result<Json<UploadLink>, Error> {
     check_visible(&api, &access, id)?;
     check_limits(&api, change.expires_at, change.limit_bytes)?;
     let change = UploadLinkCommand::Change(Box::new(ChangeUploadLink {
@@ -223,10 +223,10 @@ fn one(
     access: &Access,
     headers: &HeaderMap,
     id: UploadLinkId,
-) -> Result<axum::Json<UploadLink>, Error> {
+) -> Result<Json<UploadLink>, Error> {
     let mut links = visible(api, access, headers).into_iter();
     let link = links.find(|link| link.id == id);
-    link.map(axum::Json).ok_or_else(Error::gone)
+    link.map(Json).ok_or_else(Error::gone)
 }
 
 /// The links that the caller can manage, newest first.

@@ -2,16 +2,17 @@
 //!
 //! For clients that are configured with an HTTP address only.
 
+use axum::Router;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::IntoResponse;
-use axum::{Json, Router};
 use node_base::runtime::Reading;
 use protocol::http::upload::quic::Quic;
 
 use crate::route::Idempotency::Safe;
 use crate::route::RouteAccess::Account;
 use crate::route::{self, Route, route};
+use crate::server::extract::Json;
 
 pub(crate) fn routes() -> Vec<Route<Reading<Quic>>> {
     vec![route!(quic, Account, Safe)]

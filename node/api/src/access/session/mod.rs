@@ -75,7 +75,7 @@ pub(crate) async fn sign_in(
         sso_session: None,
     };
     let (secret, valid_until) = create_session(&api, sign_in).await?;
-    let answer = axum::Json(SignedIn {
+    let answer = Json(SignedIn {
         user: shown(&user),
         token: is_token.then(|| secret.to_string()),
         valid_until,
@@ -265,8 +265,8 @@ pub(crate) async fn sign_out(
 
 /// Get the current account
 #[utoipa::path(get, path = "/api/v1/me", tag = "access", responses((status = 200, body = Me)))]
-pub(crate) async fn me(State(api): State<Api>, access: Access) -> axum::Json<Me> {
-    axum::Json(describe(&api, &access))
+pub(crate) async fn me(State(api): State<Api>, access: Access) -> Json<Me> {
+    Json(describe(&api, &access))
 }
 
 pub(crate) fn describe(api: &Api, access: &Access) -> Me {
@@ -348,7 +348,7 @@ pub(crate) async fn change_me(
         let session = side_step(create_session(&api, NewSignIn::browser(id, &headers))).await;
         cookie = session.ok().map(|(secret, _)| secret);
     }
-    let mut response = axum::Json(describe(&api, &access)).into_response();
+    let mut response = Json(describe(&api, &access)).into_response();
     if let Some(secret) = cookie {
         set_cookie(&mut response, is_tls(&headers), &secret);
     }
@@ -398,7 +398,7 @@ pub(crate) async fn sessions(
     State(api): State<Api>,
     access: Access,
     Extension(identity): Extension<Identity>,
-) -> axum::Json<Page<SignInEntry>> {
+) -> Json<Page<SignInEntry>> {
     let mut items: Vec<SignInEntry> = api.catalog.read(|catalog| {
         let own = access
             .user()
@@ -414,7 +414,7 @@ pub(crate) async fn sessions(
         .collect()
     });
     items.sort_by_key(|one| std::cmp::Reverse(one.created_at));
-    axum::Json(Page {
+    Json(Page {
         total: items.len() as u64,
         items,
         next_cursor: None,

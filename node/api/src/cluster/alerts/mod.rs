@@ -28,6 +28,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::{health, node};
+use crate::server::extract::Json;
 use crate::state::{Api, LiveStats};
 use conditions::{Cluster, Found};
 use definition::DEFINITIONS;
@@ -59,8 +60,8 @@ struct Outcome {
 /// before Prometheus, webhooks and email report them.
 #[utoipa::path(get, path = "/api/v1/alerts", tag = "nodes", operation_id = "list_alerts",
     responses((status = 200, body = Page<Alert>)))]
-pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Alert>> {
-    axum::Json(Page::of_all(check(&api).alerts))
+pub(crate) async fn list(State(api): State<Api>) -> Json<Page<Alert>> {
+    Json(Page::of_all(check(&api).alerts))
 }
 
 /// Checks the alerts until `shutdown`. `own` receives the conditions that only this node can check.

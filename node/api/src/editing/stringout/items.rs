@@ -38,7 +38,7 @@ pub(crate) async fn add_stringout_items(
     Id(id): Id<StringoutId>,
     Query(expected): Query<Expected>,
     Json(new): Json<NewStringoutItems>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     let (stringout, items) = api.catalog.read(|catalog| {
         let stringout = catalog.stringout(id);
         let stringout = stringout.ok_or_else(|| Error::stringout_not_found(id))?;
@@ -62,7 +62,7 @@ pub(crate) async fn change_stringout_item(
     path: Result<Path<(StringoutId, u32)>, PathRejection>,
     Query(expected): Query<Expected>,
     Json(change): Json<StringoutItemChange>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
     let mut items = timeline(&api, id)?.items.into_iter();
     if let Some(source) = items.find(|it| it.id == item).and_then(|it| it.source) {
@@ -93,7 +93,7 @@ pub(crate) async fn move_stringout_items(
     Id(id): Id<StringoutId>,
     Query(expected): Query<Expected>,
     Json(StringoutMove { items, before }): Json<StringoutMove>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     check_count(items.len())?;
     let moved = Edit::Move { items, before };
     edit(&api, caller, id, &expected, vec![moved]).await
@@ -109,7 +109,7 @@ pub(crate) async fn remove_stringout_items(
     Id(id): Id<StringoutId>,
     Query(expected): Query<Expected>,
     Json(StringoutRemoval { items }): Json<StringoutRemoval>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     check_count(items.len())?;
     edit(&api, caller, id, &expected, vec![Edit::Remove(items)]).await
 }

@@ -51,7 +51,7 @@ pub(crate) async fn list_stringouts(
     State(api): State<Api>,
     access: Access,
     Query(query): Query<ListQuery>,
-) -> axum::Json<Page<Stringout>> {
+) -> Json<Page<Stringout>> {
     let act = if query.trashed {
         Permission::Edit
     } else {
@@ -80,7 +80,7 @@ pub(crate) async fn list_stringouts(
     };
     let mut items: Vec<_> = ids.into_iter().filter_map(summary).collect();
     items.sort_by_key(|it| Reverse((it.deleted_at, it.updated_at, it.id)));
-    axum::Json(Page::of_all(items))
+    Json(Page::of_all(items))
 }
 
 /// Create a string-out
@@ -91,7 +91,7 @@ pub(crate) async fn create_stringout(
     caller: Caller,
     access: Access,
     Json(new): Json<NewStringout>,
-) -> Result<(StatusCode, axum::Json<Stringout>), Error> {
+) -> Result<(StatusCode, Json<Stringout>), Error> {
     let (project, items) = api
         .catalog
         .read(|catalog| items::resolve(catalog, &access, new.project, &new.items))?;
@@ -124,7 +124,7 @@ pub(crate) async fn create_stringout(
 pub(crate) async fn get_stringout(
     State(api): State<Api>,
     Id(id): Id<StringoutId>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     shown(&api, id)
 }
 
@@ -138,7 +138,7 @@ pub(crate) async fn change_stringout(
     Id(id): Id<StringoutId>,
     Query(expected): Query<Expected>,
     Json(change): Json<StringoutChange>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     let set = Edit::Set {
         name: change.name.map(|name| name.trim().to_owned()),
         rate: change.frame_rate,
@@ -157,7 +157,7 @@ pub(crate) async fn render_stringout(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
-) -> Result<(StatusCode, axum::Json<Stringout>), Error> {
+) -> Result<(StatusCode, Json<Stringout>), Error> {
     check_exists(&api, id)?;
     propose(&api, caller, StringoutCommand::Render(id)).await?;
     Ok((StatusCode::ACCEPTED, shown(&api, id)?))
@@ -188,7 +188,7 @@ pub(crate) async fn restore_stringout(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     check_exists(&api, id)?;
     propose(&api, caller, StringoutCommand::Restore(id)).await?;
     shown(&api, id)
@@ -247,7 +247,7 @@ async fn edit(
     id: StringoutId,
     expected: &Expected,
     edits: Vec<Edit>,
-) -> Result<axum::Json<Stringout>, Error> {
+) -> Result<Json<Stringout>, Error> {
     check_exists(api, id)?;
     let guarded = expected.guard([Subject::Revision(id)], commands(id, edits));
     api.catalog.propose_all(caller, guarded).await?;
@@ -260,11 +260,11 @@ async fn propose(api: &Api, caller: Caller, command: StringoutCommand) -> Result
     Ok(())
 }
 
-fn shown(api: &Api, id: StringoutId) -> Result<axum::Json<Stringout>, Error> {
+fn shown(api: &Api, id: StringoutId) -> Result<Json<Stringout>, Error> {
     let found = api
         .catalog
         .read(|catalog| Some(view::stringout::with_items(catalog, catalog.stringout(id)?)));
     found
-        .map(axum::Json)
+        .map(Json)
         .ok_or_else(|| Error::stringout_not_found(id))
 }

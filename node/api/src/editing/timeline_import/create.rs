@@ -34,7 +34,7 @@ pub(crate) async fn clips(
     caller: Caller,
     access: Access,
     Json(request): Json<ImportCuts>,
-) -> Result<axum::Json<ImportedClips>, Error> {
+) -> Result<Json<ImportedClips>, Error> {
     let mut draft = Draft {
         catalog: api.catalog.without_local_view().read(Catalog::clone),
         caller,
@@ -48,7 +48,7 @@ pub(crate) async fn clips(
     })
     .await;
     api.catalog.propose_all(caller, commands).await?;
-    Ok(axum::Json(made))
+    Ok(Json(made))
 }
 
 /// Tries each event on a copy of the catalogue, and collects the changes that succeed.

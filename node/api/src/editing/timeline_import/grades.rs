@@ -22,7 +22,7 @@ use super::candidates::CandidateVideos;
 use crate::access::permissions::Access;
 use crate::editing::grade::{place, require_grades, unusable};
 use crate::error::{Error, sentence};
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 /// Maximum number of candidates that are listed for a skipped grade.
@@ -60,7 +60,7 @@ pub(crate) async fn import_grades(
     access: Access,
     Query(query): Query<GradeImportQuery>,
     body: Bytes,
-) -> Result<axum::Json<GradeImport>, Error> {
+) -> Result<Json<GradeImport>, Error> {
     require_grades(&api)?;
     let (project, filename, all_matches) = (query.project, query.filename, query.all_matches);
     if project.is_some() {
@@ -108,7 +108,7 @@ pub(crate) async fn import_grades(
     if !query.dry_run {
         api.catalog.propose_all(caller, commands).await?;
     }
-    Ok(axum::Json(GradeImport {
+    Ok(Json(GradeImport {
         grades,
         changed_videos,
     }))

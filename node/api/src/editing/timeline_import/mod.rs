@@ -22,7 +22,7 @@ use self::candidates::CandidateVideos;
 use self::matching::MatchedTimeline;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -54,7 +54,7 @@ pub(crate) async fn read(
     access: Access,
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
-) -> Result<axum::Json<Import>, Error> {
+) -> Result<Json<Import>, Error> {
     let duplicates = if how.repeats {
         Duplicates::Keep
     } else {
@@ -70,7 +70,7 @@ pub(crate) async fn read(
     )
     .await?;
     let import = api.catalog.read(|catalog| timeline.preview(catalog));
-    Ok(axum::Json(import))
+    Ok(Json(import))
 }
 
 /// Parses a timeline and matches it against the videos for which the account has the permission

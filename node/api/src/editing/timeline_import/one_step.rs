@@ -19,7 +19,7 @@ use crate::access::permissions::Access;
 use crate::editing::error::EditError;
 use crate::editing::source::Source;
 use crate::error::Error;
-use crate::server::extract::Query;
+use crate::server::extract::{Json, Query};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view::frame_number;
@@ -53,7 +53,7 @@ pub(crate) async fn import(
     access: Access,
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
-) -> Result<axum::Json<SubclipImport>, Error> {
+) -> Result<Json<SubclipImport>, Error> {
     let found = super::find(
         &api,
         &access,
@@ -82,7 +82,7 @@ pub(crate) async fn import(
         api.catalog.propose(caller, plan.into_command()).await?;
     }
     let new = cuts.iter().filter(|cut| cut.outcome == CutOutcome::New);
-    Ok(axum::Json(SubclipImport {
+    Ok(Json(SubclipImport {
         new_clips: new.count() as u64,
         new_markers: cuts.iter().map(|cut| cut.new_markers).sum(),
         cuts,

@@ -22,7 +22,7 @@ use serde::Deserialize;
 use crate::access::audit_log;
 use crate::error::{Error, sentence};
 use crate::library::original::{attachment, check_not_cold};
-use crate::server::extract::{Id, Query};
+use crate::server::extract::{Id, Json, Query};
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
 
@@ -47,7 +47,7 @@ pub(crate) async fn list(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
     Query(query): Query<FrameQuery>,
-) -> Result<axum::Json<Page<FrameFile>>, Error> {
+) -> Result<Json<Page<FrameFile>>, Error> {
     let limit = query.limit.unwrap_or(PAGE_DEFAULT);
     if !(1..=PAGE_MAX).contains(&limit) {
         let detail = format!("`limit` must be between 1 and {PAGE_MAX}.");
@@ -69,7 +69,7 @@ pub(crate) async fn list(
         })
         .collect();
     let last = files.next().and_then(|_| items.last());
-    Ok(axum::Json(Page {
+    Ok(Json(Page {
         next_cursor: last.map(|file| file.number.to_string()),
         total: list.files(),
         items,

@@ -48,7 +48,7 @@ pub(crate) async fn open(
     caller: Caller,
     access: Access,
     Json(request): Json<OpenSequence>,
-) -> Result<(StatusCode, axum::Json<OpenedSequence>), Error> {
+) -> Result<(StatusCode, Json<OpenedSequence>), Error> {
     require_level(
         &api,
         FormatLevel::has_image_sequences,
@@ -127,7 +127,7 @@ pub(crate) async fn open(
     } else {
         StatusCode::OK
     };
-    Ok((status, axum::Json(OpenedSequence { video, is_new })))
+    Ok((status, Json(OpenedSequence { video, is_new })))
 }
 
 /// Replace the settings of an image sequence
@@ -142,11 +142,11 @@ pub(crate) async fn set_settings(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(settings): Json<NewSettings>,
-) -> Result<axum::Json<Video>, Error> {
+) -> Result<Json<Video>, Error> {
     let settings = settings.replacing(&find(&api, video)?.settings);
     let set = SequenceCommand::SetSettings { video, settings };
     api.catalog.propose(caller, set.into()).await?;
-    super::video::shown(&api, video).map(axum::Json)
+    super::video::shown(&api, video).map(Json)
 }
 
 /// Get a project's settings for image sequences
@@ -157,8 +157,8 @@ pub(crate) async fn defaults(
     State(api): State<Api>,
     access: Access,
     Id(project): Id<ProjectId>,
-) -> Result<axum::Json<Settings>, Error> {
-    defaults_of(&api, &access, project).map(axum::Json)
+) -> Result<Json<Settings>, Error> {
+    defaults_of(&api, &access, project).map(Json)
 }
 
 /// Replace a project's settings for image sequences
@@ -174,7 +174,7 @@ pub(crate) async fn set_defaults(
     access: Access,
     Id(project): Id<ProjectId>,
     Json(settings): Json<NewSettings>,
-) -> Result<axum::Json<Settings>, Error> {
+) -> Result<Json<Settings>, Error> {
     let settings = settings.replacing(&defaults_of(&api, &access, project)?);
     require_level(
         &api,
@@ -183,7 +183,7 @@ pub(crate) async fn set_defaults(
     )?;
     let set = SequenceCommand::SetDefaults { project, settings };
     api.catalog.propose(caller, set.into()).await?;
-    defaults_of(&api, &access, project).map(axum::Json)
+    defaults_of(&api, &access, project).map(Json)
 }
 
 fn defaults_of(api: &Api, access: &Access, id: ProjectId) -> Result<Settings, Error> {

@@ -24,12 +24,12 @@ use crate::state::Api;
 pub(crate) async fn list(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Vec<String>>, Error> {
+) -> Result<Json<Vec<String>>, Error> {
     let folders = api
         .catalog
         .read(|all| all.video(id).map(|it| it.source_folders.clone()));
     let folders = folders.ok_or_else(|| Error::video_not_found(id))?;
-    Ok(axum::Json(folders))
+    Ok(Json(folders))
 }
 
 /// Record the folder that a file was uploaded from
@@ -45,7 +45,7 @@ pub(crate) async fn add(
     caller: Caller,
     Id(video): Id<VideoId>,
     Json(request): Json<AddSourceFolder>,
-) -> Result<axum::Json<Video>, Error> {
+) -> Result<Json<Video>, Error> {
     require_level(
         &api,
         FormatLevel::matches_by_folder,
@@ -54,5 +54,5 @@ pub(crate) async fn add(
     let folder = request.folder;
     let command = SequenceCommand::AddFolder { video, folder };
     api.catalog.propose(caller, command.into()).await?;
-    shown(&api, video).map(axum::Json)
+    shown(&api, video).map(Json)
 }

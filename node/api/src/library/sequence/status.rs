@@ -13,7 +13,7 @@ use protocol::sequence::set::FrameSet;
 use super::frames::Frames;
 use crate::error::Error;
 use crate::playback::hls;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::state::Api;
 use crate::view;
 
@@ -27,8 +27,8 @@ const NAMED_FRAMES: usize = 3;
 pub(crate) async fn status(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<FrameStatus>, Error> {
-    of(&api, id).await.map(axum::Json)
+) -> Result<Json<FrameStatus>, Error> {
+    of(&api, id).await.map(Json)
 }
 
 pub(crate) async fn of(api: &Api, id: VideoId) -> Result<FrameStatus, Error> {

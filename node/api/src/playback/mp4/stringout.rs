@@ -24,7 +24,7 @@ use crate::access::authenticate::Owner;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::video;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Json};
 use crate::state::Api;
 use crate::upload::tus;
 
@@ -95,7 +95,7 @@ pub(crate) async fn save_stringout_as_video(
                 if let Err(error) = api.catalog.propose(Caller::Node, command).await {
                     warn!(video = %id, %error, "cannot turn off the LUT of a saved string-out");
                 }
-                (StatusCode::CREATED, axum::Json(video::shown(&api, id)?)).into_response()
+                (StatusCode::CREATED, Json(video::shown(&api, id)?)).into_response()
             }
             // The sender is this node, which has failed to read a segment.
             Err(node_ingest::upload::Error::Gone(why)) => {

@@ -31,7 +31,7 @@ pub(super) async fn create(
     State(api): State<Api>,
     guest: Guest,
     Json(mut new): Json<NewGuestComment>,
-) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
+) -> Result<(StatusCode, Json<SharedComment>), Error> {
     let on = guest.timeline(&api);
     let (video, frames) = match &on {
         Some(on) => api
@@ -61,7 +61,7 @@ pub(super) async fn create(
         .propose(&api, drawing::with_drawings(create, new.strokes))
         .await?;
     let created = shown_on(&api, &guest, marker, on.as_ref())?;
-    Ok((StatusCode::CREATED, axum::Json(created)))
+    Ok((StatusCode::CREATED, Json(created)))
 }
 
 /// The video and the frames of a new comment that isn't on a timeline.
@@ -98,7 +98,7 @@ pub(super) async fn change(
     State(api): State<Api>,
     guest: Guest,
     Json(change): Json<GuestCommentChange>,
-) -> Result<axum::Json<SharedComment>, Error> {
+) -> Result<Json<SharedComment>, Error> {
     let marker = shared_comment(&api, &guest)?;
     let change = ReviewCommand::ChangeMarker(ChangeMarker {
         marker,
@@ -106,7 +106,7 @@ pub(super) async fn change(
         ..Default::default()
     });
     guest.propose(&api, Command::Review(change)).await?;
-    shown(&api, &guest, marker).map(axum::Json)
+    shown(&api, &guest, marker).map(Json)
 }
 
 /// Delete your own comment
@@ -128,7 +128,7 @@ pub(super) async fn reply(
     State(api): State<Api>,
     guest: Guest,
     Json(new): Json<NewReply>,
-) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
+) -> Result<(StatusCode, Json<SharedComment>), Error> {
     let marker = shared_comment(&api, &guest)?;
     let create = ReviewCommand::CreateComment(CreateComment {
         comment: CommentId::from_uuid(new_id()),
@@ -138,7 +138,7 @@ pub(super) async fn reply(
         is_shared: true,
     });
     guest.propose(&api, Command::Review(create)).await?;
-    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, axum::Json(comment)))
+    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, Json(comment)))
 }
 
 /// Edit your own reply
@@ -149,7 +149,7 @@ pub(super) async fn reword(
     State(api): State<Api>,
     guest: Guest,
     Json(change): Json<GuestCommentChange>,
-) -> Result<axum::Json<SharedComment>, Error> {
+) -> Result<Json<SharedComment>, Error> {
     let (marker, comment) = comment(&api, &guest)?;
     let change = ReviewCommand::ChangeComment(ChangeComment {
         comment,
@@ -157,7 +157,7 @@ pub(super) async fn reword(
         ..Default::default()
     });
     guest.propose(&api, Command::Review(change)).await?;
-    shown(&api, &guest, marker).map(axum::Json)
+    shown(&api, &guest, marker).map(Json)
 }
 
 /// Delete your own reply
@@ -179,7 +179,7 @@ pub(super) async fn draw(
     State(api): State<Api>,
     guest: Guest,
     Json(mut new): Json<NewStroke>,
-) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
+) -> Result<(StatusCode, Json<SharedComment>), Error> {
     let marker = shared_comment(&api, &guest)?;
     if let Some((on, video)) = timeline_of(&api, &guest, marker) {
         let letterbox = api
@@ -189,7 +189,7 @@ pub(super) async fn draw(
     }
     let draw = Command::Review(drawing::command(marker, new));
     guest.propose(&api, draw).await?;
-    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, axum::Json(comment)))
+    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, Json(comment)))
 }
 
 /// Delete your own drawing

@@ -90,11 +90,11 @@ pub(crate) fn router() -> Router<Api> {
 #[utoipa::path(get, path = "/r/{link}/review", tag = "guests",
     params(("link" = String, Path)),
     responses((status = 200, body = Review), (status = 401, body = Problem), (status = 404, body = Problem)))]
-async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Review>, Error> {
+async fn review(State(api): State<Api>, guest: Guest) -> Result<Json<Review>, Error> {
     api.transient.visits.opened(&guest, api.catalog.now());
     let review = view::review(&api, &guest);
     last_use::opened(&api, review.videos.iter().map(|video| video.id));
-    Ok(axum::Json(review))
+    Ok(Json(review))
 }
 
 /// Approve a video or a string-out, request changes, or withdraw the decision
@@ -105,7 +105,7 @@ async fn decide(
     State(api): State<Api>,
     guest: Guest,
     Json(new): Json<NewApproval>,
-) -> Result<axum::Json<Vec<ReviewApproval>>, Error> {
+) -> Result<Json<Vec<ReviewApproval>>, Error> {
     let (video, revision) = match guest.timeline(&api) {
         Some(shown) => {
             let revision = shown.revision();
@@ -141,7 +141,7 @@ async fn decide(
     let approvals = api
         .catalog
         .read(|catalog| view::approvals(catalog, &guest, video));
-    Ok(axum::Json(approvals))
+    Ok(Json(approvals))
 }
 
 /// Report how much of a video was played

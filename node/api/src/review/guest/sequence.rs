@@ -14,6 +14,7 @@ use super::link::Guest;
 use crate::access::audit_log;
 use crate::error::{Blocked, Error};
 use crate::library::sequence::{frames, status};
+use crate::server::extract::Json;
 use crate::state::Api;
 
 /// List the frames of an image sequence that are missing, can't be shown or are being updated
@@ -23,14 +24,14 @@ use crate::state::Api;
 pub(super) async fn frame_status(
     State(api): State<Api>,
     guest: Guest,
-) -> Result<axum::Json<FrameStatus>, Error> {
+) -> Result<Json<FrameStatus>, Error> {
     let video = guest.video(&api)?;
     let mut status = status::of(&api, video).await.map_err(without_details)?;
     for frame in &mut status.bad {
         // The reason can name paths and nodes.
         "The file can't be shown.".clone_into(&mut frame.reason);
     }
-    Ok(axum::Json(status))
+    Ok(Json(status))
 }
 
 /// Download one frame of an image sequence

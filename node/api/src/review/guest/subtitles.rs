@@ -13,6 +13,7 @@ use protocol::transcript::Cue;
 
 use super::link::Guest;
 use crate::error::Error;
+use crate::server::extract::Json;
 use crate::state::Api;
 use crate::transcript::timeline::Sources;
 use crate::transcript::{label, readable, subtitles, times_ms};
@@ -27,7 +28,7 @@ use crate::transcript::{label, readable, subtitles, times_ms};
 pub(super) async fn list_shared_subtitles(
     State(api): State<Api>,
     guest: Guest,
-) -> Result<axum::Json<Page<PlayerSubtitles>>, Error> {
+) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     if let Some(timeline) = guest.timeline(&api) {
         let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
         return subtitles::page(sources.subtitles(Edge::Strict), sources.outage);

@@ -20,6 +20,7 @@ use serde::Deserialize;
 
 use super::handlers;
 use super::problem::Error;
+use crate::server::extract::Json;
 use crate::server::immutable::{self, Answer, Meta};
 
 /// Maximum number of uploads in one response.
@@ -101,7 +102,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
     let mut items: Vec<Upload> = here.chain(there).collect();
     let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
     items.truncate(LISTED_MAX);
-    axum::Json(Page {
+    Json(Page {
         items,
         next_cursor: None,
         total,
