@@ -1,4 +1,4 @@
-//! Converts the samples of image sequences for an sRGB display.
+//! Converts the samples of image sequences for an sRGB display, and the colours of [`video`].
 //!
 //! A [`Converter`] decodes samples to linear light, changes their primaries and applies a view.
 //! The result depends only on the pixel, so it is the same in whichever order frames are converted.
@@ -32,6 +32,7 @@ mod space;
 mod srgb;
 #[cfg(test)]
 mod tests;
+pub mod video;
 
 pub use converter::{Converter, Error};
 pub use exposure::Exposure;

@@ -2,29 +2,12 @@
 //!
 //! Many cameras and phones record in full range.
 
-use std::sync::LazyLock;
-
+use colour::video::full_range::convert_plane;
 use gst::prelude::*;
 use gst_video::prelude::*;
 use protocol::failure::Failure;
 
 use crate::pipeline::internal;
-
-/// Luma from 0..=255 to 16..=235, and chroma to 16..=240. Chroma is scaled around 128.
-static LUMA: LazyLock<[u8; 256]> = LazyLock::new(|| table(|value| 16 + rounded(value * 219)));
-static CHROMA: LazyLock<[u8; 256]> =
-    LazyLock::new(|| table(|value| rounded(value * 224 + 128 * (255 - 224))));
-
-const fn rounded(value: u32) -> u32 {
-    (value + 127) / 255
-}
-
-fn table(of: impl Fn(u32) -> u32) -> [u8; 256] {
-    std::array::from_fn(|value| {
-        let value = u32::try_from(value).unwrap_or(0);
-        u8::try_from(of(value)).unwrap_or(u8::MAX)
-    })
-}
 
 /// Converts all frames that leave `element`.
 pub(crate) fn install(element: &gst::Element) -> Result<(), Failure> {
@@ -54,55 +37,8 @@ fn convert(frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
     // P010 has its samples in the high bits of each word.
     let bits = info.depth()[0] + info.shift()[0];
     for plane in 0..frame.n_planes() {
-        let table = if plane == 0 { &LUMA } else { &CHROMA };
-        let Ok(bytes) = frame.plane_data_mut(plane) else {
-            continue;
-        };
-        if bits > 8 {
-            convert_words(bytes, bits, plane == 0);
-        } else {
-            for byte in bytes {
-                *byte = table[usize::from(*byte)];
-            }
+        if let Ok(bytes) = frame.plane_data_mut(plane) {
+            convert_plane(bytes, bits, plane == 0);
         }
-    }
-}
-
-/// Converts little-endian samples of `bits` bits.
-fn convert_words(bytes: &mut [u8], bits: u32, is_luma: bool) {
-    let (steps, old_zero, new_zero) = if is_luma {
-        (219, 0, 16)
-    } else {
-        (224, 128, 128)
-    };
-    let [span, old_zero, new_zero] = [steps, old_zero, new_zero].map(|it: u32| it << (bits - 8));
-    let gain = (span << 16) / ((1 << bits) - 1);
-    let offset = (new_zero << 16) - old_zero * gain + 0x8000;
-    for word in bytes.as_chunks_mut().0 {
-        let scaled = (u32::from(u16::from_le_bytes(*word)) * gain + offset) >> 16;
-        let [low, high, ..] = scaled.to_le_bytes();
-        *word = [low, high];
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn black_white_and_grey_keep_their_meaning() {
-        assert_eq!([0, 128, 255].map(|value| LUMA[value]), [16, 126, 235]);
-        assert_eq!([0, 128, 255].map(|value| CHROMA[value]), [16, 128, 240]);
-    }
-
-    #[test]
-    fn chroma_is_symmetric_around_grey() {
-        for distance in 1..128 {
-            let (below, above) = (CHROMA[128 - distance], CHROMA[128 + distance]);
-            assert_eq!(128 - below, above - 128, "{distance}");
-        }
-        let mut words = [508_u16, 512, 516, 1023].map(u16::to_le_bytes);
-        convert_words(words.as_flattened_mut(), 10, false);
-        assert_eq!(words.map(u16::from_le_bytes), [508, 512, 516, 960]);
     }
 }

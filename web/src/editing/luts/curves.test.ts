@@ -134,7 +134,7 @@ it("has the matrices that are published", () => {
     [-0.041, -0.243, 1.284],
   ];
   check("d-log", D_GAMUT, 3);
-  // As in `worker/src/sdr/tone_mapping.rs`.
+  // As in `colour/src/video/tone_mapping.rs`.
   const BT2020 = [
     [1.6605, -0.5876, -0.0728],
     [-0.1246, 1.1329, -0.0083],

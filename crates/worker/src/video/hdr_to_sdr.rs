@@ -3,10 +3,10 @@
 //! It converts 10-bit 4:2:0 to 8-bit 4:2:0 in BT.709; see [`tone_mapping`]. Planar frames stay
 //! planar, and P010 from a GPU becomes NV12.
 
-pub mod tone_mapping;
-
 use std::sync::{LazyLock, Mutex, OnceLock, PoisonError};
 
+use colour::video::hdr_to_sdr::{self, Layout, Plane};
+use colour::video::tone_mapping::{self, Lut3d, Matrix, Primaries, Source, Transfer};
 use gst::glib;
 use gst::prelude::*;
 use gst_video::gst_base::subclass::BaseTransformMode;
@@ -14,7 +14,6 @@ use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
 use protocol::failure::Failure;
 
-use self::tone_mapping::{Lut3d, Matrix, Primaries, Source, Transfer};
 use crate::pipeline::{Pipeline, internal};
 
 glib::wrapper! {
@@ -204,102 +203,32 @@ fn peak(caps: &gst::Caps) -> f32 {
         .map_or(tone_mapping::DEFAULT_PEAK, f32::from)
 }
 
-/// Returns a function that maps a line number to the plane's data from that line on.
-fn lines<'a>(
-    frame: &'a gst_video::VideoFrameRef<&gst::BufferRef>,
-    plane: u32,
-) -> Option<impl Fn(usize) -> Option<&'a [u8]>> {
-    let data = frame.plane_data(plane).ok()?;
-    let stride = usize::try_from(*frame.plane_stride().get(plane as usize)?).ok()?;
-    Some(move |line: usize| data.get(line * stride..))
-}
-
 /// Converts one frame to SDR. Returns `None` if a frame is smaller than its caps say.
 fn convert(
     lut: &Lut3d,
     from: &gst_video::VideoFrameRef<&gst::BufferRef>,
     to: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
 ) -> Option<()> {
-    let size = |side: u32| usize::try_from(side).ok();
-    let (width, height) = (size(from.width())?, size(from.height())?);
-    let is_semi_planar = from.n_planes() == 2;
-    let last = from.n_planes() - 1;
-    let (y_in, cb_in, cr_in) = (lines(from, 0)?, lines(from, 1)?, lines(from, last)?);
-    let stride = |plane: u32| usize::try_from(*to.plane_stride().get(plane as usize)?).ok();
-    let (y_stride, cb_stride, cr_stride) = (stride(0)?, stride(1)?, stride(last)?);
-    let [y_out, cb_out, cr_out, _] = to.planes_data_mut();
-    let columns = width.div_ceil(2);
-    for row in 0..height.div_ceil(2) {
-        let line = (row * 2, (row * 2 + 1).min(height - 1));
-        let y = (
-            y_in(line.0)?.get(..width * 2)?,
-            y_in(line.1)?.get(..width * 2)?,
-        );
-        let (upper, lower) = y_out.split_at_mut_checked(line.1 * y_stride)?;
-        let (first, second) = if line.0 == line.1 {
-            (lower.get_mut(..width)?, None)
-        } else {
-            let upper = upper.get_mut(line.0 * y_stride..)?;
-            (upper.get_mut(..width)?, Some(lower.get_mut(..width)?))
-        };
-        let b_out = cb_out.get_mut(row * cb_stride..)?;
-        if is_semi_planar {
-            let chroma = cb_in(row)?.get(..columns * 4)?.chunks_exact(4);
-            let out = b_out.get_mut(..columns * 2)?.as_chunks_mut::<2>().0;
-            let out = out.iter_mut().map(|[b, r]| (b, r));
-            block_row::<6>(
-                lut,
-                y,
-                chroma.map(|it| it.split_at(2)),
-                (first, second),
-                out,
-            );
-        } else {
-            let cb = cb_in(row)?.get(..columns * 2)?.chunks_exact(2);
-            let cr = cr_in(row)?.get(..columns * 2)?.chunks_exact(2);
-            let r_out = cr_out.get_mut(row * cr_stride..)?.get_mut(..columns)?;
-            let out = b_out.get_mut(..columns)?.iter_mut().zip(r_out);
-            block_row::<0>(lut, y, cb.zip(cr), (first, second), out);
-        }
-    }
-    Some(())
-}
-
-/// Converts one line of chroma, and the two lines of luma that belong to it. Each input sample
-/// has `PADDING` unused low bits.
-fn block_row<'a, const PADDING: u32>(
-    lut: &Lut3d,
-    (upper, lower): (&[u8], &[u8]),
-    colours: impl Iterator<Item = (&'a [u8], &'a [u8])>,
-    (first, second): (&mut [u8], Option<&mut [u8]>),
-    chroma_out: impl Iterator<Item = (&'a mut u8, &'a mut u8)>,
-) {
-    let word = |bytes: &[u8]| match bytes {
-        [low, high] => u16::from_le_bytes([*low, *high]) >> PADDING,
-        _ => 0,
+    let layout = Layout {
+        width: from.width() as usize,
+        height: from.height() as usize,
+        is_semi_planar: from.n_planes() == 2,
     };
-    let mut unused = [0; 2];
-    let mut second = second;
-    let pairs = upper.chunks(4).zip(lower.chunks(4));
-    let outs = chroma_out.zip(first.chunks_mut(2));
-    for (index, (((upper, lower), (cb, cr)), ((b, r), first))) in
-        pairs.zip(colours).zip(outs).enumerate()
-    {
-        let around = lut.around(word(cb), word(cr));
-        let second = match &mut second {
-            Some(line) => line.get_mut(index * 2..).unwrap_or_default(),
-            None => unused.as_mut_slice(),
-        };
-        let mut sum = 0;
-        let mut count = 0;
-        for (pixels, out) in [(upper, first), (lower, second)] {
-            for (pixel, out) in pixels.chunks_exact(2).zip(out) {
-                let y = word(pixel);
-                *out = around.luma(y);
-                sum += y;
-                count += 1;
-            }
-        }
-        (*b, *r) = around.chroma(sum / count.max(1));
-    }
+    let last = from.n_planes() - 1;
+    let stride = |strides: &[i32], plane: u32| usize::try_from(*strides.get(plane as usize)?).ok();
+
+    let input = |plane| {
+        Some(Plane {
+            bytes: from.plane_data(plane).ok()?,
+            stride: stride(from.plane_stride(), plane)?,
+        })
+    };
+    let inputs = [input(0)?, input(1)?, input(last)?];
+
+    let strides = to.plane_stride().to_vec();
+    let output = |bytes, plane| stride(&strides, plane).map(|stride| Plane { bytes, stride });
+    let [y, cb, cr, _] = to.planes_data_mut();
+    let outputs = [output(y, 0)?, output(cb, 1)?, output(cr, last)?];
+
+    hdr_to_sdr::convert(lut, layout, inputs, outputs)
 }
