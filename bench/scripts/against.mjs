@@ -17,13 +17,19 @@ import { join } from "node:path";
 import { fetchJson, uploadRequest } from "../../tests/support/api.mjs";
 import { readArguments } from "../../tests/support/arguments.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
-import { run } from "../../tests/support/process.mjs";
+import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { median } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
+import { cpuSeconds } from "../support/process-usage.mjs";
 
 const usage = "against.mjs PROGRAM OLDER CLIP [--rounds 6]";
 const [{ rounds }, program, older, clip] = readArguments(usage, { rounds: 6 });
 const MIB = 1 << 20;
+
+const shorts = temporaryFolder("against-videos");
+const source = ["-v", "error", "-f", "lavfi", "-i", "testsrc2=s=320x180:r=25:d=20", "-g", "10"];
+const split = ["-f", "segment", "-segment_time", "0.4", "-reset_timestamps", "1"];
+await run("ffmpeg", [...source, ...split, join(shorts, "%02d.mp4")]);
 
 /** Seconds that `work` takes. */
 async function seconds(work) {
@@ -100,6 +106,24 @@ async function measure(which) {
   };
   figures["2000 segments"] = await seconds(() => many(segment, 2000));
   figures["3000 lists of videos"] = await seconds(() => many(`${api}/videos?limit=50`, 3000));
+
+  // The client shares the machine, so the node's CPU time shows a change better than the elapsed time.
+  const nodeCpu = async (work) => {
+    const before = cpuSeconds(node.child.pid);
+    await work();
+    return cpuSeconds(node.child.pid) - before;
+  };
+  figures["50 short videos are ready"] = await seconds(() => run(which, ["upload", "--wait", "--to", node.url, shorts]));
+  await pause(1000);
+  figures["CPU for 5000 segments"] = await nodeCpu(() => many(segment, 5000));
+  figures["CPU for 2000 lists of 50"] = await nodeCpu(() => many(`${api}/videos?limit=50`, 2000));
+  figures["CPU for 1000 edits"] = await nodeCpu(async () => {
+    const headers = { "content-type": "application/json" };
+    for (let edit = 0; edit < 1000; edit += 1) {
+      const body = JSON.stringify({ description: `Edit ${edit}` });
+      await fetchJson(`${api}/videos/${id}`, { method: "PATCH", headers, body });
+    }
+  });
 
   await node.stop();
   figures["start"] = await seconds(() => node.start());
