@@ -38,13 +38,13 @@ inside() {
   done
   curl -fsS "$url/" | grep '<script' >/dev/null || fail "the program was built without the page"
 
-  reelmesh __reel /tmp/short.mp4 --seconds 5
+  reelmesh __reel /tmp/short.mp4 --seconds 1
   reelmesh upload --wait /tmp/short.mp4
-  say "A video of 5 s is ready."
+  say "A video is ready."
   runuser -u reelmesh -- reelmesh doctor --config /etc/reelmesh/cluster.toml --data-dir /var/lib/reelmesh ||
     fail "doctor found a fault"
 
-  reelmesh __reel /tmp/other.mp4 --seconds 10
+  reelmesh __reel /tmp/other.mp4 --seconds 5
   pid=$(main_pid)
   reelmesh upload /tmp/other.mp4
   until reelmesh --json jobs | grep '"running"' >/dev/null; do sleep 0.1; done

@@ -1,9 +1,10 @@
 // Injects all supported faults into a cluster of three real nodes during continuous writes. Checks that
 // nothing is lost, and reports how long writes were blocked.
 //
-//   node tests/system/fault.mjs PROGRAM [--seed 1] [--rounds 20] [--only NAME,NAME] [--clip FILE]
+//   node tests/system/fault.mjs PROGRAM [--seed 1] [--rounds 20] [--only NAME,NAME] [--clip FILE] [--pause-ms N]
 //
 // With a clip, it also uploads the clip, kills the node that renders it, and checks every segment.
+// Each writer waits --pause-ms between its writes.
 //
 // The test runs in its own network and mount namespaces, so nothing is left behind. Each node has an ext4
 // file system on a loop device, and traffic between nodes passes through a relay that drops, delays and
@@ -17,6 +18,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readArguments } from "../support/arguments.mjs";
 import { seeded } from "../support/chance.mjs";
+import { measuresTimes } from "../support/node.mjs";
 import { run } from "../support/process.mjs";
 import { pause } from "../support/wait.mjs";
 import { FaultCluster } from "../support/fault/cluster.mjs";
@@ -27,8 +29,8 @@ import * as rendering from "../support/fault/rendering.mjs";
 import * as surroundings from "../support/fault/surroundings.mjs";
 import { Writers } from "../support/fault/writers.mjs";
 
-const usage = "fault.mjs PROGRAM [--seed N] [--rounds N] [--only NAME,NAME] [--clip FILE]";
-const [options, program] = readArguments(usage, { seed: 1, rounds: 20, only: "", clip: "" });
+const usage = "fault.mjs PROGRAM [--seed N] [--rounds N] [--only NAME,NAME] [--clip FILE] [--pause-ms N]";
+const [options, program] = readArguments(usage, { seed: 1, rounds: 20, only: "", clip: "", "pause-ms": measuresTimes ? 5 : 50 });
 const { seed, rounds, clip } = options;
 const only = options.only.split(",").filter(Boolean);
 
@@ -76,7 +78,7 @@ const names = Object.keys(scenarios).filter((name) => only.length === 0 || only.
 await run("ip", ["link", "set", "lo", "up"]);
 console.log(`three nodes, ${rounds} rounds, seed ${seed}`);
 const cluster = await FaultCluster.start(program, random, clip !== "");
-const writers = new Writers(cluster, `fault-${seed}`, complain);
+const writers = new Writers(cluster, `fault-${seed}`, options["pause-ms"], complain);
 const test = { cluster, writers, rounds, random, complain, figures, quantiles, clip };
 try {
   writers.begin();

@@ -33,7 +33,8 @@ export const killRendering = async ({ cluster, rounds, random, complain, quantil
   for (let kills = 0; kills < 3 && took.length < rounds / 2; kills += 1) {
     const victim = await eventually(running, 60, 200);
     if (!victim) break;
-    await pause(1000 + random() * 2000);
+    // A run with few rounds has a short clip, whose pieces finish sooner.
+    await pause(Math.min(rounds, 20) * (50 + random() * 100));
     const since = performance.now();
     await victim.kill();
     // Other nodes must take over its jobs within 20 s, without any user action.

@@ -3,7 +3,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { uploadRequest } from "../api.mjs";
-import { measuresTimes } from "../node.mjs";
 import { eventually, pause } from "../wait.mjs";
 
 // Each write is an unfinished upload, and a cluster refuses more than 10,000 of those.
@@ -32,8 +31,8 @@ export class Writers {
   #running = [];
 
   /** `prefix` begins every name; `complain` is called with losses. */
-  constructor(cluster, prefix, complain) {
-    Object.assign(this, { cluster, prefix, complain });
+  constructor(cluster, prefix, pauseMs, complain) {
+    Object.assign(this, { cluster, prefix, pauseMs, complain });
   }
 
   begin() {
@@ -48,7 +47,7 @@ export class Writers {
   async #write(node) {
     while (this.#isWriting) {
       await this.once(node).catch(() => pause(10));
-      await pause(measuresTimes ? 5 : 50);
+      await pause(this.pauseMs);
       if (this.#open.size >= SLOW_FROM) await pause(500);
     }
   }

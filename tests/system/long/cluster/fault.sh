@@ -4,10 +4,18 @@
 # @setup test faults footage-sources
 # @build release
 # @required
-# @short --rounds 2
-# @seconds 240
+# @short --short
+# @seconds 250
 # @covers coordinator/src node/cluster/src crates/transport/src crates/durable/src node/ingest/src/upload
 # @covers node/render/src/runner node/publish/src/origin_marker.rs tests/support/footage.sh
 set -euo pipefail
 
-exec node tests/system/fault.mjs "$REELMESH" --clip target/footage/bunny.mp4 "$@"
+clip=target/footage/bunny.mp4
+if [ "${1:-}" = --short ]; then
+  shift
+  ffmpeg -v error -y -i $clip -t 10 -c copy target/footage/bunny-10s.mp4
+  clip=target/footage/bunny-10s.mp4
+  set -- --rounds 2 --pause-ms 100 "$@"
+fi
+
+exec node tests/system/fault.mjs "$REELMESH" --clip $clip "$@"

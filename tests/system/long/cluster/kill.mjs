@@ -1,18 +1,18 @@
 // Kills the node (SIGKILL) at random moments during uploads and renders, and checks that nothing is lost.
 //
-//   node tests/system/long/cluster/kill.mjs PROGRAM [--kills 50] [--seed 1] [--file FILE]...
+//   node tests/system/long/cluster/kill.mjs PROGRAM [--kills 50] [--seed 1] [--seconds 4] [--file FILE]...
 //
 // In the end every upload must be a ready video, every original must equal its source, and no playlist may
 // refer to an object that is missing or has another size.
 //
 // @build release
 // @required
-// @short --kills 10
-// @seconds 25
+// @short --kills 10 --seconds 1
+// @seconds 40
 // @covers coordinator/src/raft/storage crates/durable/src node/ingest/src/upload node/storage/src/blob
 // @covers node/render/src/runner node/render/src/outbox.rs node/publish/src node/src/app/start
 
-import { appendFile, readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
@@ -22,8 +22,8 @@ import { TestNode } from "../../../support/node.mjs";
 import { start } from "../../../support/process.mjs";
 import { pause } from "../../../support/wait.mjs";
 
-const usage = "kill.mjs PROGRAM [--kills N] [--seed N] [--file FILE]...";
-const [{ kills, seed, file: given }, program] = readArguments(usage, { kills: 50, seed: 1, file: [] });
+const usage = "kill.mjs PROGRAM [--kills N] [--seed N] [--seconds N] [--file FILE]...";
+const [{ kills, seed, seconds, file: given }, program] = readArguments(usage, { kills: 50, seed: 1, seconds: 4, file: [] });
 
 // The times of the kills depend on the seed.
 const { random, between } = seeded(seed);
@@ -49,12 +49,14 @@ const tendClients = () => {
   for (const [file, client] of clients) if (client === null) startClient(file);
 };
 
+const reel = given.length === 0 && (await readFile(await makeReel(program, join(work, "reel.mp4"), seconds)));
+
 /** Creates a unique clip, large enough that some kills happen during its upload. */
 const makeClip = async (number) => {
-  const file = await makeReel(program, join(work, `reel-${number}.mp4`), 4);
+  const file = join(work, `reel-${number}.mp4`);
   const content = Buffer.alloc(between(20, 60) << 20);
   for (let at = 0; at < content.length; at += 4) content.writeUInt32LE((random() * 2 ** 32) >>> 0, at);
-  await appendFile(file, freeBox(content));
+  await writeFile(file, Buffer.concat([reel, freeBox(content)]));
   return file;
 };
 

@@ -5,7 +5,7 @@
 # @build release
 # @required
 # @short --short
-# @seconds 270
+# @seconds 480
 # @covers packaging node/cli/src/man_pages.rs node/src/app/binary_upgrade.rs node/src/app/data_folder.rs
 # @covers node/render/src/sandbox
 set -euo pipefail

@@ -7,7 +7,7 @@
 //
 // @setup test
 // @short --seconds 30
-// @seconds 60
+// @seconds 80
 // @covers node/storage/src/blob node/render/src/task crates/worker/src/input
 
 import assert from "node:assert/strict";

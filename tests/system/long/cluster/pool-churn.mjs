@@ -5,7 +5,7 @@
 // @root
 // @setup test
 // @short --starts 12
-// @seconds 50
+// @seconds 35
 // @covers node/src/app/pool_worker crates/catalog/src/cluster/pool coordinator/src/raft/thin_worker
 // @covers node/render/src/handover
 

@@ -14,7 +14,7 @@
 // @records
 // @required
 // @short --short
-// @seconds 70
+// @seconds 55
 // @covers protocol/src crates/record-derive crates/transport/src crates/catalog/src coordinator/src node/cluster/src
 // @covers node/ingest/src/upload node/base/src/upload_client node/storage/src/blob node/storage/src/offline
 // @covers node/render/src/handover node/api/src/upload node/src/backups node/src/app/net.rs tests/released

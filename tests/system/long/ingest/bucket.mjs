@@ -5,7 +5,7 @@
 //
 // @setup test moto
 // @required
-// @seconds 30
+// @seconds 20
 // @covers node/ingest/src/in_place node/src/app/in_place.rs node/base/src/config/bucket.rs
 // @covers node/base/src/config/in_place.rs
 

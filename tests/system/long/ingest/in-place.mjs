@@ -5,7 +5,7 @@
 //
 // @setup test
 // @short --files 2000 --moved 1000 --idle 10
-// @seconds 45
+// @seconds 35
 // @covers node/ingest/src/in_place node/src/app/in_place.rs node/base/src/listing
 
 import assert from "node:assert/strict";

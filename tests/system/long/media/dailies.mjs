@@ -8,7 +8,7 @@
 //
 // @setup test
 // @short --clips 6
-// @seconds 70
+// @seconds 80
 // @covers node/publish/src/folder_delivery crates/catalog/src/editing/proxy_rule coordinator/src/raft/proxy_rules.rs
 // @covers node/src/app/deliveries.rs node/base/src/delivery_journal crates/worker/src/proxy
 

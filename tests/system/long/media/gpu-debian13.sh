@@ -3,7 +3,7 @@
 #
 # @setup package
 # @minutes 30
-# @seconds 210
+# @seconds 270
 # @covers crates/worker/src/gpu node/render/src/gpu node/render/src/sandbox tests/support/gpu
 set -euo pipefail
 

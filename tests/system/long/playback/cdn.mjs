@@ -3,12 +3,14 @@
 // same video is played from a folder, an S3 server (moto) and the Azure emulator (Azurite), with and without
 // signed paths, and decoded completely by ffmpeg.
 //
-//     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure] [--viewers 1000]
+//     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure] [--short]
+//
+// With --short, there are fewer viewers, and the video is smaller and simpler.
 //
 // @setup cdn azurite moto
 // @required
-// @short --viewers 50
-// @seconds 220
+// @short --short
+// @seconds 200
 // @covers docs/cdn node/api/src/playback node/auth/src/signed_url node/storage/src/edge node/storage/src/origin
 // @covers crates/media/src/hls node/cli/src/playback/signing_keys.rs
 
@@ -27,13 +29,14 @@ import { freePort, run, start, stop, temporaryFolder } from "../../../support/pr
 import { createCertificate, nginxCacheConfig, startNginx } from "../../../support/proxy.mjs";
 import { pause, until } from "../../../support/wait.mjs";
 import { lint } from "../../../../scripts/hls/rules.mjs";
+import { makeNumbered } from "../../../../web/e2e/support/numbered.mjs";
 
-const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs", { viewers: 1000 });
+const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs", { short: false });
 const program = resolve(given);
 const wanted = only.split(",");
 const work = temporaryFolder("cdn");
 const agent = new Agent({ keepAlive: true, maxSockets: 64 });
-const VIEWERS = options.viewers;
+const VIEWERS = options.short ? 50 : 1000;
 const say = (text) => console.log(`cdn: ${text}`);
 
 function fetchRaw(url, headers = {}) {
@@ -390,6 +393,7 @@ async function withCertificate(reel) {
   if (!process.env.REELMESH_OWN_NETWORK) {
     const network = "ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec \"$@\"";
     const args = ["-rn", "sh", "-c", network, "sh", process.execPath, process.argv[1], program, "tls"];
+    if (options.short) args.push("--short");
     const env = { ...process.env, REELMESH_OWN_NETWORK: "1" };
     const inside = spawnSync("unshare", args, { stdio: "inherit", env });
     assert.equal(inside.status, 0, "the part with a certificate");
@@ -468,7 +472,9 @@ async function elsewhere(open, reel) {
   await stop(store.child, "SIGKILL");
 }
 
-const reel = await makeReel(program, join(work, "reel.mp4"), 20);
+const reel = join(work, "reel.mp4");
+if (options.short) await makeNumbered(reel, "10/1", 100, { times: 2, keys: 20, bframes: 0, seconds: 10 });
+else await makeReel(program, reel, 20);
 if (wanted.includes("folder")) {
   await publicPlayback(reel);
   await atTheEdge(await privatePlayback(reel));

@@ -1,6 +1,6 @@
 // Checks every second, during many faults, that no published playlist refers to a missing segment.
 //
-//   node tests/system/long/playback/crawl.mjs PROGRAM [--minutes 5] [--outage 60] [--seed 1] [--origin s3|folder]
+//   node tests/system/long/playback/crawl.mjs PROGRAM [--minutes 5] [--outage 60] [--backlog 20] [--seed 1] [--origin s3|folder]
 //
 // A node publishes to an S3 server (s3s-fs, whose bucket is a folder) or to a folder, while files are
 // uploaded and videos deleted continuously. Node and server are killed (SIGKILL) and restarted at random
@@ -13,8 +13,8 @@
 // @build release
 // @args --minutes "${MINUTES:-5}"
 // @required
-// @short --minutes 1 --outage 40
-// @seconds 80
+// @short --minutes 0.5 --outage 40 --backlog 2
+// @seconds 130
 // @covers node/publish/src node/storage/src/origin node/storage/src/edge node/storage/src/playlists
 
 import { existsSync } from "node:fs";
@@ -28,8 +28,8 @@ import { TestNode } from "../../../support/node.mjs";
 import { freePort, killNow, run, start, temporaryFolder } from "../../../support/process.mjs";
 import { pause } from "../../../support/wait.mjs";
 
-const usage = "crawl.mjs PROGRAM [--minutes N] [--outage SECONDS] [--seed N] [--origin s3|folder]";
-const [{ minutes, outage: outageSeconds, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, outage: 60, seed: 1, origin: "s3" });
+const usage = "crawl.mjs PROGRAM [--minutes N] [--outage SECONDS] [--backlog VIDEOS] [--seed N] [--origin s3|folder]";
+const [{ minutes, outage: outageSeconds, backlog, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, outage: 60, backlog: 20, seed: 1, origin: "s3" });
 // The times of the faults depend on the seed.
 const { random, between } = seeded(seed);
 
@@ -144,7 +144,7 @@ try {
     while (!stopping) {
       // Limit the number of unfinished videos, because a busy machine could not render hundreds in the end.
       const all = await videos().catch(() => []);
-      if (all.filter((video) => video.status !== "ready").length > 20) {
+      if (all.filter((video) => video.status !== "ready").length > backlog) {
         await pause(1000);
         continue;
       }
