@@ -9,7 +9,6 @@ pub mod cluster;
 mod editing;
 mod error;
 mod events;
-mod handler;
 mod html;
 mod library;
 mod notify;

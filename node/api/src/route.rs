@@ -1,18 +1,21 @@
 //! Defines a route: a handler together with its permission and its idempotency.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, Request};
+use axum::handler::Handler;
 use axum::http::Method;
 use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use catalog::access::users::Permission;
+use futures::future::BoxFuture;
 use utoipa::openapi::path::{HttpMethod, Operation};
 use utoipa::openapi::{RefOr, Schema};
 
 use super::error::Error;
-use super::handler::BoxedHandler;
 use super::state::Api;
 use crate::access::permissions::Object;
 use crate::server::idempotency_header;
@@ -78,7 +81,7 @@ macro_rules! route {
         $crate::route::Route::described(
             annotation,
             schemas,
-            $crate::handler::BoxedHandler::new($($handler)::+),
+            $crate::route::BoxedHandler::new($($handler)::+),
             $permission,
             $idempotency,
         )
@@ -87,13 +90,38 @@ macro_rules! route {
         $crate::route::Route::undescribed(
             axum::http::Method::$method,
             $path,
-            $crate::handler::BoxedHandler::new($handler),
+            $crate::route::BoxedHandler::new($handler),
             $permission,
             $idempotency,
         )
     };
 }
 pub(super) use route;
+
+/// A handler without its type.
+///
+/// axum wraps a handler in dozens of generic types, and for each of them the compiler checks again
+/// that the handler's future is `Send`. With one type for all handlers, it does so only once.
+#[derive(Clone)]
+pub(super) struct BoxedHandler<S>(Arc<dyn Fn(Request, S) -> ResponseFuture + Send + Sync>);
+
+type ResponseFuture = BoxFuture<'static, Response>;
+
+impl<S: 'static> BoxedHandler<S> {
+    pub(super) fn new<T: 'static>(handler: impl Handler<T, S, Future = ResponseFuture>) -> Self {
+        Self(Arc::new(move |request, state| {
+            handler.clone().call(request, state)
+        }))
+    }
+}
+
+impl<S: Clone + 'static> Handler<(), S> for BoxedHandler<S> {
+    type Future = ResponseFuture;
+
+    fn call(self, request: Request, state: S) -> ResponseFuture {
+        self.0(request, state)
+    }
+}
 
 /// Everything about a route except its handler.
 pub(super) struct Declaration {

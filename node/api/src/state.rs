@@ -143,8 +143,17 @@ impl LiveStats {
 pub(super) type PlaylistTexts = BTreeMap<String, Bytes>;
 
 /// Shared state of all handlers. Every route and every request clones it.
-#[derive(Clone, Debug)]
-pub struct Api(Arc<ApiState>);
+///
+/// It is a trait object, because the compiler would otherwise walk through the types of all services
+/// for each extractor of each handler, to check that they are `Send` and `Sync`.
+#[derive(Clone)]
+pub struct Api(Arc<dyn std::borrow::BorrowMut<ApiState> + Send + Sync>);
+
+impl std::fmt::Debug for Api {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        (**self).fmt(f)
+    }
+}
 
 impl From<ApiState> for Api {
     fn from(state: ApiState) -> Self {
@@ -156,7 +165,7 @@ impl std::ops::Deref for Api {
     type Target = ApiState;
 
     fn deref(&self) -> &ApiState {
-        &self.0
+        (*self.0).borrow()
     }
 }
 
@@ -164,7 +173,9 @@ impl std::ops::Deref for Api {
 #[cfg(test)]
 impl std::ops::DerefMut for Api {
     fn deref_mut(&mut self) -> &mut ApiState {
-        Arc::make_mut(&mut self.0)
+        *self = Self::from(ApiState::clone(self));
+        let state = Arc::get_mut(&mut self.0).expect("the copy isn't shared yet");
+        (*state).borrow_mut()
     }
 }
 
