@@ -201,5 +201,8 @@ fn an_urgent_video_does_not_wait_behind_a_long_queue() {
 #[test]
 #[ignore = "takes minutes and gigabytes: make long-test ONLY=million-jobs"]
 fn an_urgent_video_does_not_wait_behind_a_million_jobs() {
-    check(300, 1_000_000);
+    let jobs = std::env::var("SIMULATION_JOBS").map_or(1_000_000, |jobs| {
+        jobs.parse().expect("SIMULATION_JOBS is a number")
+    });
+    check(300, jobs);
 }
