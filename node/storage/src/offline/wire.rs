@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/offline/golden");
-    /// The hash of an empty file: levels 1 and 2 have none of these messages.
+    /// The hash of an empty file, for the format levels that add no message.
     const EMPTY: &str = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
     const LEVEL_3: &str = "eb13eda6e3da4cf99a41eeac662598d8b5ddc242f1d9087b5a2d325aa94c903d";
 
@@ -109,7 +109,7 @@ mod tests {
         let mut golden = Golden::read(FOLDER);
         golden.check_since(3, "offline_requests", &requests());
         golden.check_since(3, "offline_responses", &responses());
-        golden.finish(&[EMPTY, EMPTY, LEVEL_3]);
+        golden.finish(&[EMPTY, EMPTY, LEVEL_3, EMPTY]);
     }
 
     #[test]
