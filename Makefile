@@ -38,6 +38,7 @@ system-test: ## Test the binary with real clusters, proxies and clients (tests/s
 	@$(WITH_TOOLS) $(RUNNER) tests/system --jobs 2 --minutes 15
 
 long-test: ## Run the tests that are too slow for CI; all of them take hours (tests/system/long)
+	$(if $(filter command,$(origin CHANGED)),$(if $(CHANGED),,$(error CHANGED is empty; name a Git revision)))
 	@$(WITH_TOOLS) $(RUNNER) tests/system/long --recursive --minutes 180 --speed-limits \
 		--changed '$(CHANGED)' --size '$(SIZE)' $(if $(LIST),--list)
 

@@ -84,7 +84,7 @@ async function check(only) {
   if (!binary.isOptimised) console.log("Speed and memory limits weren't checked, because this is a debug binary.");
 
   const blocking = rows.filter(blocksRelease).map((row) => row.test.name);
-  const obstacle = only ? "ONLY selects a subset" : mismatch;
+  const obstacle = mismatch ?? (only && "ONLY selects a subset");
   if (blocking.length > 0) console.log(`The release check failed: ${blocking.join(", ")}.`);
   else if (obstacle) console.log(`No test failed, but this run doesn't count for a release, because ${obstacle}.`);
   else console.log(`The release check has passed on ${commit}.`);
@@ -146,6 +146,7 @@ function printStatus() {
   const passed = checks.find((rows) => !rows.some(blocksRelease));
 
   if (checks.length > 0) console.log(`${statusTable(passed ?? checks[0])}\n`);
+  else console.log("No results are recorded for this commit. Start the check with `make release-check`.");
   console.log(`The release check ${passed ? "has" : "hasn't"} passed on ${commit}.`);
   return passed !== undefined;
 }

@@ -27,6 +27,7 @@
 //   @minutes 90          the time limit at full size, instead of --minutes
 //   @seconds 60          roughly how long the short size takes on two cores; the longest tests start first
 //   @covers node/auth    files and folders that select it for --changed, besides the scripts that it imports or runs;
+//                        **/NAME stands for the files with that name in any folder;
 //                        the line can be repeated
 //   @records             a changed Rust file with a record selects it too
 //   @required            the release check fails if any part of it is skipped

@@ -98,7 +98,9 @@ test("each long test declares its duration and existing paths, and all fit in tw
   for (const { file, seconds, covers } of tests) {
     assert.ok(seconds, `${file} needs @seconds`);
     assert.ok(covers.length > 0, `${file} needs @covers`);
-    for (const path of covers) assert.ok(existsSync(join(ROOT, path)), `${file} covers ${path}, which doesn't exist`);
+    for (const path of covers) {
+      assert.ok(existsSync(join(ROOT, path.replace("**/", ""))), `${file} covers ${path}, which doesn't exist`);
+    }
   }
 
   assert.equal(new Set(tests.map(({ name }) => name)).size, tests.length, "two long tests have the same name");
@@ -125,12 +127,12 @@ test("a record or a protocol selects the rolling upgrade", () => {
 
 test("a test covers its declared paths, its file, and the scripts that it uses", () => {
   const files = {
-    "tests/a.sh": "# @covers node/api\n# @covers Cargo.toml\n# Unlike tests/other.sh\nnode tests/system/b.mjs",
+    "tests/a.sh": "# @covers node/api\n# @covers Cargo.toml **/a.rs\n# Unlike tests/other.sh\nnode tests/system/b.mjs",
     "tests/system/b.mjs": 'import "../support/c.mjs";',
     "tests/support/c.mjs": 'import "../system/b.mjs"; import "./deleted.mjs";',
   };
-  const covered = [...Object.keys(files), "tests/support/deleted.mjs", "node/api/src/lib.rs", "Cargo.toml"];
-  const others = ["tests/other.sh", "node/api-client/lib.rs", "node/Cargo.toml"];
+  const covered = [...Object.keys(files), "tests/support/deleted.mjs", "node/api/src/lib.rs", "Cargo.toml", "b/a.rs"];
+  const others = ["tests/other.sh", "node/api-client/lib.rs", "node/Cargo.toml", "b/ba.rs"];
   const changes = [...covered, ...others].map((path) => ({ path, hasRecord: true }));
 
   const found = changesAffecting(parseTest("tests/a.sh", files["tests/a.sh"]), changes, (path) => files[path]);
@@ -186,6 +188,7 @@ test("--changed sees committed, uncommitted, untracked and moved files, and remo
   write("lib.rs", "#[derive(Record)]");
   commit();
   assert.match(long("--changed HEAD").output, /affect no test/);
+  assert.match(long("--changed nope").output, /no revision "nope"/);
 
   shell("touch committed; git mv moved elsewhere");
   commit();

@@ -30,7 +30,7 @@ export const isClean = () => git("status", "--porcelain", "--untracked-files=nor
  * @type {(revision: string) => import("./selection.mjs").Change[]}
  */
 export function changesSince(revision) {
-  const commit = git("rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`).trim();
+  const commit = commitOf(revision);
   const changed = gitPaths("diff", "--name-only", "--no-renames", commit, "--");
   const untracked = gitPaths("ls-files", "--others", "--exclude-standard");
   const existed = new Set(gitPaths("ls-tree", "-r", "--name-only", commit));
@@ -40,6 +40,14 @@ export function changesSince(revision) {
     definesRecord(readIfExists(path) ?? "") || (existed.has(path) && definesRecord(git("show", `${commit}:${path}`)));
 
   return [...changed, ...untracked].map((path) => ({ path, hasRecord: path.endsWith(".rs") && hasRecord(path) }));
+}
+
+/** @type {(revision: string) => string} */
+function commitOf(revision) {
+  const args = ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`];
+  const { status, stdout } = spawnSync("git", args, { encoding: "utf8" });
+  if (status !== 0) throw new UsageError(`Git finds no revision "${revision}". Name a commit, branch or tag.`);
+  return stdout.trim();
 }
 
 /** @type {(command: string, ...args: string[]) => string[]} */

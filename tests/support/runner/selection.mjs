@@ -1,6 +1,6 @@
 // Pure: selects tests by name, or by the files that have changed.
 
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { UsageError } from "./declaration.mjs";
 
 /** @typedef {import("./declaration.mjs").Test} Test */
@@ -37,10 +37,14 @@ export function changesAffecting(test, changes, read) {
   const covered = [...test.covers, ...scriptsOf(test.file, read)];
 
   /** @type {(path: string) => boolean} */
-  const isCovered = (path) => covered.some((prefix) => path === prefix || path.startsWith(join(prefix, "/")));
+  const isCovered = (path) => covered.some((pattern) => isMatch(pattern, path));
 
   return changes.filter((change) => isCovered(change.path) || (test.coversRecords && change.hasRecord));
 }
+
+/** @type {(pattern: string, path: string) => boolean} */
+const isMatch = (pattern, path) =>
+  pattern === path || pattern === `**/${basename(path)}` || path.startsWith(join(pattern, "/"));
 
 /**
  * Whether Rust source defines a record, or implements its encoding.

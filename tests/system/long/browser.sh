@@ -5,7 +5,7 @@
 # @build release
 # @short --short
 # @seconds 540
-# @covers web/src web/e2e web/package-lock.json web/playwright.config.ts
+# @covers web/src web/e2e web/package.json web/package-lock.json web/playwright.config.ts
 set -euo pipefail
 
 if [ "${1:-}" = --short ]; then

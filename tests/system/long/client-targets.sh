@@ -5,7 +5,7 @@
 # @build none
 # @short --short
 # @seconds 150
-# @covers Cargo.lock node/cli/Cargo.toml node/base/Cargo.toml node/base/src/platform.rs node/base/src/local_socket.rs
+# @covers Cargo.lock **/Cargo.toml node/base/src/platform.rs node/base/src/local_socket.rs
 # @covers node/cli/src/output crates/durable/src
 set -euo pipefail
 

@@ -4,7 +4,7 @@
 # @setup web
 # @build none
 # @seconds 120
-# @covers Cargo.toml Cargo.lock node/Cargo.toml node/cli/Cargo.toml node/base/Cargo.toml crates/workspace-features
+# @covers **/Cargo.toml Cargo.lock node/src/lib.rs crates/workspace-features
 set -euo pipefail
 
 # In the release check, the release binary already shows that the server builds.

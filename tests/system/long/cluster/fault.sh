@@ -8,6 +8,7 @@
 # @seconds 250
 # @covers coordinator/src node/cluster/src crates/transport/src crates/durable/src node/ingest/src/upload
 # @covers node/render/src/runner node/publish/src/origin_marker.rs tests/support/footage.sh
+# @covers protocol/src/cluster/raft.rs
 set -euo pipefail
 
 clip=target/footage/bunny.mp4

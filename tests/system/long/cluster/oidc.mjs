@@ -7,6 +7,7 @@
 // @seconds 20
 // @covers node/auth/src/oidc node/api/src/access/sso.rs node/api/src/access/session node/api/src/access/sign_in.rs
 // @covers node/base/src/config/oidc.rs web/src/access
+// @covers crates/catalog/src/access/users/sso.rs
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

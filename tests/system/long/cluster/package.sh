@@ -7,7 +7,7 @@
 # @short --short
 # @seconds 480
 # @covers packaging node/cli/src/man_pages.rs node/src/app/binary_upgrade.rs node/src/app/data_folder.rs
-# @covers node/render/src/sandbox
+# @covers node/render/src/sandbox cluster.toml
 set -euo pipefail
 
 if [ "${1:-}" = --short ]; then

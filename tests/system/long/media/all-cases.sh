@@ -5,7 +5,7 @@
 # @build none
 # @short --short
 # @seconds 420
-# @covers crates/worker/src crates/worker/tests/media
+# @covers crates/colour/src/video crates/worker/src crates/worker/tests/media
 set -euo pipefail
 
 modules=()
