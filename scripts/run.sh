@@ -41,5 +41,7 @@ if [ "$("$program" --json ls --limit 1 | wc -l)" -eq 0 ]; then
   rm -r "$reel"
 fi
 
+# The node prints its address only on a terminal.
+[ -t 1 ] || printf '\n  Reelmesh is running at %s\n' "$url"
 printf '\n  Data is stored in %s. Press Ctrl-C to stop the node.\n\n' "$data"
 wait "$node_pid"
