@@ -279,18 +279,25 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
     let routes = routes::router(&api)
         .with_state(api.clone())
         .merge(uploads)
-        .merge(quic)
-        .layer(from_fn_with_state(api.clone(), outage::explain))
-        .layer(from_fn(error::extractor_errors::to_problem))
-        .layer(from_fn_with_state(gate, authenticate::authenticate_request))
-        .layer(from_fn_with_state(api.clone(), outage::mark_removed))
-        .layer(from_fn_with_state(api, wait::hold));
-    let routes = base_path::link_pages(routes, &base)
-        .layer(middleware::compression())
-        .layer(from_fn(middleware::strip_range_unless_get))
-        .layer(from_fn_with_state(pages, middleware::secure))
-        .layer(from_fn_with_state(names.clone(), cors::allow))
-        .layer(from_fn_with_state(names, middleware::guard))
-        .layer(from_fn(middleware::observe));
+        .merge(quic);
+
+    // Each call of `layer` boxes the routes, and each middleware clones all boxes below it for every
+    // request. So the layers are added as tuples, outermost first.
+    let routes = routes.layer((
+        from_fn_with_state(api.clone(), wait::hold),
+        from_fn_with_state(api.clone(), outage::mark_removed),
+        from_fn_with_state(gate, authenticate::authenticate_request),
+        from_fn(error::extractor_errors::to_problem),
+        from_fn_with_state(api, outage::explain),
+    ));
+    let routes = base_path::link_pages(routes, &base).layer((
+        from_fn(middleware::observe),
+        from_fn_with_state(names.clone(), middleware::guard),
+        from_fn_with_state(names, cors::allow),
+        from_fn_with_state(pages, middleware::secure),
+        from_fn(middleware::strip_range_unless_get),
+        middleware::compression(),
+    ));
+
     base_path::mount(routes, &base)
 }
