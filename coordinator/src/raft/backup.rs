@@ -169,8 +169,12 @@ impl Backup {
         let meta = self.meta(membership);
         let dir = options.dir.join("snap");
         let (snapshots, _) = Snapshots::open(&dir)?;
+        let catalog = self
+            .catalog
+            .for_new_cluster()
+            .restored_at((options.clock)());
         snapshots
-            .write(&meta, &self.catalog.for_new_cluster())
+            .write(&meta, &catalog)
             .map_err(OpenError::io("write", &dir))?;
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! Cluster time: the time on which a majority of the voters' clocks agree.
 //!
-//! A single wrong clock therefore can't shift the catalogue's time.
+//! A single wrong clock therefore can't shift the catalogue's time. All clocks can be wrong together,
+//! as on a single node, so a large jump against the monotonic clock isn't followed either.
 //!
 //! A clock reading is stored as the wall-clock time at which this process started, according to
 //! that clock. Such readings can be compared regardless of when they were taken, and change only
@@ -10,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Mutex, MutexGuard};
 
+use catalog::deletion::Gap;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -20,11 +22,16 @@ use super::Clock;
 /// the cluster.
 const TOLERANCE: Span = Span::from_secs(30);
 
+/// The largest jump that the catalogue's time follows by itself. A machine that was suspended for a
+/// long weekend sees one of this size.
+const FOLLOWED_JUMP: Span = Span::from_secs(4 * 86_400);
+
 /// The clocks of the cluster as known to this node.
 pub(crate) struct Clocks {
     me: NodeId,
     own: Clock,
     began: Instant,
+    followed_jump: Span,
     state: Mutex<State>,
 }
 
@@ -36,6 +43,10 @@ struct State {
     agreed: Option<Timestamp>,
     /// The last result of [`Clocks::now`], minus the time since the process started.
     latest: Option<Timestamp>,
+    /// Whether `latest` has followed the clocks yet. Until then, a step is downtime, not a jump.
+    is_following: bool,
+    /// The time after the last jump that was followed.
+    jumped_to: Option<Timestamp>,
 }
 
 /// The skew of a clock that disagrees with the others.
@@ -55,8 +66,15 @@ impl Clocks {
             me,
             own,
             began: Instant::now(),
+            followed_jump: FOLLOWED_JUMP,
             state: Mutex::default(),
         }
+    }
+
+    /// For tests that set their clock by hand.
+    pub(super) const fn following_all_jumps(mut self) -> Self {
+        self.followed_jump = Span::from_millis(u64::MAX);
+        self
     }
 
     /// Records that the clock of `node` currently reads `at`.
@@ -75,11 +93,38 @@ impl Clocks {
         let uptime = self.uptime();
         let mut state = self.state();
         let newest = newest - uptime;
-        let time = self.majority_time(&state, voters, self.own(uptime));
-        let time = time.map_or(newest, |time| time.max(newest));
-        let latest = state.latest.map_or(time, |latest| latest.max(time));
+        let mut latest = state.latest.map_or(newest, |latest| latest.max(newest));
+
+        if let Some(time) = self.majority_time(&state, voters, self.own(uptime)) {
+            let step = time.since(latest);
+            let is_jump = state.is_following && step >= TOLERANCE;
+            // A machine without a hardware clock starts in the past, until NTP sets it.
+            state.is_following |= latest.since(time) <= TOLERANCE;
+
+            if !is_jump {
+                latest = latest.max(time);
+            } else if step <= self.followed_jump {
+                latest = time;
+                state.jumped_to = Some(time + uptime);
+            }
+        }
+
         state.latest = Some(latest);
         latest + uptime
+    }
+
+    /// Whether another machine's clock agrees with the catalogue's time `now`, and this process saw
+    /// `gap` end without a jump of the clocks.
+    pub(super) fn confirms(&self, gap: Gap, now: Timestamp) -> bool {
+        let uptime = self.uptime();
+        let state = self.state();
+        let started_at = now - uptime;
+        let agrees = |reading: &Timestamp| apart(*reading, started_at) <= TOLERANCE;
+
+        gap.to >= started_at
+            && state.jumped_to.is_none_or(|jump| gap.from >= jump)
+            && agrees(&self.own(uptime))
+            && state.heard.values().any(agrees)
     }
 
     /// Returns the wall-clock time of a majority of the voters, or of this machine until their

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use catalog::deletion::{DeletionCommand, Doubt, GAP_FROM, postponed};
 use protocol::id::NodeId;
+use protocol::time::Timestamp;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
@@ -32,6 +34,51 @@ impl Handle {
         clocks.is_confirmed(&voters)
     }
 
+    /// The time of day, if it has jumped so far ahead that the catalogue's time doesn't follow.
+    pub fn clock_jump(&self) -> Option<Timestamp> {
+        let time_of_day = self.time_of_day();
+        (self.is_clock_confirmed() && time_of_day.since(self.now()) >= GAP_FROM)
+            .then_some(time_of_day)
+    }
+
+    /// Converts a date that a user has chosen into the catalogue's time, which stays ahead if the
+    /// cluster was once started with a fast clock.
+    pub fn catalogue_time(&self, date: Timestamp) -> Timestamp {
+        let lead = self.now().since(self.time_of_day());
+        if lead < GAP_FROM {
+            return date;
+        }
+
+        postponed(date, lead)
+    }
+
+    /// The command that the leader must propose next, so that only confirmed time counts.
+    pub fn timekeeping(&self) -> Option<DeletionCommand> {
+        if !self.level().records_deletions() {
+            return None;
+        }
+        let now = self.now();
+        let jump = self.clock_jump().map(Doubt::ClockJump);
+        let (clocks, _) = self.clocks();
+
+        self.read(|catalog| {
+            if catalog.needs_tick(now) {
+                return Some(DeletionCommand::Tick);
+            }
+
+            // During a hold, the other machines may share this one's wrong clock.
+            if !catalog.are_deletions_held()
+                && let Some(gap) = catalog.gaps().rfind(|gap| clocks.confirms(*gap, now))
+            {
+                return Some(DeletionCommand::ConfirmGap(gap.from));
+            }
+
+            jump.or_else(|| catalog.unexplained_gap().map(Doubt::LongGap))
+                .filter(|doubt| !catalog.is_held_for(doubt))
+                .map(DeletionCommand::Hold)
+        })
+    }
+
     pub(super) async fn watch_clock(&self) {
         let Some(consensus) = self.consensus() else {
             return;
@@ -40,6 +87,9 @@ impl Handle {
         let mut stepped_aside: Option<Instant> = None;
         loop {
             sleep(EVERY).await;
+            // Followers must follow the time too, or they would miss a jump.
+            self.now();
+
             let voters = membership::voters(&consensus.raft);
             let off = consensus.clocks.off(&voters);
             began = off.and_then(|_| began.or_else(|| Some(Instant::now())));

@@ -191,7 +191,7 @@ impl Handle {
     pub fn in_memory_at(node: NodeId, clock: Clock) -> Self {
         let replica = Replica::new(Catalog::at_level(FormatLevel::NEWEST), 0);
         let memory = Memory {
-            clocks: Clocks::new(node, Arc::clone(&clock)),
+            clocks: Clocks::new(node, Arc::clone(&clock)).following_all_jumps(),
             clock,
             last: Mutex::new(0),
         };

@@ -218,6 +218,9 @@ pub enum Command {
     /// Sets or removes the grade of a video.
     #[since(4)]
     SetGrade(SetGrade) = 55,
+    /// Pending deletions, holds and confirmed time.
+    #[since(5)]
+    Deletion(crate::deletion::DeletionCommand) = 56,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

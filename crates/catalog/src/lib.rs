@@ -33,6 +33,7 @@ pub mod access;
 pub mod archive;
 pub mod cluster;
 mod context;
+pub mod deletion;
 pub mod editing;
 mod index;
 pub mod legacy;
@@ -136,6 +137,8 @@ pub struct Catalog {
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
     archive: Shared<ArchiveTables>,
+    /// Tombstones, holds and unconfirmed time.
+    deletions: Shared<deletion::DeletionTables>,
     usage_samples: Shared<usage::Samples>,
     synced_audio: Shared<AudioSyncTables>,
     /// Attached subtitle files, and corrections.
@@ -198,7 +201,7 @@ impl Catalog {
     /// Like [`Self::apply`], but on behalf of a user or API client. Refuses the command if `by`
     /// lacks permission, and records it in the audit log if it changes anything.
     pub fn apply_by(&mut self, stamp: Stamp, by: Option<Actor>, command: Command) -> Outcome {
-        self.at = self.at.max(stamp.at);
+        self.advance_time(stamp.at);
         self.proxy_tables.luts.forget_unfinished(self.at);
         self.expire_chunks();
         let mut context = Context::new(self.at, stamp, by);
@@ -241,13 +244,18 @@ impl Catalog {
     /// Authorises a command, applies it, and writes its entries in the audit log.
     fn execute(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
         let authorization = self.authorize(context.by, &command, self.level)?;
+        let raises_revision = command.raises_revision();
         let reply = self.dispatch(context, command)?;
+
         if let Some((by, authorization)) = context.by.zip(authorization)
             && reply != Reply::Already
         {
             self.write_audit_log(context, by.who, authorization);
         }
         if reply != Reply::Already {
+            if raises_revision {
+                self.raise_revision();
+            }
             self.maintain_sequences(context);
             self.attach_by_name(context);
             self.maintain_recognitions(context);
@@ -314,6 +322,7 @@ impl Catalog {
             Command::Transaction(command) => self.change_transactions(context, command),
             Command::Expect(expected) => self.check_expectation(&expected),
             Command::Archive(command) => self.change_archives(context, command),
+            Command::Deletion(command) => self.change_deletions(context, command),
             Command::Policy(command) => self.change_policies(context, command),
             Command::RecordUsage(sample) => Ok(self.record_usage(sample)),
             Command::Transcript(command) => self.change_transcripts(context, command),

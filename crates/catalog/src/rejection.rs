@@ -2,6 +2,7 @@
 
 use protocol::Record;
 use protocol::id::{ClipId, CommentId};
+use protocol::time::Timestamp;
 use protocol::transcript::{CORRECTION_MAX_CHARS, TRANSCRIPT_NAME_MAX_CHARS, TranscriptId};
 
 use crate::expectation::Subject;
@@ -137,6 +138,16 @@ pub enum Reason {
     OtherSourceFolder { known: String, given: String } = 38,
     #[error("this is not possible because {0:?} is a document, not a video")]
     Document(String) = 39,
+    #[since(5)]
+    #[error(
+        "this is not possible because deletions are on hold; `reelmesh deletions` says why, and how to resume them"
+    )]
+    DeletionsHeld = 40,
+    #[since(5)]
+    #[error(
+        "the time can't be confirmed, because the catalogue has already reached {0}. If the clock is behind, correct it; otherwise resume without confirming the time"
+    )]
+    CatalogueAhead(Timestamp) = 41,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

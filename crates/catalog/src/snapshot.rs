@@ -29,6 +29,7 @@ use crate::cluster::ca::CaState;
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
 use crate::cluster::pool::PoolRecord;
+use crate::deletion::DeletionRecord;
 use crate::editing::audio_sync::AudioSyncRecord;
 use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::proxy::ProxyRecord;
@@ -131,6 +132,8 @@ pub enum Record {
     Transcript(TranscriptRecord) = 41,
     #[since(4)]
     Recognition(RecognitionRecord) = 42,
+    #[since(5)]
+    Deletion(DeletionRecord) = 43,
 }
 
 impl Catalog {
@@ -208,6 +211,7 @@ impl Catalog {
         .chain(self.ca.record())
         .chain(self.usage_history().cloned().map(Record::UsageSample))
         .chain(self.archive.records().map(Record::Archive))
+        .chain(self.deletions.records().map(Record::Deletion))
         .chain(self.transcripts.records().map(Record::Transcript))
         .chain(self.recognition.records().map(Record::Recognition))
         .chain(
@@ -316,6 +320,7 @@ impl Catalog {
             Record::Archive(record) => self.archive.load(record),
             Record::Transcript(record) => self.transcripts.load(record),
             Record::Recognition(record) => self.recognition.load(record),
+            Record::Deletion(record) => self.deletions.load(record),
             Record::Ca(state) => *self.ca = state,
             Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),

@@ -23,6 +23,7 @@ impl Catalog {
     pub(super) fn put_video(&mut self, context: &mut Context, mut video: Video) {
         video.status = video.status_now();
         self.attribute(context, &mut video);
+        self.remove_tombstone(&video);
         let stored = self.video(video.id).map(AsRef::as_ref);
         self.queue_subtitles(context, stored, Some(&video));
         context.wake(Effect::VideoChanged(video.id));

@@ -2,7 +2,7 @@
 
 use crate::tree::{Complaint, Tree};
 
-const PARTICULAR: [&str; 5] = ["FIRST", "SECOND", "THIRD", "FOURTH", "new("];
+const PARTICULAR: [&str; 6] = ["FIRST", "SECOND", "THIRD", "FOURTH", "FIFTH", "new("];
 
 pub(crate) fn check(tree: &Tree) -> Vec<Complaint> {
     let mut complaints = Vec::new();

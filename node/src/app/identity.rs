@@ -12,6 +12,7 @@ use coordinator::raft;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
+use node_storage::archive::marker;
 use node_storage::origin::Origin;
 use protocol::cluster::join::Token;
 use protocol::id::{ClusterId, NodeId};
@@ -45,7 +46,7 @@ impl fmt::Debug for JoinToken {
 
 /// Loads this node's identity from the data folder. If there is none, joins the cluster with the
 /// token. Without a token, creates a new identity if the configuration has only one node, and
-/// no cluster uses its origin.
+/// no cluster uses its origin or its archives.
 pub(super) async fn identify(
     config: &Config,
     node: &config::Node,
@@ -67,13 +68,44 @@ pub(super) async fn identify(
             data_dir.display()
         );
     }
-    Box::pin(check_origin_is_unused(config, data_dir)).await?;
+    Box::pin(check_storage_is_unused(config, data_dir)).await?;
     Identity::open(&tls).context("cannot create this node's keys")
 }
 
-/// Refuses an origin with a cluster's marker, because the data folder is then probably a bare mount
-/// point. An unreachable origin passes: the node checks it again before it changes anything there.
-pub(super) async fn check_origin_is_unused(config: &Config, data_dir: &Path) -> anyhow::Result<()> {
+/// Refuses storage with a cluster's marker, because the data folder is then probably a bare mount
+/// point. A new cluster has no users, so it would serve that cluster's files to any client.
+pub(super) async fn check_storage_is_unused(
+    config: &Config,
+    data_dir: &Path,
+) -> anyhow::Result<()> {
+    check_origin_is_unused(config, data_dir).await?;
+
+    for section in config
+        .nodes
+        .iter()
+        .flat_map(|node| config.archives_on(node))
+    {
+        let name = &section.name;
+        let store = Origin::for_archive(&section, None, &environment)
+            .with_context(|| format!("cannot open the archive {name:?}"))?;
+
+        match tokio::time::timeout(ORIGIN_TIMEOUT, marker::owner(&store)).await {
+            Ok(Ok(None)) => {}
+            Ok(Ok(Some(cluster))) => anyhow::bail!(
+                "the data folder {} does not belong to a cluster, but the archive {name:?} is used by cluster {cluster}, so no new cluster was created. If the data folder's disk is not mounted, mount it. If its data is lost, restore a backup with `reelmesh restore`. To start with an empty library, run `reelmesh cluster init`",
+                data_dir.display()
+            ),
+            _ => warn!(
+                archive = name,
+                "an archive is unavailable; creating a new cluster without checking it"
+            ),
+        }
+    }
+    Ok(())
+}
+
+/// An unreachable origin passes: the node checks it again before it changes anything there.
+async fn check_origin_is_unused(config: &Config, data_dir: &Path) -> anyhow::Result<()> {
     let origin = Origin::from_section(&config.origin, data_dir, &environment);
     let origin = origin.context("cannot open the origin")?;
     let Ok(Ok(clusters)) = tokio::time::timeout(ORIGIN_TIMEOUT, origin.clusters()).await else {

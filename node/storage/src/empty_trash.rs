@@ -5,12 +5,9 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
-use catalog::library::trash::TrashCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{self, Handle};
-use protocol::id::VideoId;
-use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -37,8 +34,13 @@ impl LeaderTask for Emptier {
         if !catalog.is_clock_confirmed() {
             return Ok(());
         }
+
         let now = catalog.now();
-        for item in catalog.read(|catalog| expired(catalog, now)) {
+        for item in catalog.read(|catalog| catalog.expired_trash(now)) {
+            if catalog.read(Catalog::are_deletions_held) {
+                break;
+            }
+
             let delete = Command::Trash(item);
             match catalog.propose(Caller::Node, delete).await {
                 Ok(_) => info!(?item, "permanently deleted from the trash"),
@@ -51,40 +53,12 @@ impl LeaderTask for Emptier {
     }
 }
 
-/// Returns the commands that delete expired videos, comments and subclips.
-fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
-    let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
-    let videos = catalog
-        .trash()
-        .filter(|one| one.held.is_none() && is_over(one.kept_until, one.video.id));
-    let threads = catalog
-        .trashed_threads()
-        .filter(|one| is_over(one.kept_until, one.marker.video));
-    let threads = threads.map(|one| TrashCommand::DeleteThread(one.marker.video, one.marker.id));
-    let clips = catalog
-        .trashed_clips()
-        .filter(|one| is_over(one.kept_until, one.clip.video))
-        .map(|one| TrashCommand::DeleteClip(one.clip.video, one.clip.id));
-    threads
-        .chain(clips)
-        .chain(videos.map(|one| TrashCommand::Delete {
-            video: one.video.id,
-        }))
-        .collect()
-}
-
-fn is_locked(catalog: &Catalog, video: VideoId, now: Timestamp) -> bool {
-    let until = catalog
-        .original(video)
-        .and_then(|video| catalog.locked_until(video));
-    until.is_some_and(|until| now < until)
-}
-
 #[cfg(test)]
 mod tests {
+    use catalog::library::trash::TrashCommand;
     use catalog::upload::offline::{HELD_UNTIL, Item};
     use protocol::id::{BlobHash, NodeId};
-    use protocol::time::Span;
+    use protocol::time::{Span, Timestamp};
 
     use super::*;
     use crate::blob::fixture;
@@ -102,7 +76,7 @@ mod tests {
             fixture::propose(&catalog, Command::Trash(put)).await;
         }
         let end = Timestamp::default() + protocol::cluster::settings::TRASH_KEPT_FOR;
-        let at = |now| catalog.read(|catalog| expired(catalog, now).len());
+        let at = |now| catalog.read(|catalog| catalog.expired_trash(now).len());
         assert_eq!((at(end - Span::from_millis(1)), at(end)), (0, 3));
     }
 
@@ -118,7 +92,7 @@ mod tests {
         }
         catalog.read(|catalog| {
             assert_eq!(catalog.held_uploads().count(), 1);
-            assert_eq!(expired(catalog, HELD_UNTIL), []);
+            assert_eq!(catalog.expired_trash(HELD_UNTIL), []);
         });
     }
 }

@@ -5,6 +5,7 @@ pub mod bandwidth;
 pub mod blob;
 pub mod edge;
 pub mod empty_trash;
+pub mod gate;
 pub mod mount;
 pub mod offline;
 pub mod origin;

@@ -182,6 +182,10 @@ rules! {
     matches_colour_defaults = 4,
     /// A sequence is probed again when the frames that its settings come from may have changed.
     samples_frames = 4,
+
+    /// Deletions leave tombstones, are announced in archives and can be held, and only confirmed
+    /// time ends trash periods and locks.
+    records_deletions = 5,
 }
 
 impl FormatLevel {

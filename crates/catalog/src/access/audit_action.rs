@@ -96,6 +96,8 @@ actions! {
     CommentReply "comment.reply" 1 Managers "replied to a comment on {}",
     CommentResolve "comment.resolve" 1 Managers "resolved or reopened a comment on {}",
     CommentRestore "comment.restore" 3 Managers "restored a comment on {}",
+    DeletionPurge "deletion.purge" 5 Admins "purged the deleted files in {}",
+    DeletionResume "deletion.resume" 5 Admins "resumed {}",
     GradeSet "grade.set" 4 Managers "changed the grade of {}",
     GroupChange "group.change" 1 Admins "changed the group {}",
     GroupRemove "group.remove" 1 Admins "removed the group {}",

@@ -1,4 +1,4 @@
-//! Pure: the folders and file names in archives, and the files that have to be deleted from them.
+//! Pure: the folders and file names in archives.
 //!
 //! A name is never given out twice in a folder, so a late write or delete can't affect another file.
 
@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
+use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::name::{fitted, folded, numbered, portable, portable_name};
 
 use super::index::name_hash;
-use super::{ArchiveCopy, ArchiveTables, CopyState};
+use super::{ArchiveCopy, ArchiveTables};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -44,18 +44,6 @@ pub enum Owner {
     Sequence(VideoId) = 1,
     /// Other files that were uploaded on this date, in UTC.
     Day(String) = 2,
-}
-
-/// A file in an archive whose video was deleted permanently. The record keeps its name reserved.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Deletion {
-    pub folder: FolderId,
-    pub name: String,
-    pub blob: BlobHash,
-    pub size_bytes: u64,
-    /// If it isn't known to have been written, the file may be another one, and must match the hash.
-    pub is_written: bool,
-    pub is_done: bool,
 }
 
 impl Folder {
@@ -101,16 +89,6 @@ impl ArchiveTables {
         }
         self.put_folder(folder);
     }
-
-    pub(super) fn put_deletion(&mut self, deletion: Deletion) {
-        let key = (deletion.folder, folded(&deletion.name));
-        if deletion.is_done {
-            self.due_deletions.remove(&key);
-        } else {
-            self.due_deletions.insert(key.clone());
-        }
-        self.deletions.insert(key, deletion);
-    }
 }
 
 impl Catalog {
@@ -127,6 +105,10 @@ impl Catalog {
     /// The folders with due copies or deletions, oldest first.
     pub fn due_archive_folders(&self) -> BTreeSet<FolderId> {
         let mut folders: BTreeSet<FolderId> = self.archive_index().due.keys().copied().collect();
+        if self.are_deletions_held() {
+            return folders;
+        }
+
         let mut from = 0;
         while let Some((id, _)) = self.archive.due_deletions.get_next(&(from, String::new())) {
             folders.insert(*id);
@@ -144,13 +126,6 @@ impl Catalog {
                 let due = copies.filter(move |copy| copy.is_due && copy.folder == folder);
                 due.map(move |copy| (file, copy))
             })
-    }
-
-    /// The files that have yet to be deleted from a folder.
-    pub fn due_deletions(&self, folder: FolderId) -> impl Iterator<Item = &Deletion> {
-        let keys = self.archive.due_deletions.range((folder, String::new())..);
-        let keys = keys.take_while(move |(id, _)| *id == folder);
-        keys.filter_map(|key| self.archive.deletions.get(key))
     }
 
     /// The folder and path of each copy that `file` needs. `card` limits a sidecar file, which many
@@ -269,48 +244,6 @@ impl Catalog {
                 }
             });
         }
-    }
-
-    /// Queues the deletion of the copies of `file`, whose record has just been removed.
-    pub(crate) fn delete_from_archives(&mut self, file: &Video) {
-        let (Some(archival), Some(blob)) = (file.archival.as_deref(), file.blob) else {
-            return;
-        };
-        for copy in &archival.copies {
-            let is_retained = self
-                .archive(&copy.archive)
-                .is_some_and(|it| it.details.is_retained);
-            self.archive.put_deletion(Deletion {
-                folder: copy.folder,
-                name: copy.name(),
-                blob,
-                size_bytes: file.size_bytes,
-                is_written: copy.state != CopyState::Unwritten,
-                is_done: is_retained,
-            });
-            let is_empty = !self.archive_index().names.contains_key(&copy.folder);
-            if let Some(folder) = self.archive_folder(copy.folder).filter(|_| is_empty) {
-                let closed = Folder {
-                    is_closed: true,
-                    ..folder.clone()
-                };
-                self.archive.put_folder(closed);
-            }
-        }
-    }
-
-    /// Records that files were deleted from a folder.
-    pub(super) fn deleted(&mut self, folder: FolderId, names: &[String]) -> Reply {
-        let mut reply = Reply::Already;
-        for name in names {
-            let found = self.archive.deletions.get(&(folder, folded(name)));
-            if let Some(mut deletion) = found.filter(|it| !it.is_done).cloned() {
-                deletion.is_done = true;
-                self.archive.put_deletion(deletion);
-                reply = Reply::Done;
-            }
-        }
-        reply
     }
 }
 

@@ -14,7 +14,7 @@ use crate::render::job::Phase;
 use crate::sequence::pack::PackState;
 
 /// A copy that was checked longer ago than this is checked again before the nodes' copies go.
-const FRESH_FOR: Span = Span::from_secs(24 * 3600);
+pub const FRESH_FOR: Span = Span::from_secs(24 * 3600);
 
 /// Why the nodes still store an original that is to be freed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

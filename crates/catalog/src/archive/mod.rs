@@ -5,6 +5,7 @@
 //! `free` removes the nodes' copies, and only after such a report.
 
 mod command;
+mod deletion;
 mod folder;
 mod free;
 pub mod import;
@@ -25,8 +26,9 @@ use protocol::name::numbered;
 use protocol::time::Timestamp;
 
 pub use command::{ArchiveCommand, ArchiveFiles, FILES_AT_ONCE, Mount, Refusal};
-pub use folder::{Deletion, Folder, FolderId, Owner};
-pub use free::Wait;
+pub use deletion::{Deletion, DeletionStage, NOTICE_PERIOD};
+pub use folder::{Folder, FolderId, Owner};
+pub use free::{FRESH_FOR, Wait};
 pub use report::{Finding, Report};
 pub use selection::{Scope, Selection};
 
@@ -157,8 +159,10 @@ pub(crate) struct ArchiveTables {
     open_folders: OrdMap<(String, ProjectId, Owner), FolderId>,
     /// Derived: the archive and case-folded path of every folder.
     folder_paths: OrdSet<(String, String)>,
-    /// Derived: the keys of the deletions that aren't done.
+    /// Derived: the keys of the deletions that are waiting for a node.
     due_deletions: OrdSet<(FolderId, String)>,
+    /// Derived: the keys of the deletions in their notice period.
+    announced_deletions: OrdSet<(FolderId, String)>,
 }
 
 impl ArchiveTables {

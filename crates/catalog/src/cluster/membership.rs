@@ -448,6 +448,7 @@ impl Catalog {
         self.clear_all_strikes(node.id);
         self.unmount_all(node.id);
         self.unmount_archives(node.id);
+        self.forget_deletions_on(node.id);
         node.draining = true;
         self.put_node(context, node);
         self.remove_copies_on(context, id);

@@ -3,6 +3,7 @@
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
 use crate::archive::{ArchiveRecord, Local};
+use crate::deletion::DeletionRecord;
 use crate::library::in_place::InPlaceTables;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::{Stage, UnitState};
@@ -96,6 +97,7 @@ impl Record {
             | Self::Session(_)
             | Self::Strikes(_)
             | Self::Token(_)
+            | Self::Deletion(DeletionRecord::Tombstone(_))
             | Self::Upload(_)
             | Self::PieceRequest(_)
             // Drop all credentials, so that sessions revoked since the backup don't become valid

@@ -75,7 +75,7 @@ fn described(
         editors_share: project.editors_share,
         is_sealed: project.is_sealed,
         is_closed: project.is_closed,
-        locked_until: project.locked_until,
+        locked_until: catalog.end_of_lock(project),
         used_bytes: catalog.bytes_in_project(project.id),
         quota_bytes: project.quota_bytes,
         copies: project.copies,
@@ -193,7 +193,9 @@ pub(crate) async fn change(
         editors_share: change.editors_share,
         is_sealed: change.is_sealed,
         is_closed: change.is_closed,
-        locked_until: change.locked_until,
+        locked_until: change
+            .locked_until
+            .map(|date| api.catalog.catalogue_time(date)),
         quota_bytes: change.quota_bytes,
         copies: change.copies,
         share: change.share,

@@ -46,7 +46,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
         deleted_by: trashed
             .deleted_by
             .map(|who| audit_log::name_of(catalog, &who)),
-        kept_until: trashed.kept_until,
+        kept_until: catalog.deadline(trashed.deleted_at, trashed.kept_until),
         project: trashed.video.project,
         held_because: trashed
             .held

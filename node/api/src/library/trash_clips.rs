@@ -103,8 +103,8 @@ fn shown(catalog: &Catalog, access: &Access, trashed: &trash::TrashedClip) -> Op
         deleted_by: trashed
             .deleted_by
             .map(|who| audit_log::name_of(catalog, &who)),
-        kept_until: trashed
-            .kept_until
+        kept_until: catalog
+            .deadline(trashed.deleted_at, trashed.kept_until)
             .max(catalog.locked_until(video).unwrap_or_default()),
     })
 }

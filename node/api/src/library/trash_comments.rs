@@ -118,8 +118,8 @@ fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<T
         deleted_by: thread
             .deleted_by
             .map(|who| audit_log::name_of(catalog, &who)),
-        kept_until: thread
-            .kept_until
+        kept_until: catalog
+            .deadline(thread.deleted_at, thread.kept_until)
             .max(catalog.locked_until(video).unwrap_or_default()),
         reply_to: thread.reply_to,
     })

@@ -65,7 +65,9 @@ pub(crate) fn summary(
         created_at: stringout.created_at,
         updated_at: stringout.updated_at,
         deleted_at: stringout.trashed.map(|it| it.deleted_at),
-        kept_until: stringout.trashed.map(|it| it.kept_until),
+        kept_until: stringout
+            .trashed
+            .map(|trashed| catalog.deadline(trashed.deleted_at, trashed.kept_until)),
     }
 }
 

@@ -155,7 +155,7 @@ pub(crate) async fn check_origin(
         && config.nodes.len() == 1
         && matches!(has_keys, Ok(Ok(false)))
         && let Err(error) =
-            Box::pin(super::identity::check_origin_is_unused(config, data_dir)).await
+            Box::pin(super::identity::check_storage_is_unused(config, data_dir)).await
     {
         report.steps.push(Step {
             name: "data_folder",

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use node_base::runtime::{Reading, blocking, now};
 use node_storage::archive;
 use node_storage::blob;
-use node_storage::empty_trash;
+use node_storage::{empty_trash, gate};
 use protocol::cluster::node_status::Capacity;
 
 use super::core::Core;
@@ -54,7 +54,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     });
     // Tell the garbage collector how to recognise originals that were on this disk before the node
     // was created, and where to move them.
-    let unknown = blob::gc::UnknownOriginals {
+    let unknown = gate::UnknownOriginals {
         folder: core.data_dir.join("found"),
         before: if core.node.has_catalogue() {
             identity::began_at(&core.data_dir)?
@@ -62,17 +62,23 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
             SystemTime::UNIX_EPOCH
         },
     };
+    let verifier = node_cluster::rpc::Client {
+        catalog: catalog.clone(),
+        cluster: core.identity.cluster(),
+        pool: core.net.pool(protocol::cluster::alpn::VERIFY)?,
+    };
+    let sweep = gate::sweep::Options {
+        catalog: catalog.clone(),
+        blobs: blobs.clone(),
+        unknown_originals: unknown,
+        statuses: statuses.watch(),
+        verifier: verifier.clone(),
+    };
     services.add("sweep originals", |stop| {
-        blob::sweep::run(
-            catalog.clone(),
-            blobs.clone(),
-            unknown,
-            statuses.watch(),
-            stop,
-        )
+        Box::pin(gate::sweep::run(sweep, stop))
     });
-    services.add_on_replica("free archived originals", |stop| {
-        blob::sweep::free_archived(catalog.clone(), blobs.clone(), stop)
+    services.add_on_replica("confirm time", |stop| {
+        gate::leader::run(catalog.clone(), stop)
     });
     originals.check_copies_with(node_cluster::rpc::Client {
         catalog: catalog.clone(),
@@ -84,11 +90,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         fetcher: originals.clone(),
         statuses: statuses.watch(),
         link: core.link.clone(),
-        verifier: node_cluster::rpc::Client {
-            catalog: catalog.clone(),
-            cluster: core.identity.cluster(),
-            pool: core.net.pool(protocol::cluster::alpn::VERIFY)?,
-        },
+        verifier,
     };
     services.add_on_replica("replicate originals", |stop| {
         blob::replicate::run(replication, stop)

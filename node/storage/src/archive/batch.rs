@@ -23,33 +23,35 @@ const NAME_BYTES_MAX: usize = 32 << 10;
 
 /// Work on one folder, which becomes one generation of its checksum files.
 #[derive(Debug, Clone)]
-pub(super) struct Batch {
-    pub(super) folder: Folder,
+pub(crate) struct Batch {
+    pub(crate) folder: Folder,
     /// The ID that the archive's marker must have.
-    pub(super) archive_id: String,
-    pub(super) description: manifest::Folder,
-    pub(super) tasks: Vec<Task>,
-    pub(super) deletions: Vec<Deletion>,
+    pub(crate) archive_id: String,
+    /// See [`Catalog::revision`].
+    pub(crate) revision: u64,
+    pub(crate) description: manifest::Folder,
+    pub(crate) tasks: Vec<Task>,
+    pub(crate) deletions: Vec<Deletion>,
     /// Whether the folder has no files after the deletions.
-    pub(super) empties_folder: bool,
+    pub(crate) empties_folder: bool,
 }
 
 /// One due copy.
 #[derive(Debug, Clone)]
-pub(super) struct Task {
-    pub(super) video: VideoId,
-    pub(super) blob: BlobHash,
-    pub(super) size_bytes: u64,
-    pub(super) copy: ArchiveCopy,
-    pub(super) key: String,
+pub(crate) struct Task {
+    pub(crate) video: VideoId,
+    pub(crate) blob: BlobHash,
+    pub(crate) size_bytes: u64,
+    pub(crate) copy: ArchiveCopy,
+    pub(crate) key: String,
     /// Whether another intact copy exists.
-    pub(super) has_source: bool,
-    pub(super) description: manifest::File,
+    pub(crate) has_source: bool,
+    pub(crate) description: manifest::File,
 }
 
 impl Batch {
     /// The next work in a folder, without the originals in `skipped`; `None` if there is none.
-    pub(super) fn next(
+    pub(crate) fn next(
         catalog: &Catalog,
         id: FolderId,
         skipped: &BTreeSet<VideoId>,
@@ -87,6 +89,7 @@ impl Batch {
         Some(Self {
             archive_id: catalog.archive(&folder.archive)?.details.id.clone(),
             description: manifest::Folder::of(catalog, folder),
+            revision: catalog.revision(),
             empties_folder: folder.is_closed && is_last,
             folder: folder.clone(),
             tasks,
@@ -97,7 +100,7 @@ impl Batch {
 
 /// The node that works on a folder, preferably one at a site that has its next file.
 /// Nodes can disagree for a moment, which only duplicates work.
-pub(super) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>) -> Option<NodeId> {
+pub(crate) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>) -> Option<NodeId> {
     let folder = catalog.archive_folder(id)?;
     let file = catalog.due_copies(id).next().map(|(file, _)| file);
     let project = file.map_or(folder.project, |file| file.project);

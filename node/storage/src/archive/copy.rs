@@ -9,29 +9,32 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use catalog::archive::{ArchiveCommand, CopyState, Deletion, Finding, Report};
+use catalog::archive::{ArchiveCommand, CopyState, Finding, Report};
+use catalog::{Catalog, Command};
 use futures::future::{BoxFuture, join_all};
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use protocol::chunk_hashes::ChunkHashes;
-use protocol::id::VideoId;
+use protocol::id::{ClusterId, VideoId};
 use protocol::time::Timestamp;
 
 use super::batch::{Batch, Task};
 use super::read_back::{Contents, Hashes, read_back};
 use super::{Target, chunk_hashes_key, manifest, marker};
-use crate::origin;
+use crate::{gate, origin};
 
-pub(super) type Source = BoxStream<'static, io::Result<Bytes>>;
+/// A statement about the catalogue.
+pub(crate) type Condition = Box<dyn Fn(&Catalog) -> bool + Send + Sync>;
+
+pub(crate) type Source = BoxStream<'static, io::Result<Bytes>>;
 
 /// What a batch needs from the rest of the cluster.
-pub(super) trait Cluster: Sync {
+pub(crate) trait Cluster: Sync {
+    fn id(&self) -> ClusterId;
     /// Streams the original of `task`. The stream fails instead of ending if the data is wrong.
     fn open<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, anyhow::Result<Source>>;
-    /// Whether the copy is still as `task` describes it, according to the leader.
-    fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
-    /// Whether the leader confirms that the original of `task` was deleted permanently.
-    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
-    fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>>;
+    /// Whether `condition` is true now, according to the leader.
+    fn confirms(&self, condition: Condition) -> BoxFuture<'_, anyhow::Result<bool>>;
+    fn propose(&self, command: Command) -> BoxFuture<'_, anyhow::Result<()>>;
     fn now(&self) -> Timestamp;
 }
 
@@ -58,29 +61,25 @@ pub(super) async fn run(
     batch: &Batch,
 ) -> anyhow::Result<Failures> {
     let (store, folder) = (&target.store, &batch.folder);
-    let check_marker = || marker::identify(store, &folder.archive, Some(&batch.archive_id));
+    let check_marker = || marker::check(store, batch, cluster.id());
     check_marker().await?;
+    gate::revision::check_archive(cluster, store, &folder.archive, batch.revision).await?;
+
     let is_ours = marker::claim_folder(store, folder).await? || folder.is_used;
     let mut failures = Failures::default();
-    if is_ours
-        && !batch.deletions.is_empty()
-        && let Err(error) = delete_all(target, batch).await
-    {
+    if let Err(error) = gate::archive::process(cluster, target, batch, is_ours).await {
         // A store that refuses deletions must not hold up the folder's other files.
         failures.reason = Some(describe(&error));
-    } else if !batch.deletions.is_empty() {
-        check_marker().await?;
-        let names = batch.deletions.iter().map(|it| it.name.clone()).collect();
-        cluster
-            .propose(ArchiveCommand::Deleted(folder.id, names))
-            .await?;
     }
     if batch.tasks.is_empty() {
         return Ok(failures);
     }
     if !is_ours {
         cluster
-            .propose(ArchiveCommand::FolderTaken(folder.id, folder.number))
+            .propose(Command::Archive(ArchiveCommand::FolderTaken(
+                folder.id,
+                folder.number,
+            )))
             .await?;
         return Ok(failures);
     }
@@ -89,7 +88,7 @@ pub(super) async fn run(
         batch
             .tasks
             .iter()
-            .map(|task| process(cluster, target, &batch.archive_id, task)),
+            .map(|task| process(cluster, target, batch, task)),
     )
     .await;
     let (mut findings, mut verified) = (Vec::new(), Vec::new());
@@ -157,14 +156,14 @@ async fn report(cluster: &dyn Cluster, findings: &[(&Task, Finding)]) -> anyhow:
         finding: *finding,
     });
     cluster
-        .propose(ArchiveCommand::Report(reports.collect()))
+        .propose(Command::Archive(ArchiveCommand::Report(reports.collect())))
         .await
 }
 
 async fn process(
     cluster: &dyn Cluster,
     target: &Arc<Target>,
-    archive_id: &str,
+    batch: &Batch,
     task: &Task,
 ) -> anyhow::Result<Outcome> {
     let _turn = target.turns.acquire().await;
@@ -195,12 +194,12 @@ async fn process(
     });
     let last_check = async {
         // Another node may have finished this copy, and the nodes may rely on it by now.
-        if !cluster.is_current(task).await {
+        if !is_current(cluster, task).await.map_err(io::Error::other)? {
             return Err(io::Error::other("the request has changed"));
         }
         // A file in an empty mount point would be read back intact, and then be hidden by the mount.
-        let marker = marker::identify(store, &task.copy.archive, Some(archive_id)).await;
-        marker.map(|_| Bytes::new()).map_err(io::Error::other)
+        let marker = marker::check(store, batch, cluster.id()).await;
+        marker.map(|()| Bytes::new()).map_err(io::Error::other)
     };
     let source = source.chain(stream::once(last_check)).boxed();
     if !store
@@ -209,11 +208,8 @@ async fn process(
     {
         bail!("another node has just written it");
     }
-    // If the commit stalled, another node may have carried out a deletion before the file appeared.
-    if !target.section.retain && cluster.is_deleted(task).await {
-        store.delete(&task.key).await?;
-        bail!("it was deleted permanently");
-    }
+    gate::archive::undo_late_write(cluster, target, task).await?;
+
     let half = |done: u64| progress.set(u64::midpoint(task.size_bytes, done));
     match read_back(store, &task.key, original, half).await? {
         Contents::Intact(hashes) => accept(target, task, hashes).await,
@@ -223,6 +219,19 @@ async fn process(
             bail!("the archive moved the file to cold storage before it was verified")
         }
     }
+}
+
+/// Whether the copy is still as `task` describes it.
+async fn is_current(cluster: &dyn Cluster, task: &Task) -> anyhow::Result<bool> {
+    let video = task.video;
+    let expected = task.copy.clone();
+    let condition = move |catalog: &Catalog| {
+        catalog
+            .original(video)
+            .is_some_and(|file| file.archive_copies().any(|copy| *copy == expected))
+    };
+
+    cluster.confirms(Box::new(condition)).await
 }
 
 /// Stores the chunk hashes of a new copy that jobs can read in ranges.
@@ -246,38 +255,6 @@ async fn freeze(target: &Target, task: &Task) -> anyhow::Result<()> {
     target.store.freeze(&task.key).await?;
     if target.store.size(&task.key).await? != Some(task.size_bytes) {
         bail!("it is missing after the change of its storage class");
-    }
-    Ok(())
-}
-
-async fn delete_all(target: &Target, batch: &Batch) -> anyhow::Result<()> {
-    // The catalogue may not know yet that this node's settings have changed.
-    if target.section.retain {
-        return Ok(());
-    }
-    let path = batch.folder.path();
-    for deletion in &batch.deletions {
-        delete(target, &format!("{path}/{}", deletion.name), deletion).await?;
-    }
-    if batch.empties_folder && manifest::remove(&target.store, &batch.description).await? {
-        target
-            .store
-            .delete(&marker::owner_key(&batch.folder))
-            .await?;
-    }
-    Ok(())
-}
-
-async fn delete(target: &Target, key: &str, deletion: &Deletion) -> anyhow::Result<()> {
-    let (store, original) = (&target.store, (deletion.blob, deletion.size_bytes));
-    if deletion.is_written
-        || matches!(
-            read_back(store, key, original, drop).await?,
-            Contents::Intact(_)
-        )
-    {
-        store.delete(&chunk_hashes_key(key)).await?;
-        store.delete(key).await?;
     }
     Ok(())
 }

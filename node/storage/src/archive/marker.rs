@@ -8,7 +8,7 @@ use futures::TryStreamExt as _;
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
 
-use super::OWN_FOLDER;
+use super::{Batch, OWN_FOLDER};
 use crate::origin::{self, Headers, Origin};
 
 const MARKER_BYTES_MAX: u64 = 4 << 10;
@@ -94,6 +94,24 @@ pub(super) async fn claim_archive(store: &Origin, cluster: ClusterId) -> Result<
     Ok(())
 }
 
+/// The cluster that owns the archive, if any does.
+///
+/// # Errors
+/// The store fails.
+pub async fn owner(store: &Origin) -> Result<Option<String>, origin::Error> {
+    let owner = get(store, &format!("{OWN_FOLDER}/cluster")).await?;
+    Ok(owner.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned()))
+}
+
+/// Checks that the store is still the archive of `batch`, and that no other cluster has taken it.
+pub(crate) async fn check(store: &Origin, batch: &Batch, cluster: ClusterId) -> Result<(), Error> {
+    identify(store, &batch.folder.archive, Some(&batch.archive_id)).await?;
+    match owner(store).await? {
+        Some(owner) if owner != cluster.to_string() => Err(Error::OtherCluster(owner)),
+        _ => Ok(()),
+    }
+}
+
 /// Returns whether the path of `folder` is its own, and takes the path if nothing is there.
 pub(super) async fn claim_folder(store: &Origin, folder: &Folder) -> Result<bool, origin::Error> {
     let (key, own) = (owner_key(folder), owner_text(&folder.owner));
@@ -108,7 +126,7 @@ pub(super) async fn claim_folder(store: &Origin, folder: &Folder) -> Result<bool
 }
 
 /// The key of the file that says whose files a folder has.
-pub(super) fn owner_key(folder: &Folder) -> String {
+pub(crate) fn owner_key(folder: &Folder) -> String {
     format!("{OWN_FOLDER}/folders/{}/owner", folder.path())
 }
 
@@ -132,7 +150,7 @@ async fn claim(store: &Origin, key: &str, own: &str) -> Result<String, origin::E
     Ok(String::from_utf8_lossy(&owner).trim().to_owned())
 }
 
-async fn get(store: &Origin, key: &str) -> Result<Option<Bytes>, origin::Error> {
+pub(crate) async fn get(store: &Origin, key: &str) -> Result<Option<Bytes>, origin::Error> {
     match store.get(key, MARKER_BYTES_MAX).await {
         Err(error) if error.is_not_found() => Ok(None),
         found => found.map(Some),

@@ -9,7 +9,7 @@ mod copy;
 mod leader;
 pub mod manifest;
 pub mod marker;
-mod read_back;
+pub(crate) mod read_back;
 mod service;
 #[cfg(test)]
 mod simulation;
@@ -17,9 +17,11 @@ mod simulation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+pub(crate) use batch::{Batch, Task};
 use bytes::Bytes;
 use catalog::archive::{CopyState, Tier};
 use coordinator::raft::Handle;
+pub(crate) use copy::Cluster;
 use node_base::config;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::cluster::node_status::ArchiveReport;
@@ -174,6 +176,12 @@ impl Target {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether this node can read the archive, and its cluster owns it.
+    fn is_writable(&self) -> bool {
+        let state = self.state();
+        state.id.is_some() && state.obstacle.is_none()
+    }
+
     fn set_failure(&self, folder: u64, failure: Option<String>) {
         let failures = &mut self.state().failures;
         match failure {
@@ -254,6 +262,6 @@ impl Drop for Progress {
 }
 
 /// Where the chunk hashes of the file at `key` are, which let a job verify the ranges it reads.
-fn chunk_hashes_key(key: &str) -> String {
+pub(crate) fn chunk_hashes_key(key: &str) -> String {
     format!("{OWN_FOLDER}/chunks/{key}")
 }

@@ -11,7 +11,7 @@ use crate::origin::Origin;
 
 /// What is at a key in an archive.
 #[derive(Debug)]
-pub(super) enum Contents {
+pub(crate) enum Contents {
     Missing,
     Different,
     /// It has the right size, and can't be read without a restore.
@@ -20,14 +20,14 @@ pub(super) enum Contents {
 }
 
 #[derive(Debug)]
-pub(super) struct Hashes {
+pub(crate) struct Hashes {
     /// For the checksum files.
-    pub(super) xxh64: String,
-    pub(super) chunks: Vec<ChunkHash>,
+    pub(crate) xxh64: String,
+    pub(crate) chunks: Vec<ChunkHash>,
 }
 
 /// Reads the file at `key`, and compares it with an original. Calls `progress` with the bytes read.
-pub(super) async fn read_back(
+pub(crate) async fn read_back(
     store: &Origin,
     key: &str,
     (blob, size_bytes): (BlobHash, u64),

@@ -20,16 +20,19 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::batch::{Batch, Task, writer};
-use super::copy::{self, Cluster, Failures, Source};
+use super::copy::{self, Cluster, Condition, Failures, Source};
 use super::{Archives, Target, leader, marker};
 use crate::blob::Fetcher;
 use crate::blob::replicate::reachable_nodes;
+use crate::gate;
 
 /// Interval between checks for new work.
 pub(super) const POLL_EVERY: Duration = Duration::from_millis(200);
 /// Interval between checks of an archive's marker, while it can be used and while it can't.
 const CHECK_EVERY: Duration = Duration::from_secs(20);
 const RETRY_EVERY: Duration = Duration::from_secs(3);
+/// A long list of announced deletions is read less often.
+const PAUSE_PER_ANNOUNCEMENT: Duration = Duration::from_millis(100);
 /// Batches per archive. With several, small folders keep the transfers busy.
 const BATCHES_AT_ONCE: usize = 4;
 /// Backoff after a failure.
@@ -57,7 +60,9 @@ struct Retry {
 pub async fn run(options: Options, shutdown: CancellationToken) {
     let options = &options;
     let targets = options.archives.targets.values();
-    let each = targets.map(|it| async move { tokio::join!(options.monitor(it), options.work(it)) });
+    let each = targets.map(|it| async move {
+        tokio::join!(options.monitor(it), options.guard(it), options.work(it))
+    });
     let all = async {
         tokio::join!(
             join_all(each),
@@ -68,13 +73,6 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
     shutdown.run_until_cancelled(all).await;
 }
 
-pub(super) async fn propose(catalog: &Handle, command: ArchiveCommand) -> anyhow::Result<()> {
-    catalog
-        .propose(Caller::Node, Command::Archive(command))
-        .await?;
-    Ok(())
-}
-
 impl Options {
     fn catalog(&self) -> &Handle {
         &self.archives.catalog
@@ -82,11 +80,11 @@ impl Options {
 
     async fn mount(&self, name: &str, details: Option<Details>) -> anyhow::Result<()> {
         let (archive, node) = (name.to_owned(), self.catalog().node());
-        self.propose(ArchiveCommand::Mount(Mount {
+        self.propose(Command::Archive(ArchiveCommand::Mount(Mount {
             archive,
             node,
             details,
-        }))
+        })))
         .await
     }
 
@@ -174,6 +172,41 @@ impl Options {
         Ok(id.is_some())
     }
 
+    /// Watches the archive for signs of another copy of this cluster.
+    async fn guard(&self, target: &Target) {
+        loop {
+            if !target.is_writable() {
+                tokio::time::sleep(POLL_EVERY).await;
+                continue;
+            }
+
+            let announcements = self.guard_once(target).await.unwrap_or_else(|error| {
+                debug!(archive = target.section.name, %error, "cannot check an archive for deletions");
+                0
+            });
+            let pause = PAUSE_PER_ANNOUNCEMENT * u32::try_from(announcements).unwrap_or(u32::MAX);
+            tokio::time::sleep(pause.clamp(CHECK_EVERY, Duration::from_hours(6))).await;
+        }
+    }
+
+    /// Returns the number of announced deletions.
+    async fn guard_once(&self, target: &Target) -> anyhow::Result<usize> {
+        let (name, store) = (&target.section.name, &target.store);
+
+        // A tape would wind for its revision file, so only batches use that.
+        if !(target.section.is_cold() && store.is_folder()) {
+            // The storage may have been unmounted since the last check.
+            anyhow::ensure!(
+                marker::owner(store).await? == Some(self.cluster.to_string()),
+                "its marker has changed"
+            );
+            let revision = self.catalog().read(Catalog::revision);
+            gate::revision::check_archive(self, store, name, revision).await?;
+        }
+
+        gate::archive::cancel_foreign_deletions(self.catalog(), target).await
+    }
+
     /// Runs the batches of the folders that are this node's to write.
     async fn work(&self, target: &Arc<Target>) {
         let mut running = FuturesUnordered::new();
@@ -192,11 +225,10 @@ impl Options {
                     record(target, &mut backoffs, folder, result);
                 }
             }
-            let is_usable = {
-                let state = target.state();
-                state.id.is_some() && state.obstacle.is_none()
-            };
-            if !is_usable || !self.catalog().has_majority() || !self.catalog().has_caught_up() {
+            if !target.is_writable()
+                || !self.catalog().has_majority()
+                || !self.catalog().has_caught_up()
+            {
                 continue;
             }
             self.verify_suspects(target).await;
@@ -251,7 +283,7 @@ impl Options {
         if !suspects.is_empty() {
             let verify = ArchiveCommand::Verify(suspects, Some(target.section.name.clone()));
             // If this fails, the next read of these files reports them again.
-            drop(self.propose(verify).await);
+            drop(self.propose(Command::Archive(verify)).await);
         }
     }
 }
@@ -307,28 +339,22 @@ impl Cluster for Options {
         })
     }
 
-    fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
+    fn id(&self) -> ClusterId {
+        self.cluster
+    }
+
+    fn confirms(&self, condition: Condition) -> BoxFuture<'_, anyhow::Result<bool>> {
         Box::pin(async move {
-            let is_due = |catalog: &Catalog| {
-                let mut copies = catalog
-                    .original(task.video)
-                    .into_iter()
-                    .flat_map(catalog::library::video::Video::archive_copies);
-                copies.any(|copy| *copy == task.copy)
-            };
-            self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)
+            self.catalog().linearize().await?;
+            Ok(self.catalog().read(condition))
         })
     }
 
-    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
+    fn propose(&self, command: Command) -> BoxFuture<'_, anyhow::Result<()>> {
         Box::pin(async move {
-            let is_gone = |catalog: &Catalog| catalog.original(task.video).is_none();
-            self.catalog().linearize().await.is_ok() && self.catalog().read(is_gone)
+            self.catalog().propose(Caller::Node, command).await?;
+            Ok(())
         })
-    }
-
-    fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>> {
-        Box::pin(propose(self.catalog(), command))
     }
 
     fn now(&self) -> Timestamp {

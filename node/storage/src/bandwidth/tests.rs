@@ -216,7 +216,10 @@ async fn an_original_crosses_the_link_within_the_limit() {
     assert!(fetcher.store().verify(&hash).unwrap());
 
     // Proxies fill the link, so the copy gets its turn only once a render needs the original too.
-    fetcher.store().remove(&hash).unwrap();
+    fetcher
+        .store()
+        .remove(&hash, crate::gate::Permit::FOR_TESTS)
+        .unwrap();
     for command in fixture::upload(1, hash, 9 * MB, NodeId(1)).1 {
         catalog.propose(Caller::Node, command).await.unwrap();
     }

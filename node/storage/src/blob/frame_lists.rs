@@ -73,12 +73,12 @@ impl FrameLists {
         self.entries().remove(hash);
     }
 
-    pub(super) fn is_in_use(&self, hash: &BlobHash) -> bool {
+    pub(crate) fn is_in_use(&self, hash: &BlobHash) -> bool {
         self.entries().get(hash).is_some_and(Entry::is_in_use)
     }
 
     /// Forgets the lists that are idle, and returns the others.
-    pub(super) fn recent(&self) -> Vec<BlobHash> {
+    pub(crate) fn recent(&self) -> Vec<BlobHash> {
         let mut entries = self.entries();
         entries.retain(|_, entry| entry.is_in_use() || entry.used_at.elapsed() < FORGET_AFTER);
         entries.keys().copied().collect()
@@ -90,7 +90,7 @@ impl FrameLists {
 }
 
 /// Whether the file starts like a frame list. Blocks on the disk.
-pub(super) fn is_frame_list(file: &File) -> bool {
+pub(crate) fn is_frame_list(file: &File) -> bool {
     let mut start = [0; FrameList::MAGIC.len()];
     file.read_exact_at(&mut start, 0).is_ok() && start == *FrameList::MAGIC
 }

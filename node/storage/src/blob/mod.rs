@@ -1,7 +1,7 @@
 //! Blob store for originals, addressed by the hash of their contents.
 //!
-//! A file is complete and verified when it enters, and is removed only when the catalogue no longer
-//! refers to it. Disks corrupt data silently, so every chunk is verified before it is sent.
+//! A file is complete and verified when it enters, and only [`crate::gate`] removes it.
+//! Disks corrupt data silently, so every chunk is verified before it is sent.
 
 pub mod bucket;
 mod chunk_hashes;
@@ -12,7 +12,6 @@ pub mod evict;
 pub(crate) mod extent;
 pub mod file_hash;
 pub(crate) mod frame_lists;
-pub mod gc;
 pub mod in_place;
 pub mod labels;
 mod link_speed;
@@ -24,7 +23,6 @@ pub mod replicate;
 pub mod scrub;
 mod server;
 pub mod store;
-pub mod sweep;
 pub mod transfer;
 pub mod unmerge;
 

@@ -24,6 +24,8 @@ use tracing::info;
 
 use super::upload::Source;
 use super::{Change, Error, ObjectInfo, Origin, adopt, folder};
+use crate::archive::OWN_FOLDER;
+use crate::gate::Permit;
 
 /// Bytes that are read from a file at once.
 const READ_BYTES: usize = 1 << 20;
@@ -250,8 +252,26 @@ impl Origin {
     /// Deletes an object. Succeeds if it does not exist.
     ///
     /// # Errors
-    /// The store fails.
+    /// The store fails, or the object may be an archived original.
     pub async fn delete(&self, key: &str) -> Result<(), Error> {
+        self.refuse_original(key)?;
+        self.delete_object(key).await
+    }
+
+    /// Like [`Self::delete`], for any file in an archive.
+    pub(crate) async fn delete_original(&self, key: &str, _: Permit) -> Result<(), Error> {
+        self.delete_object(key).await
+    }
+
+    fn refuse_original(&self, key: &str) -> Result<(), Error> {
+        if self.inner.archive.is_some() && key.split('/').next() != Some(OWN_FOLDER) {
+            let text = format!("{key} was not deleted, because it may be an original");
+            return Err(Error::Described { text });
+        }
+        Ok(())
+    }
+
+    async fn delete_object(&self, key: &str) -> Result<(), Error> {
         let path = self.path(key)?;
         let store = self.deleter();
         let removed = self.write_request(Change::Delete, "remove", key, || store.delete(&path));
@@ -274,7 +294,7 @@ impl Origin {
     pub async fn delete_all(&self, keys: impl IntoIterator<Item = String>) -> Result<(), Error> {
         let paths: Vec<Path> = keys
             .into_iter()
-            .map(|key| self.path(&key))
+            .map(|key| self.refuse_original(&key).and_then(|()| self.path(&key)))
             .collect::<Result<_, _>>()?;
         let inner = &self.inner;
         let Some(single_deletes) = &inner.single_deletes else {

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod archive;
+mod deletion;
 mod policy;
 pub(crate) mod safeguard;
 mod sequence;
@@ -366,6 +367,7 @@ impl Catalog {
             Command::Cluster(command) => on_cluster(self, command),
             Command::Pool(command) => self.on_pool(command),
             Command::Archive(command) => self.on_archive(command),
+            Command::Deletion(command) => deletion::authorization(command),
             Command::Policy(command) => self.on_policy(by, command),
             Command::Sequence(command) => self.on_sequence(by, command),
             Command::ChangeFields(change) => self.on_fields(change),

@@ -29,6 +29,9 @@ pub struct Moved {
     pub locked_until: Option<Timestamp>,
     /// The bins that the video was in before it moved. It rejoins them if it moves back.
     pub bins: BTreeSet<BinId>,
+    /// When it was moved. Unconfirmed time since then extends its lock.
+    #[since(5)]
+    pub locked_at: Timestamp,
 }
 
 /// The effects of a planned move.
@@ -48,7 +51,9 @@ impl Catalog {
         videos.retain(|id| self.video(*id).is_some());
         let moving = videos.iter().filter_map(|id| self.video(*id));
         let locked_until = moving.filter_map(|video| self.locked_until(video)).max();
-        let there = self.project(to).and_then(|project| project.locked_until);
+        let there = self
+            .project(to)
+            .and_then(|project| self.end_of_lock(project));
         MovePlan {
             locked_until: locked_until.filter(|until| self.at < *until && there < Some(*until)),
             videos,
@@ -77,8 +82,8 @@ impl Catalog {
         let own = self
             .moved
             .get(&video.id)
-            .and_then(|moved| moved.locked_until);
-        own.max(project.and_then(|project| project.locked_until))
+            .and_then(|moved| Some(self.deadline(moved.locked_at, moved.locked_until?)));
+        own.max(project.and_then(|project| self.end_of_lock(project)))
     }
 
     pub(super) fn move_videos(
@@ -204,6 +209,7 @@ impl Catalog {
                 video,
                 locked_until,
                 bins,
+                locked_at: self.start_of_lock(context.at),
             };
             self.moved.insert(video, moved);
         }

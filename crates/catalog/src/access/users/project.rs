@@ -51,7 +51,8 @@ pub struct Project {
     pub is_sealed: bool,
     /// Archived: its videos are hidden from all users until the project is reopened.
     pub is_closed: bool,
-    /// Until this time, no user can permanently delete an original in the project.
+    /// Until this time, no user can permanently delete an original in the project. Read it with
+    /// [`Catalog::end_of_lock`].
     pub locked_until: Option<Timestamp>,
     /// Limit on the total size of its originals; `None` means no limit.
     pub quota_bytes: Option<u64>,
@@ -67,6 +68,9 @@ pub struct Project {
     pub pools: BTreeSet<String>,
     #[since(3)]
     pub sites: SiteRules,
+    /// When the lock was last set. Unconfirmed time since then extends it.
+    #[since(5)]
+    pub locked_at: Timestamp,
 }
 
 /// A member of a project.
@@ -175,7 +179,9 @@ impl Catalog {
         set(&mut project.editors_share, command.editors_share);
         set(&mut project.is_sealed, command.is_sealed);
         set(&mut project.is_closed, command.is_closed);
-        if let Some(until) = command.locked_until {
+        if let Some(until) = command.locked_until
+            && project.locked_until != Some(until)
+        {
             if project
                 .locked_until
                 .is_some_and(|known| until < known && context.at < known)
@@ -185,7 +191,10 @@ impl Catalog {
                     state: "set for longer; it can only be extended".to_owned(),
                 });
             }
-            project.locked_until = Some(until);
+
+            let running = self.end_of_lock(&project).filter(|end| context.at < *end);
+            project.locked_until = Some(until).max(running);
+            project.locked_at = self.start_of_lock(context.at);
         }
         if let Some(bytes) = command.quota_bytes {
             project.quota_bytes = Some(bytes).filter(|bytes| *bytes > 0);

@@ -113,7 +113,9 @@ impl Catalog {
     /// The string-outs in the trash that are due for permanent deletion.
     pub fn expired_stringouts(&self, now: Timestamp) -> Vec<StringoutId> {
         let is_due = |it: &&Stringout| {
-            it.trashed.is_some_and(|trashed| trashed.kept_until <= now)
+            it.trashed
+                .is_some_and(|trashed| self.is_over(trashed.deleted_at, trashed.kept_until, now))
+                && !self.are_deletions_held()
                 && self.check_project_lock(it.project, now).is_ok()
         };
         self.stringouts().filter(is_due).map(|it| it.id).collect()

@@ -65,7 +65,7 @@ impl Item {
         }
     }
 
-    fn deleted_at(&self) -> Timestamp {
+    pub(super) fn deleted_at(&self) -> Timestamp {
         match self {
             Self::Thread(it) => it.deleted_at,
             Self::Clip(it) => it.deleted_at,

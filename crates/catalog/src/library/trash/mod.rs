@@ -4,6 +4,7 @@
 //! between, the rest of the catalogue treats it as nonexistent. Only its original and its
 //! generations stay referenced, so that garbage collection does not delete their files.
 
+mod expiry;
 mod item;
 mod parts;
 mod protected;
@@ -75,7 +76,7 @@ pub struct Trashed {
     pub video: Video,
     pub deleted_at: Timestamp,
     pub deleted_by: Option<Principal>,
-    /// When the video will be permanently deleted.
+    /// When the video expires, unless [`Catalog::deadline`] postpones that.
     pub kept_until: Timestamp,
     charge: Option<Charge>,
     /// Cards that were removed with the video because it was their last file.

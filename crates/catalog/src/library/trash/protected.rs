@@ -40,6 +40,14 @@ impl<K: Ord + Clone, V: Clone> Protected<K, V> {
         self.0.get_mut(key)
     }
 
+    pub(super) fn change_all(&mut self, change: impl Fn(&mut V)) {
+        for key in self.0.clone().keys() {
+            if let Some(value) = self.0.get_mut(key) {
+                change(value);
+            }
+        }
+    }
+
     pub(super) fn remove(&mut self, key: &K) -> Option<V> {
         self.0.remove(key)
     }

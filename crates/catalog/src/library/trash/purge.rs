@@ -116,11 +116,22 @@ impl Catalog {
 
     /// When `target` expires; `None` if it isn't in the trash.
     fn expiry_of(&self, target: Target) -> Option<Timestamp> {
-        Some(match target {
-            Target::Video(id) => self.trashed(id)?.kept_until,
-            Target::Item(video, id) => self.trashed_items.get(&(video, id))?.kept_until(),
-            Target::Stringout(id) => self.any_stringout(id)?.trashed?.kept_until,
-        })
+        let (deleted_at, kept_until) = match target {
+            Target::Video(id) => {
+                let video = self.trashed(id)?;
+                (video.deleted_at, video.kept_until)
+            }
+            Target::Item(video, id) => {
+                let item = self.trashed_items.get(&(video, id))?;
+                (item.deleted_at(), item.kept_until())
+            }
+            Target::Stringout(id) => {
+                let stringout = self.any_stringout(id)?.trashed?;
+                (stringout.deleted_at, stringout.kept_until)
+            }
+        };
+
+        Some(self.deadline(deleted_at, kept_until))
     }
 
     /// Writes the audit log entry of a deletion, also if the cluster did it automatically.
@@ -199,11 +210,11 @@ impl Catalog {
     pub(crate) fn check_project_lock(&self, id: ProjectId, at: Timestamp) -> Result<(), Rejection> {
         let is_locked = |until: Option<Timestamp>| until.is_some_and(|until| at < until);
         let project = self.project(id);
-        if let Some(project) = project.filter(|project| is_locked(project.locked_until)) {
+        if let Some(project) = project.filter(|project| is_locked(self.end_of_lock(project))) {
             return Err(Rejection::WrongState {
                 what: format!("project {:?}", project.name),
-                state: match project
-                    .locked_until
+                state: match self
+                    .end_of_lock(project)
                     .filter(|_| self.level().has_safeguards())
                 {
                     Some(until) => format!("locked against permanent deletion until {until}"),
@@ -263,6 +274,7 @@ impl Catalog {
         let file = self.video(id).cloned();
         self.remove_video(context, id);
         if let Some(file) = file {
+            self.add_tombstone(&file);
             self.delete_from_archives(&file);
         }
     }

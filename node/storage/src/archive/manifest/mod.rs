@@ -15,9 +15,11 @@ use describe::{generation, is_in_history};
 use futures::TryStreamExt as _;
 use media::checksum::{Algorithm, Hasher, mhl};
 use protocol::archive_index::{FileInfo, Index};
+use protocol::id::BlobHash;
 use protocol::time::Timestamp;
 
 use super::OWN_FOLDER;
+use crate::gate::archive::delete_generated;
 use crate::origin::{Entry, Error, Headers, Origin};
 
 /// Limit for an index or a chain. It has room for a card with only empty files and long paths.
@@ -134,9 +136,9 @@ pub async fn make_way(store: &Origin, folder: &Folder) -> Result<(), Error> {
     if let Some(first) = generations.first()
         && store.size(first).await?.is_some()
     {
-        store.delete(&folder.chain_key()).await?;
+        delete_generated(store, &folder.chain_key()).await?;
         for key in generations.iter().rev() {
-            store.delete(key).await?;
+            delete_generated(store, key).await?;
         }
     }
     Ok(())
@@ -171,9 +173,25 @@ pub async fn remove(store: &Origin, folder: &Folder) -> Result<bool, Error> {
     }
     // The indexes go last, because a repeated call needs them.
     for key in left.iter().chain(keys.values()) {
-        store.delete(key).await?;
+        delete_generated(store, key).await?;
     }
     Ok(true)
+}
+
+/// The hash that the folder's newest index has for each name.
+pub(crate) async fn hashes(
+    store: &Origin,
+    folder: &Folder,
+) -> Result<BTreeMap<String, BlobHash>, Error> {
+    let mut hashes = BTreeMap::new();
+    for key in index_keys(store, folder).await?.values() {
+        match read_index(store, key).await? {
+            Some(index) => hashes.extend(index.files.iter().map(|file| (file.name(), file.blake3))),
+            // The damaged index may have given any earlier name to another file.
+            None => hashes.clear(),
+        }
+    }
+    Ok(hashes)
 }
 
 /// The keys of all indexes in an archive, by folder and number.

@@ -94,7 +94,10 @@ async fn a_call_without_files_repairs_a_crash() {
     let (keys, complete) = (history(&store).await, text(&store, &key).await);
     for chain in [first, "damaged".to_owned()] {
         store.put(&key, chain.into()).await.unwrap();
-        store.delete(&keys[1]).await.unwrap();
+        store
+            .delete_original(&keys[1], crate::gate::Permit::FOR_TESTS)
+            .await
+            .unwrap();
         add(&store, &folder, &[]).await;
         assert_eq!(history(&store).await, keys);
         assert_eq!(text(&store, &key).await, complete);
@@ -124,7 +127,10 @@ async fn a_folder_is_removed_only_without_other_files() {
         let key = format!("{PATH}/{name}");
         store.put(&key, contents.into()).await.unwrap();
         assert!(!remove(&store, &folder).await.unwrap(), "{name}");
-        store.delete(&key).await.unwrap();
+        store
+            .delete_original(&key, crate::gate::Permit::FOR_TESTS)
+            .await
+            .unwrap();
     }
     assert!(remove(&store, &folder).await.unwrap());
     let left: Vec<String> = store.list("").await.unwrap().into_keys().collect();

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 use anyhow::ensure;
 use async_trait::async_trait;
 use bytes::Bytes;
-use catalog::archive::{ArchiveCommand, ArchiveCopy};
+use catalog::Command;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use object_store::memory::InMemory;
@@ -16,13 +16,13 @@ use object_store::{
     ObjectStore, ObjectStoreExt as _, PutMultipartOptions, PutOptions, PutPayload, PutResult,
     Result,
 };
-use protocol::id::{NodeId, VideoId};
+use protocol::id::{ClusterId, NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::oneshot;
 
 use super::contents;
 use crate::archive::batch::Task;
-use crate::archive::copy::{Cluster, Source};
+use crate::archive::copy::{Cluster, Condition, Source};
 
 pub(super) struct Request {
     pub(super) node: NodeId,
@@ -37,9 +37,8 @@ pub(super) enum Call {
     /// A write during which the mount changed. It fails, like the rename of a staged file.
     Interrupted,
     Open(VideoId),
-    IsCurrent(VideoId, ArchiveCopy),
-    IsDeleted(VideoId),
-    Propose(ArchiveCommand),
+    Confirm(Condition),
+    Propose(Box<Command>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -186,18 +185,17 @@ impl Cluster for Link {
         })
     }
 
-    fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
-        let call = Call::IsCurrent(task.video, task.copy.clone());
-        Box::pin(async move { self.ask(call).await == Answer::Done })
+    fn id(&self) -> ClusterId {
+        ClusterId::LEAST
     }
 
-    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
-        Box::pin(async move { self.ask(Call::IsDeleted(task.video)).await == Answer::Done })
+    fn confirms(&self, condition: Condition) -> BoxFuture<'_, anyhow::Result<bool>> {
+        Box::pin(async move { Ok(self.ask(Call::Confirm(condition)).await == Answer::Done) })
     }
 
-    fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>> {
+    fn propose(&self, command: Command) -> BoxFuture<'_, anyhow::Result<()>> {
         Box::pin(async move {
-            let answer = self.ask(Call::Propose(command)).await;
+            let answer = self.ask(Call::Propose(Box::new(command))).await;
             ensure!(answer == Answer::Done, "the proposal timed out");
             Ok(())
         })

@@ -101,12 +101,8 @@ impl Simulation {
             Call::Read => !self.fails_one_in(100),
             Call::Interrupted => false,
             Call::Open(video) => !self.fails_one_in(30) && self.can_read(video),
-            Call::IsCurrent(video, copy) => {
-                let file = self.catalog().original(video);
-                file.is_some_and(|file| file.archive_copies().any(|it| *it == copy))
-            }
-            Call::IsDeleted(video) => self.catalog().original(video).is_none(),
-            Call::Propose(command) => self.propose(Command::Archive(command)),
+            Call::Confirm(condition) => condition(self.catalog()),
+            Call::Propose(command) => self.propose(*command),
         };
         if succeeds {
             Answer::Done

@@ -14,8 +14,8 @@ use uuid::Uuid;
 use super::named_folder::{self, Method};
 use super::service::{Changes, Labeller};
 use super::*;
-use crate::blob::gc::{self, LocalStatus, UnknownOriginals};
 use crate::blob::{Store, fixture};
+use crate::gate::{LocalStatus, UnknownOriginals, sweep_store};
 
 const NODE: NodeId = NodeId(1);
 const OLD: ClusterId = ClusterId::from_uuid(Uuid::from_u128(1));
@@ -137,7 +137,9 @@ async fn a_label_follows_its_video_and_is_removed_with_the_original() {
     assert_eq!(found, expected);
     assert_eq!(node.store.list().unwrap(), [hash]);
 
-    node.store.remove(&hash).unwrap();
+    node.store
+        .remove(&hash, crate::gate::Permit::FOR_TESTS)
+        .unwrap();
     let folder = node.store.path(&hash).with_file_name("");
     assert_eq!(fs::read_dir(folder).unwrap().count(), 0);
     adopt(&node.store, b"a");
@@ -202,8 +204,8 @@ async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
     fs::create_dir_all(found.join("Coast")).unwrap();
     fs::write(found.join("Coast/a.mov"), b"x").unwrap();
     let later = SystemTime::now() + Duration::from_hours(1);
-    let removed = gc::sweep(&store, later, Duration::ZERO, &unknown, |_| {
-        LocalStatus::Unknown
+    let removed = sweep_store(&store, later, Duration::ZERO, &unknown, |_| {
+        LocalStatus::Unreferenced
     });
     assert!(removed.unwrap().is_empty() && store.list().unwrap().is_empty());
 
@@ -283,8 +285,8 @@ async fn an_original_that_is_copied_in_without_a_label_is_not_garbage() {
         before: SystemTime::UNIX_EPOCH,
     };
     let later = SystemTime::now() + Duration::from_hours(1);
-    let removed = gc::sweep(&store, later, Duration::ZERO, &unknown, |_| {
-        LocalStatus::Unknown
+    let removed = sweep_store(&store, later, Duration::ZERO, &unknown, |_| {
+        LocalStatus::Unreferenced
     });
     let mut garbage = vec![deleted, abandoned];
     garbage.sort_unstable();

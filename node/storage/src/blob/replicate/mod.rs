@@ -35,8 +35,9 @@ use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
-use super::{Fetcher, sweep};
+use super::Fetcher;
 use crate::bandwidth::{Link, Queue};
+use crate::gate::sweep;
 use decision::{View, Work};
 use node_cluster::node_status::{Table, is_online};
 use node_cluster::rpc;

@@ -57,7 +57,7 @@ impl rpc::Responder for Verifier {
 }
 
 /// Asks `node` to verify its copy.
-pub(super) async fn request(
+pub(crate) async fn request(
     client: &rpc::Client,
     node: NodeId,
     blob: BlobHash,

@@ -37,6 +37,7 @@ use super::in_place::InPlace;
 use super::labels::Label;
 use super::labels::named_folder::{self, Method};
 use crate::archive::Archives;
+use crate::gate::Permit;
 use crate::mount::Mount;
 use crate::origin::Origin;
 pub use capacity::{AtCapacity, Claim};
@@ -194,7 +195,7 @@ impl Store {
 
     /// Whether the blob may belong to another cluster, such as the one before a restore. Either its
     /// label says so, or it has no label and appeared without being adopted.
-    pub(super) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
+    pub(crate) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
         let Some(own) = self.labelling.get() else {
             return false;
         };
@@ -209,6 +210,19 @@ impl Store {
         let times = self.entered_at(hash).zip(own.began_at);
         let is_new = times.is_some_and(|(at, began_at)| at + Duration::from_secs(2) > began_at);
         is_new && !self.unlabelled().contains(hash)
+    }
+
+    /// Whether this process has added the blob, and no video has used it, as after a refused upload.
+    pub(crate) fn was_never_used(&self, hash: &BlobHash) -> bool {
+        self.unlabelled().contains(hash)
+            && matches!(Label::path(&self.path(hash)).try_exists(), Ok(false))
+    }
+
+    /// Whether a video has used the blob, and it hasn't been added again since. Packs don't count,
+    /// because [`super::unmerge`] may be about to recover other packs from them.
+    pub(crate) fn is_labelled_and_idle(&self, hash: &BlobHash) -> bool {
+        let label = self.label(hash).unwrap_or_default();
+        !self.unlabelled().contains(hash) && label.files.iter().any(|file| file.sequence.is_none())
     }
 
     fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
@@ -450,12 +464,11 @@ impl Store {
         }
     }
 
-    /// Removes the blob and its label if they exist. Only for the garbage collector, once the
-    /// catalogue no longer refers to it.
+    /// Removes the blob and its label if they exist.
     ///
     /// # Errors
     /// The disk fails.
-    pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
+    pub fn remove(&self, hash: &BlobHash, _: Permit) -> Result<(), Error> {
         let path = self.path(hash);
         self.lists.remove(hash);
         self.forget_verified(hash);
@@ -487,11 +500,16 @@ impl Store {
     ///
     /// # Errors
     /// The blob does not exist, or the disk fails.
-    pub(super) fn put_aside(&self, hash: &BlobHash, folder: &Path) -> Result<PathBuf, Error> {
+    pub(crate) fn put_aside(
+        &self,
+        hash: &BlobHash,
+        folder: &Path,
+        permit: Permit,
+    ) -> Result<PathBuf, Error> {
         let from = self.path(hash);
         let added = named_folder::add(&from, hash, folder, Method::Link);
         let mut paths = added.map_err(Error::io("cannot move", &from))?;
-        self.remove(hash)?;
+        self.remove(hash, permit)?;
         Ok(paths.swap_remove(0))
     }
 

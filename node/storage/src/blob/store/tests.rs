@@ -108,7 +108,9 @@ fn opening_a_missing_blob_fails_and_removing_it_succeeds() {
     let hash = BlobHash::of(b"nowhere");
     assert!(matches!(f.store.open_blob(&hash), Err(Error::NotFound(_))));
     assert!(matches!(f.store.size(&hash), Err(Error::NotFound(_))));
-    f.store.remove(&hash).unwrap();
+    f.store
+        .remove(&hash, crate::gate::Permit::FOR_TESTS)
+        .unwrap();
 }
 
 #[test]

@@ -73,7 +73,11 @@ async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
             assert_eq!(origin.get(KEY, 99).await.unwrap(), text);
             assert!(put(&origin, "replacement", true).await.unwrap());
             assert_eq!(origin.get(KEY, 99).await.unwrap(), "replacement");
-            origin.delete(KEY).await.unwrap();
+            origin.delete(KEY).await.unwrap_err();
+            origin
+                .delete_original(KEY, crate::gate::Permit::FOR_TESTS)
+                .await
+                .unwrap();
         }
     }
     assert_eq!(store.open_uploads(), 0);

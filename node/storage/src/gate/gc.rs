@@ -1,4 +1,4 @@
-//! Garbage collector: removes originals that the catalogue no longer refers to.
+//! Garbage collector: removes the originals that a node no longer needs, and sets unknown ones aside.
 //!
 //! The caller supplies the references from an up-to-date catalogue. A blob that was just adopted
 //! may not be registered yet, so only blobs above a minimum age are removed.
@@ -9,24 +9,16 @@ use std::time::{Duration, SystemTime};
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 
-use super::frame_lists::is_frame_list;
-use super::{Error, Store};
+use super::Permit;
+use super::status::LocalStatus;
+use crate::blob::frame_lists::is_frame_list;
+use crate::blob::{Error, Store};
 
-/// Status of a local original in the catalogue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LocalStatus {
-    Keep,
-    /// No longer needed on this node.
-    Remove,
-    /// No video in the catalogue has ever referred to it.
-    Unknown,
-}
-
-/// Folder for unknown originals that were on this disk before the machine joined the cluster. They
-/// are moved instead of removed, because the catalogue may have been restored from an older backup.
+/// Where the originals go that the catalogue doesn't know, because it may be an old copy.
 #[derive(Debug, Clone)]
 pub struct UnknownOriginals {
     pub folder: PathBuf,
+    /// When the machine joined the cluster. Older files are set aside at every format level.
     pub before: SystemTime,
 }
 
@@ -35,12 +27,12 @@ pub struct UnknownOriginals {
 ///
 /// # Errors
 /// The disk fails; blobs removed before stay removed.
-pub fn sweep(
+pub(crate) fn sweep(
     store: &Store,
     now: SystemTime,
     grace: Duration,
     unknown_originals: &UnknownOriginals,
-    fate: impl Fn(&BlobHash) -> LocalStatus,
+    fate: impl FnMut(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
     sweep_among(store, store.list()?, now, grace, unknown_originals, fate)
 }
@@ -52,7 +44,7 @@ pub(super) fn sweep_among(
     now: SystemTime,
     grace: Duration,
     unknown_originals: &UnknownOriginals,
-    fate: impl Fn(&BlobHash) -> LocalStatus,
+    mut fate: impl FnMut(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
     let mut gone = Vec::new();
     for hash in candidates {
@@ -61,7 +53,9 @@ pub(super) fn sweep_among(
             // it is being removed.
             let _closed = store.entrance();
             let fate = fate(&hash);
-            if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
+            // With a label, it was in the catalogue once, so it is no upload in progress.
+            let is_forgotten = fate == LocalStatus::Unknown && store.is_labelled_and_idle(&hash);
+            if fate == LocalStatus::Keep || !(is_forgotten || is_older(store, &hash, now, grace)) {
                 continue;
             }
             if store.frame_lists().is_in_use(&hash) {
@@ -72,13 +66,20 @@ pub(super) fn sweep_among(
                 .open_blob(&hash)
                 .is_ok_and(|file| is_frame_list(&file))
             {
-                store.remove(&hash)?;
+                store.remove(&hash, Permit(()))?;
                 gone.push(hash);
                 continue;
             }
-            let was_here = is_older(store, &hash, unknown_originals.before, Duration::ZERO);
-            if fate == LocalStatus::Unknown && (was_here || store.is_from_other_cluster(&hash)) {
-                match store.put_aside(&hash, &unknown_originals.folder) {
+            let may_be_needed = match fate {
+                LocalStatus::Unknown => !store.was_never_used(&hash),
+                LocalStatus::Unreferenced => {
+                    is_older(store, &hash, unknown_originals.before, Duration::ZERO)
+                        || store.is_from_other_cluster(&hash)
+                }
+                LocalStatus::Keep | LocalStatus::Remove => false,
+            };
+            if may_be_needed {
+                match store.put_aside(&hash, &unknown_originals.folder, Permit(())) {
                     Ok(path) => {
                         warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
                     }
@@ -87,7 +88,7 @@ pub(super) fn sweep_among(
                 }
                 continue;
             }
-            store.remove(&hash)?;
+            store.remove(&hash, Permit(()))?;
         }
         info!(blob = %hash, "deleted an unreferenced original");
         gone.push(hash);
@@ -132,7 +133,7 @@ mod tests {
         };
         let fate = |hash: &BlobHash| {
             if *hash == unknown {
-                LocalStatus::Unknown
+                LocalStatus::Unreferenced
             } else {
                 LocalStatus::Remove
             }
@@ -149,6 +150,33 @@ mod tests {
         assert!(store.list().unwrap().is_empty());
         let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
         assert_eq!(kept, b"unknown");
+    }
+
+    #[test]
+    fn a_rolled_back_catalogue_deletes_only_refused_uploads() {
+        let dir = tempfile::tempdir().unwrap();
+        let start_and_add = |text: &[u8]| {
+            let store = Store::open(dir.path().join("blobs")).unwrap();
+            store.add_all(&[(BlobHash::of(text), text)]).unwrap();
+            store
+        };
+        start_and_add(b"newer than the catalogue");
+        let store = start_and_add(b"refused");
+        let unknown = UnknownOriginals {
+            folder: dir.path().join("found"),
+            ..no_unknown_originals()
+        };
+
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let gone = sweep(&store, later, Duration::ZERO, &unknown, |_| {
+            LocalStatus::Unknown
+        });
+
+        assert_eq!(gone.unwrap(), [BlobHash::of(b"refused")]);
+        let found = unknown
+            .folder
+            .join(BlobHash::of(b"newer than the catalogue").to_string());
+        assert_eq!(std::fs::read(found).unwrap(), b"newer than the catalogue");
     }
 
     #[test]

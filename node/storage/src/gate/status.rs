@@ -1,0 +1,141 @@
+//! Pure: decides whether a node keeps an original.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use catalog::Catalog;
+use catalog::archive::{FRESH_FOR, Tier};
+use catalog::library::video::{Status, Video};
+use catalog::render::job::Phase;
+use protocol::id::{BlobHash, NodeId};
+
+/// Status of a local original in the catalogue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LocalStatus {
+    Keep,
+    /// It has other copies, or its deletion is recorded.
+    Remove,
+    /// No video refers to it, and no deletion is recorded.
+    Unknown,
+    /// No video refers to it, at a format level that records no deletions.
+    Unreferenced,
+}
+
+/// An original is kept if this node is a designated holder, is using it, or may have the only
+/// intact copy.
+pub(super) fn local_status(
+    catalog: &Catalog,
+    hash: &BlobHash,
+    me: NodeId,
+    is_intact_on: &impl Fn(NodeId) -> bool,
+) -> LocalStatus {
+    let mut videos = catalog.originals_of_blob(hash).peekable();
+    if videos.peek().is_none() {
+        return match catalog.tombstone(hash) {
+            Some(_) if catalog.are_deletions_held() => LocalStatus::Keep,
+            Some(_) => LocalStatus::Remove,
+            None if catalog.level().records_deletions() => LocalStatus::Unknown,
+            None => LocalStatus::Unreferenced,
+        };
+    }
+
+    let is_needed = videos.any(|video| {
+        if is_freed(video) {
+            return catalog.has_unfinished_jobs(video) || is_in_doubt(catalog, video);
+        }
+        // An archive doesn't replace a file that the nodes are meant to keep.
+        let is_own = |node: &NodeId| video.in_place.is_some() || video.copies.contains(node);
+        let mut holders = catalog.holders(video).into_iter().filter(is_own);
+        !holders.any(|node| is_intact_on(node) && !video.damaged_copies.contains(&node))
+            || video.copies.contains(&me)
+            // Every speech job would otherwise fetch the model again.
+            || catalog.speech_model().is_some_and(|it| it.id == video.id)
+            || !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)
+            || catalog
+                .jobs_of_video(video.id)
+                .any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+    });
+    if is_needed {
+        LocalStatus::Keep
+    } else {
+        LocalStatus::Remove
+    }
+}
+
+pub(super) fn is_freed(video: &Video) -> bool {
+    video.tier() == Tier::Archived && !video.intact_archives().is_empty()
+}
+
+/// Whether the record of an archived original may be outdated. A user may have restored it in the
+/// changes that the catalogue has lost, because its archive was failing.
+fn is_in_doubt(catalog: &Catalog, video: &Video) -> bool {
+    let intact = video.archive_copies().filter(|copy| copy.is_intact());
+    let checked_at = intact
+        .filter_map(|copy| copy.checked_at)
+        .max()
+        .unwrap_or_default();
+
+    catalog
+        .holds()
+        .first()
+        .is_some_and(|hold| hold.since.since(checked_at) > FRESH_FOR)
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Command;
+    use catalog::deletion::{DeletionCommand, Doubt, Resume};
+    use protocol::format_level::FormatLevel;
+    use testkit::world::{World, at_ms, blob, node};
+
+    use super::*;
+    use crate::blob::fixture;
+
+    #[test]
+    fn an_unrecorded_copy_stays_while_no_holder_is_reachable() {
+        let (holder, me) = (NodeId(1), NodeId(2));
+        let mut world = World::default();
+        let (video, commands) = fixture::upload(1, blob(1), 1, holder);
+        for command in commands {
+            world.apply(at_ms(0), command).reply.unwrap();
+        }
+        let job = world.catalog.jobs_of_video(video).next().unwrap().id;
+        world
+            .apply(at_ms(0), Command::CancelJob { job })
+            .reply
+            .unwrap();
+        let status = |is_up: bool| local_status(&world.catalog, &blob(1), me, &|_| is_up);
+        assert_eq!(status(true), LocalStatus::Remove);
+        assert_eq!(status(false), LocalStatus::Keep);
+    }
+
+    #[test]
+    fn only_a_recorded_deletion_that_is_not_held_removes_the_last_copy() {
+        let mut world = World::at_level(FormatLevel::NEWEST);
+        let mut after = |command| {
+            world.apply(at_ms(0), command).reply.unwrap();
+            local_status(&world.catalog, &blob(1), NodeId(1), &|_| true)
+        };
+        let (video, [open, complete]) = fixture::upload(1, blob(1), 1, NodeId(1));
+        let hold = Command::Deletion(DeletionCommand::Hold(Doubt::Restored));
+        let resume = |keeps_files| {
+            Command::Deletion(DeletionCommand::Resume(Resume {
+                keeps_files,
+                confirmed_time: None,
+            }))
+        };
+
+        after(Command::AnnounceNode {
+            node: Box::new(node(1)),
+        });
+        assert_eq!(after(open), LocalStatus::Unknown);
+        assert_eq!(after(complete), LocalStatus::Keep);
+        assert_eq!(after(Command::DeleteVideo { video }), LocalStatus::Remove);
+        assert_eq!(after(hold), LocalStatus::Keep);
+        assert_eq!(after(resume(false)), LocalStatus::Remove);
+        assert_eq!(after(resume(true)), LocalStatus::Unknown);
+    }
+}
