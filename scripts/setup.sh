@@ -20,7 +20,7 @@ packages_bench=(rsync chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
 packages_faults=(libfaketime)
-packages_fuse=(bindfs fuse3)
+packages_fuse=(bindfs fuse3 python3-fusepy)
 # For the stand-in GPU drivers in tests/support/gpu.
 packages_gpu=(gcc libavcodec-dev libc6-dev libffmpeg-nvenc-dev libglib2.0-dev libva-dev libx264-dev mount pkg-config)
 packages_cdn=(ffmpeg nginx varnish)

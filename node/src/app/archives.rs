@@ -1,4 +1,5 @@
-//! Opens the archives of this machine, and removes the uploads that crashes left in them.
+//! Opens the archives of this machine, removes the uploads that crashes left in them, and extends
+//! their restores.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,6 +18,10 @@ use tracing::debug;
 use super::environment;
 
 const CLEAN_EVERY: Duration = Duration::from_hours(1);
+/// Much shorter than the days for which Glacier keeps a restored file.
+const EXTEND_EVERY: Duration = Duration::from_hours(24);
+/// Time for the node to find its archives after it starts.
+const START_AFTER: Duration = Duration::from_mins(1);
 
 /// Opens the archives that `node` uses. They need not be reachable.
 pub(super) fn open(
@@ -48,9 +53,8 @@ pub(super) fn reports(config: &Config, archives: Archives) -> Reading<Vec<Archiv
 }
 
 pub(super) async fn clean(archives: Archives, stop: CancellationToken) {
-    let work = async {
+    let remove_uploads = async {
         loop {
-            tokio::time::sleep(CLEAN_EVERY).await;
             for ArchiveReport { name, .. } in archives.reports() {
                 if let Some(target) = archives.mounted(&name)
                     && let Err(error) = target.store.remove_abandoned_uploads(now()).await
@@ -58,7 +62,19 @@ pub(super) async fn clean(archives: Archives, stop: CancellationToken) {
                     debug!(archive = name, %error, "cannot remove abandoned uploads from an archive");
                 }
             }
+            tokio::time::sleep(CLEAN_EVERY).await;
         }
     };
-    stop.run_until_cancelled(work).await;
+    let extend_restores = async {
+        loop {
+            archives.extend_restores().await;
+            tokio::time::sleep(EXTEND_EVERY).await;
+        }
+    };
+
+    let work = async {
+        tokio::time::sleep(START_AFTER).await;
+        let ((), ()) = tokio::join!(remove_uploads, extend_restores);
+    };
+    stop.run_until_cancelled(Box::pin(work)).await;
 }

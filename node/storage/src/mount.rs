@@ -22,6 +22,10 @@ const PROBE_EVERY: Duration = Duration::from_secs(2);
 /// A mount counts as hung while a probe has been running for longer than this.
 const HUNG_AFTER: Duration = Duration::from_secs(5);
 
+/// The same for a tape, where a probe waits for seeks and index writes. It is also the shortest
+/// timeout of any call there.
+pub(crate) const TAPE_TIMEOUT: Duration = Duration::from_mins(20);
+
 /// Interval at which waiting callers check the state of the probe.
 const POLL_EVERY: Duration = Duration::from_millis(250);
 
@@ -31,6 +35,7 @@ type Job = Box<dyn FnOnce() + Send>;
 #[derive(Debug, Clone)]
 pub struct Mount {
     inner: Arc<Inner>,
+    is_tape: bool,
 }
 
 #[derive(Debug)]
@@ -69,6 +74,20 @@ impl Mount {
                 threads: Mutex::new(0),
                 probing_since: Mutex::new(None),
             }),
+            is_tape: false,
+        }
+    }
+
+    /// Allows for the time that a tape needs to wind, if `is_tape`.
+    pub(crate) fn with_tape(self, is_tape: bool) -> Self {
+        Self { is_tape, ..self }
+    }
+
+    fn time_limit(&self, for_disk: Duration) -> Duration {
+        if self.is_tape {
+            for_disk.max(TAPE_TIMEOUT)
+        } else {
+            for_disk
         }
     }
 
@@ -79,7 +98,7 @@ impl Mount {
     /// Whether the file system has stopped responding. Does not block.
     pub fn is_hung(&self) -> bool {
         let since = *lock(&self.inner.probing_since);
-        since.is_some_and(|since| since.elapsed() >= HUNG_AFTER)
+        since.is_some_and(|since| since.elapsed() >= self.time_limit(HUNG_AFTER))
     }
 
     /// Waits until [`Self::is_hung`] returns `is_hung`.
@@ -135,7 +154,7 @@ impl Mount {
             biased;
             () = self.wait_until_hung(true) => Err(self.not_responding()),
             done = done => done,
-            () = tokio::time::sleep(timeout) => Err(self.not_responding()),
+            () = tokio::time::sleep(self.time_limit(timeout)) => Err(self.not_responding()),
         }
     }
 
@@ -288,6 +307,19 @@ mod tests {
         assert_eq!(began.elapsed().as_secs(), TIMEOUT.as_secs());
         // Dropping the mount does not wait for the stuck thread.
         drop(mount);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_tape_seek_is_not_a_hang() {
+        let mount = Mount::unmonitored("/mnt/ltfs".into()).with_tape(true);
+        mount.set_hung(true);
+        assert!(!mount.is_hung());
+
+        let (_resume, blocked) = mpsc::channel::<()>();
+        let began = tokio::time::Instant::now();
+        let result = mount.run(TIMEOUT, move || blocked.recv().is_ok()).await;
+        assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
+        assert_eq!(began.elapsed().as_secs(), TAPE_TIMEOUT.as_secs());
     }
 
     #[tokio::test(start_paused = true)]

@@ -111,6 +111,11 @@ function Preview({ settings }: { settings: PolicySettings }) {
       {data && settled === settings ? (
         <>
           <p>{P.preview(data.videos, S.files(data.files, bytes(data.size_bytes)))}</p>
+          {data.traffic && data.files > 0 && (
+            <p className="hint">
+              {S.traffic(bytes(data.traffic.written_bytes), bytes(data.traffic.read_bytes))}
+            </p>
+          )}
           <Notes
             tone="hint"
             notes={data.skipped.map(

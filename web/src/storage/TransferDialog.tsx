@@ -156,13 +156,14 @@ export function ArchiveField({ archives, value, onChange }: ArchiveFieldProps) {
 }
 
 function Plan({ plan, direction }: { plan: OriginalsChange; direction: Direction }) {
-  const { changed, unchanged, in_place, skipped, videos_to_render } = plan;
+  const { changed, unchanged, in_place, skipped, traffic, videos_to_render } = plan;
   return (
     <>
       <p>{changed.files > 0 ? S.planned[direction](total(changed)) : S.nothing}</p>
       <Notes
         tone="hint"
         notes={[
+          !!traffic?.read_bytes && S.traffic(bytes(traffic.written_bytes), bytes(traffic.read_bytes)),
           unchanged.files > 0 && S.unchanged(total(unchanged)),
           in_place.files > 0 && S.inPlace(total(in_place)),
           videos_to_render > 0 && S.rendersFirst(videos_to_render),

@@ -64,6 +64,8 @@ export const STORAGE = texts("STORAGE", {
   rendersFirst: (number: number) =>
     `The remaining renditions of ${count(number, "video")} will be rendered first.`,
   noRoom: "The nodes don’t have enough free space, so the restore will wait for it.",
+  traffic: (written: string, read: string) =>
+    `Writes ${written}, and reads up to ${read} from archives. Cloud providers can charge for reads.`,
   confirmCold: (size: string) => `Restore ${size} from cold storage. This can take hours and cost money.`,
   inBackground: "In progress. This continues if you close the dialog.",
   finished: "Finished.",

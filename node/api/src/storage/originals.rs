@@ -8,12 +8,14 @@ use catalog::access::users::Permission;
 use catalog::archive::{
     Archive, ArchiveCommand, ArchiveFiles, FILES_AT_ONCE, Refusal, Selection, Tier, Wait,
 };
+use catalog::legacy::wording;
 use catalog::library::video::Video;
 use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::http::problem::Problem;
 use protocol::http::storage::originals::{
-    ArchiveOriginals, CancelOriginals, OriginalsChange, RestoreOriginals, SkippedOriginal,
+    ArchiveOriginals, ArchiveTraffic, CancelOriginals, OriginalsChange, RestoreOriginals,
+    SkippedOriginal,
 };
 use protocol::id::{CardId, ProjectId, VideoId};
 
@@ -219,11 +221,15 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
     };
     let files = selection::files(api, access, &scope, is_done);
     let (mut lazy, mut kept_because) = (BTreeSet::new(), Vec::new());
+    let mut traffic = ArchiveTraffic::default();
     let decide = |catalog: &Catalog, file: &Video, card: Option<CardId>| {
         let is_needed = match catalog.needs_archiving(file, card, &target, frees) {
             Ok(is_needed) => is_needed,
             Err(refusal) => return Step::Refuse(refusal),
         };
+        if is_needed {
+            traffic += catalog.archiving_traffic(file, &[card], &target.name, frees);
+        }
         if frees && !file.copies.is_empty() {
             match lasting_wait(catalog, file, &target) {
                 Some(wait) => status::count_wait(&mut kept_because, Some(&wait)),
@@ -236,6 +242,7 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
     let mut plan = Plan::of(api, access, &files, request.dry_run, act, decide)?;
     plan.change.videos_to_render = lazy.len() as u64;
     plan.change.kept_because = kept_because;
+    plan.change.traffic = Some(traffic);
     Ok(plan)
 }
 
@@ -288,32 +295,39 @@ fn plan_restore(api: &Api, access: &Access, request: &RestoreOriginals) -> Resul
     };
     let mut plan = Plan::of(api, access, &files, request.dry_run, act, decide)?;
     if !request.dry_run && cold_bytes > request.max_cold_bytes {
-        let megabytes = cold_bytes.div_ceil(1_000_000);
+        let size = wording::size(cold_bytes);
         let detail = format!(
-            "This restores {megabytes} MB from cold storage, which can take hours and cost money. To confirm, set `max_cold_bytes` to {cold_bytes}."
+            "This restores {size} from cold storage, which can take hours and cost money. To confirm, set `max_cold_bytes` to {cold_bytes}."
         );
         return Err(Error::conflict("cold_restore_unconfirmed", detail));
     }
     plan.change.cold_bytes = cold_bytes;
-    plan.change.has_room = has_room(api, &to_fetch);
+    let (traffic, has_room) = restore_needs(api, &to_fetch);
+    plan.change.traffic = Some(traffic);
+    plan.change.has_room = has_room;
     Ok(plan)
 }
 
-/// Whether the online nodes have space for all required copies of these bytes of each project.
-fn has_room(api: &Api, bytes: &BTreeMap<ProjectId, u64>) -> Option<bool> {
+/// The traffic of restoring these bytes of each project, and whether the online nodes have space for
+/// all required copies.
+fn restore_needs(api: &Api, bytes: &BTreeMap<ProjectId, u64>) -> (ArchiveTraffic, Option<bool>) {
     let live = api.live.snapshot();
     let (mut free, mut once, mut needed) = (BTreeMap::new(), 0_u64, 0_u64);
     api.catalog.read(|catalog| {
         for (project, bytes) in bytes {
             let (nodes, copies) = status::room(catalog, &live, *project);
             once += bytes;
-            needed += bytes.saturating_mul(copies.min(nodes.len() as u64));
+            needed += bytes.saturating_mul(copies.min(nodes.len() as u64).max(1));
             free.extend(nodes);
         }
     });
     // A node stores at most one copy of each file.
     let usable: u64 = free.values().map(|bytes| once.min(*bytes)).sum();
-    (!free.is_empty()).then_some(usable >= needed)
+    let traffic = ArchiveTraffic {
+        read_bytes: once,
+        written_bytes: needed,
+    };
+    (traffic, (!free.is_empty()).then_some(usable >= needed))
 }
 
 fn can_cancel(file: &Video) -> bool {

@@ -9,6 +9,7 @@ use catalog::archive::policy::{Planned, Policy, PolicyCommand};
 use catalog::{Catalog, Command};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
+use protocol::http::storage::originals::ArchiveTraffic;
 use protocol::http::storage::policies::{
     PolicyPreview, PolicySettings, PolicySkip, PolicyVideo, StoragePolicy,
 };
@@ -98,11 +99,17 @@ pub(crate) async fn preview(
 ) -> Result<Json<PolicyPreview>, Error> {
     let policy = validated(&api, &access, PolicyId::default(), settings)?;
     let (mut tally, mut after, now) = (Tally::default(), None, api.catalog.now());
+    let mut traffic = ArchiveTraffic::default();
     loop {
         after = api.catalog.read(|catalog| {
             let (files, next) = catalog.scan_batch(after);
             for planned in catalog.plan_policy(&policy, &files, now) {
                 tally.add(catalog, &access, &planned);
+                if let Ok(cards) = &planned.outcome {
+                    let frees = !policy.keep_local;
+                    traffic +=
+                        catalog.archiving_traffic(planned.file, cards, &policy.archive, frees);
+                }
             }
             next
         });
@@ -118,6 +125,7 @@ pub(crate) async fn preview(
         size_bytes,
     });
     Ok(Json(PolicyPreview {
+        traffic: Some(traffic),
         skipped: skipped.collect(),
         notes: api.catalog.read(|catalog| notes(catalog, &policy, now)),
         ..tally.preview

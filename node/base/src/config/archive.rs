@@ -5,12 +5,15 @@ use std::path::{Component, Path, PathBuf};
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
-use super::{Addressing, Bucket, ByteSize, Config, Error, Node, Origin, Provider, Role, Store};
+use super::{
+    Addressing, Bucket, ByteSize, Checksum, ConditionalPut, Config, Error, Node, Origin, Provider,
+    Role, Span, Store,
+};
 
 /// The names of a node's archives must fit into its status report.
 const NAME_BYTES_MAX: usize = 64;
 
-/// Keys that also exist in [`Bucket`] have the same meaning here.
+/// Keys that also exist in [`Bucket`] or [`Origin`] have the same meaning here.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Archive {
@@ -23,8 +26,22 @@ pub struct Archive {
     pub addressing: Addressing,
     pub ca_file: String,
     pub profile: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub conditional_put: Option<ConditionalPut>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checksum: Option<Checksum>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub requests_at_once: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub part_size: Option<ByteSize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request_timeout: Option<Span>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retries: Option<u32>,
     /// Storage class of the originals. Empty: the bucket's default.
     pub storage_class: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore_tier: Option<RestoreTier>,
     /// Whether jobs must not read it directly, as with tape.
     pub cold: bool,
     /// Whether its files stay when their videos are permanently deleted.
@@ -39,6 +56,14 @@ pub struct Archive {
     pub node: Option<String>,
 }
 
+/// The speed and price of retrievals from Glacier.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum RestoreTier {
+    Standard,
+    Bulk,
+}
+
 impl Default for Archive {
     fn default() -> Self {
         let bucket = Bucket::default();
@@ -51,7 +76,14 @@ impl Default for Archive {
             addressing: bucket.addressing,
             ca_file: bucket.ca_file,
             profile: bucket.profile,
+            conditional_put: None,
+            checksum: None,
+            requests_at_once: None,
+            part_size: None,
+            request_timeout: None,
+            retries: None,
             storage_class: String::new(),
+            restore_tier: None,
             cold: false,
             retain: false,
             auto_restore: ByteSize::from_bytes(100_000_000_000),
@@ -100,6 +132,11 @@ impl Archive {
         self.cold || self.has_cold_class()
     }
 
+    /// Every cold folder is treated as a tape.
+    pub fn is_tape(&self) -> bool {
+        self.cold && self.folder().is_some()
+    }
+
     pub fn has_cold_class(&self) -> bool {
         Self::COLD_CLASSES.contains(&self.storage_class.as_str())
     }
@@ -127,6 +164,20 @@ impl Archive {
         }
     }
 
+    /// Converts it into an [`Origin`] section, so that it can be opened the same way.
+    pub fn store(&self) -> Origin {
+        let store = self.bucket().store();
+        Origin {
+            conditional_put: self.conditional_put.unwrap_or(store.conditional_put),
+            checksum: self.checksum.unwrap_or(store.checksum),
+            requests_at_once: self.requests_at_once.unwrap_or(store.requests_at_once),
+            part_size: self.part_size.unwrap_or(store.part_size),
+            request_timeout: self.request_timeout.unwrap_or(store.request_timeout),
+            retries: self.retries.unwrap_or(store.retries),
+            ..store
+        }
+    }
+
     fn invalid(&self, key: &str, problem: &str) -> Error {
         let problem = format!("archive {:?}: {problem}", self.name);
         Error::invalid(format!("archive.{key}"), problem)
@@ -150,7 +201,7 @@ impl Archive {
             let problem = "use s3://BUCKET/FOLDER, gs://BUCKET/FOLDER, az://CONTAINER/FOLDER, or an absolute path without \"..\", such as /mnt/nas/archive";
             return Err(self.invalid("url", problem));
         }
-        self.bucket().check_as("archive")?;
+        self.store().check_as("archive")?;
         if let Some(problem) = self.class_problem() {
             return Err(self.invalid("storage_class", problem));
         }
@@ -184,7 +235,7 @@ impl Archive {
     /// Whether both would store their files in the same place.
     fn collides_with(&self, other: &Self, nodes: &[Node]) -> bool {
         let (Some(here), Some(there)) = (self.folder(), other.folder()) else {
-            let [here, there] = [self, other].map(|it| location(&it.bucket().store()));
+            let [here, there] = [self, other].map(|it| location(&it.store()));
             return overlap(&here, &there);
         };
         // Tapes take turns in a drive, and their markers tell them apart.
@@ -233,7 +284,7 @@ pub(super) fn check(config: &Config) -> Result<(), Error> {
                 return Err(overlaps(&format!("archive {:?}", other.name)));
             }
         }
-        let here = location(&archive.bucket().store());
+        let here = location(&archive.store());
         let places = archive.forbidden_places(config);
         if let Some((kind, _)) = places.iter().find(|(_, there)| overlap(&here, there)) {
             return Err(overlaps(kind));
@@ -276,6 +327,7 @@ mod tests {
             ("url = '/nas'\nstorage_class = 'GLACIER'", "a folder has no"),
             ("url = 'az://a'\nstorage_class = 'Archive'", "not supported"),
             ("url = 's3://a'\nstorage_class = 'glacier'", "capitals"),
+            ("url = 's3://a'\npart_size = '1MiB'", "archive.part_size"),
             ("url = 'file:///srv'", "data folder"),
             ("url = 's3://media'", "the origin"),
             ("url = '/in/a'", "watched folder"),
@@ -287,7 +339,11 @@ mod tests {
             assert!(error.contains(expected), "{section}: {error}");
         }
         assert!(error(&format!("{rest}name = 'tape'\nurl = '/nas'")).contains("unique"));
-        for section in ["url = '/ltfs'\ncold = true", "url = 's3://media/hls2'"] {
+        for section in [
+            "url = '/ltfs'\ncold = true",
+            "url = 's3://media/hls2'",
+            "url = 's3://a'\nchecksum = 'sha256'\nconditional_put = 'none'\nrestore_tier = 'bulk'",
+        ] {
             let config: Config = toml::from_str(&format!("{rest}name = 'b'\n{section}")).unwrap();
             config.check().unwrap();
         }

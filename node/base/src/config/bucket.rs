@@ -82,12 +82,14 @@ impl Bucket {
                 "this is not a bucket URL; use s3://BUCKET/FOLDER, gs://BUCKET/FOLDER or az://CONTAINER/FOLDER, or set `path` instead for a mounted folder",
             ));
         }
-        self.check_as("in_place.bucket")
+        self.store().check_as("in_place.bucket")
     }
+}
 
+impl Origin {
     /// Checks the keys of the connection, and names them as those of `section` in errors.
     pub(super) fn check_as(&self, section: &str) -> Result<(), Error> {
-        self.store().check().map_err(|error| match error {
+        self.check().map_err(|error| match error {
             Error::Invalid { key, problem } => {
                 // Rename the keys, but not the manual page.
                 let here = |text: &str| {

@@ -37,7 +37,7 @@ use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
 pub use address::PublicUrl;
-pub use archive::Archive;
+pub use archive::{Archive, RestoreTier};
 pub use auth::Auth;
 pub use backup::Backup;
 pub use bucket::Bucket;

@@ -6,6 +6,7 @@ use protocol::http::Page;
 use protocol::http::storage::policies::{PolicyPreview, PolicySettings, StoragePolicy};
 use reqwest::Method;
 
+use super::traffic;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
@@ -239,12 +240,18 @@ fn show(shared: &Shared, policy: &StoragePolicy, preview: Option<&PolicyPreview>
         value["preview"] = crate::json!(preview);
     }
     table::details(shared, &value, &fields);
+    traffic::print(
+        shared,
+        preview.and_then(|preview| preview.traffic),
+        "the archive",
+    );
 }
 
 fn show_dry_run(shared: &Shared, preview: &PolicyPreview) {
     let mut fields = figures(preview);
     fields.push(("dry run", "nothing was changed".to_owned()));
     table::details(shared, preview, &fields);
+    traffic::print(shared, preview.traffic, "the archive");
 }
 
 fn figures(preview: &PolicyPreview) -> Vec<(&'static str, String)> {

@@ -20,6 +20,7 @@ use super::file_hash::FileHasher;
 use super::ranges::resume;
 use super::transfer;
 use crate::archive::{Archived, Progress};
+use crate::mount::TAPE_TIMEOUT;
 use crate::origin::{self, ObjectStream, Origin};
 
 /// Maximum consecutive attempts without progress.
@@ -89,7 +90,7 @@ impl Object {
         let length = range.end - range.start;
         let mut stream = self.open(range).await?.stream;
         let mut bytes = BytesMut::new();
-        while let Some(next) = next(&mut stream).await {
+        while let Some(next) = next(&mut stream, stall_timeout(&self.bucket)).await {
             bytes.extend_from_slice(&next?);
         }
         if bytes.len() as u64 != length {
@@ -115,13 +116,17 @@ impl Object {
     pub(super) async fn download(&self, path: &Path) -> Result<Hashed, Error> {
         let (path, size_bytes) = (path.to_owned(), self.state.size_bytes);
         let mut download = blocking(move || Download::open(&path, size_bytes)).await?;
+        let _drive = self.bucket.reserve_tape().await;
         let mut tries = 0;
         let progress = self.archived.as_ref().map(Archived::progress);
         while download.offset < size_bytes {
             let before = download.offset;
             let failure;
             (download, failure) = match self.open(before..size_bytes).await {
-                Ok(found) => append(download, found.stream, progress.as_ref()).await?,
+                Ok(found) => {
+                    let steps = Steps::new(found.stream, &self.bucket);
+                    append(download, steps, progress.as_ref()).await?
+                }
                 Err(error) => (download, Some(error)),
             };
             match failure.unwrap_or_else(wrong_length) {
@@ -182,10 +187,9 @@ impl Download {
 /// Appends a response to a download. Also returns the error that interrupted the response, if any.
 async fn append(
     mut download: Box<Download>,
-    stream: Stream,
+    mut steps: Steps,
     progress: Option<&Progress>,
 ) -> std::io::Result<(Box<Download>, Option<Error>)> {
-    let mut steps = Steps::new(stream);
     let mut parts = steps.read().await;
     while !parts.is_empty() {
         let write = blocking(move || download.write(&parts).map(|()| download));
@@ -229,14 +233,16 @@ pub(crate) type Stream = futures::stream::BoxStream<'static, Result<Bytes, objec
 /// Reads a response in steps, so that one step can be processed while the next one arrives.
 pub(crate) struct Steps {
     stream: Stream,
+    timeout: Duration,
     /// The error that interrupted the response.
     pub(crate) failure: Option<Error>,
 }
 
 impl Steps {
-    pub(crate) fn new(stream: Stream) -> Self {
+    pub(crate) fn new(stream: Stream, store: &Origin) -> Self {
         Self {
             stream: stream.fuse().boxed(),
+            timeout: stall_timeout(store),
             failure: None,
         }
     }
@@ -245,7 +251,7 @@ impl Steps {
     pub(crate) async fn read(&mut self) -> Vec<Bytes> {
         let (mut parts, mut length) = (Vec::new(), 0);
         while length < STEP_BYTES && self.failure.is_none() {
-            match next(&mut self.stream).await {
+            match next(&mut self.stream, self.timeout).await {
                 Some(Ok(bytes)) => {
                     length += bytes.len();
                     parts.push(bytes);
@@ -258,12 +264,16 @@ impl Steps {
     }
 }
 
-pub(crate) async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
-    match tokio::time::timeout(STALL, stream.next()).await {
+fn stall_timeout(store: &Origin) -> Duration {
+    if store.is_tape() { TAPE_TIMEOUT } else { STALL }
+}
+
+async fn next(stream: &mut Stream, timeout: Duration) -> Option<Result<Bytes, Error>> {
+    match tokio::time::timeout(timeout, stream.next()).await {
         Ok(next) => next.map(|bytes| bytes.map_err(|error| Error::Broken(error.to_string()))),
         Err(_) => Some(Err(Error::Broken(format!(
             "no data received for {} s",
-            STALL.as_secs()
+            timeout.as_secs()
         )))),
     }
 }

@@ -44,7 +44,7 @@ pub(super) const FULL: &str = "the store is full: add space, or delete videos pe
 pub(super) const ARCHIVED: &str = "the object is archived: restore it first";
 
 /// Known error codes and texts with their remedies. The first match wins.
-const KNOWN: [(&[&str], Class, &str); 19] = [
+const KNOWN: [(&[&str], Class, &str); 20] = [
     (
         &[
             "NoSuchBucket",
@@ -113,6 +113,11 @@ const KNOWN: [(&[&str], Class, &str); 19] = [
         ],
         Class::Away,
         "the store is throttling requests; if this continues, lower origin.requests_at_once",
+    ),
+    (
+        &["with Object Lock parameters"],
+        Class::Other,
+        "a bucket with Object Lock requires checksums: set origin.checksum = \"sha256\"",
     ),
     (
         &["NotImplemented", "HTTP 501", "not yet implemented"],
@@ -233,12 +238,9 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
     }
 }
 
-/// Rewords a remedy for an archive, which has only the origin's keys for the connection.
+/// Rewords a remedy for an archive, which has the origin's keys for the connection.
 pub(super) fn for_archive(remedy: &str) -> String {
-    let keys = ["url", "endpoint", "region", "ca_file"];
-    let renamed = keys.iter().fold(remedy.to_owned(), |text, key| {
-        text.replace(&format!("origin.{key}"), &format!("archive.{key}"))
-    });
+    let renamed = remedy.replace("origin.", "archive.");
     // Keep only the diagnosis if the advice doesn't apply.
     match renamed.split_once([':', ';']) {
         Some((diagnosis, advice)) if advice.contains("origin") => diagnosis.to_owned(),

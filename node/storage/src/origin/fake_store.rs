@@ -25,9 +25,12 @@ use super::Origin;
 
 const CLASS: &str = "x-amz-storage-class";
 const TAG: [(header::HeaderName, &str); 1] = [(header::ETAG, "\"tag\"")];
+const NO_CHECKSUM: &str = "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header is required for Put Object requests with Object Lock parameters</Message></Error>";
+const OBJECT_LOCK: &str = "<ObjectLockConfiguration><Rule><DefaultRetention><Years>7</Years></DefaultRetention></Rule></ObjectLockConfiguration>";
 
 /// How the store behaves.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the quirks are independent")]
 pub struct Behaviour {
     /// Reads request bodies at this rate, like a slow connection.
     pub bytes_a_second: Option<u64>,
@@ -37,6 +40,8 @@ pub struct Behaviour {
     pub deletes_singly: bool,
     /// Keeps deleted objects as versions.
     pub keeps_versions: bool,
+    /// Has Object Lock with a default retention, so it refuses uploads without a checksum.
+    pub locks_objects: bool,
     /// Keys of unfinished multipart uploads.
     pub unfinished: Vec<String>,
     /// Keys of objects in an archive storage class, which are listed but can't be read.
@@ -52,6 +57,7 @@ struct Contents {
     versions: Vec<String>,
     /// Method, path and query of each request.
     requests: Vec<String>,
+    restore_requests: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -154,6 +160,11 @@ impl FakeStore {
     pub fn set_class(&self, key: &str, class: &str) {
         let mut contents = self.contents.lock().unwrap();
         contents.objects.get_mut(key).unwrap().class = Some(class.to_owned());
+    }
+
+    /// The bodies of all restore requests so far.
+    pub fn restore_requests(&self) -> Vec<String> {
+        self.contents.lock().unwrap().restore_requests.clone()
     }
 
     pub fn complete_restores(&self) {
@@ -395,7 +406,19 @@ impl FakeStore {
         let key = key_of(request.uri.path());
         let asks = |name: &str| parameter(request, name).is_some();
         let mut contents = self.contents.lock().unwrap();
+        if asks("restore") {
+            let body = String::from_utf8_lossy(&bytes).into_owned();
+            contents.restore_requests.push(body);
+        }
+
+        let is_locked = self.behaviour.locks_objects;
+        let needs_checksum = !request.headers.contains_key("x-amz-checksum-sha256")
+            && !request.headers.contains_key("x-amz-copy-source");
         match request.method.as_str() {
+            "PUT" if is_locked && needs_checksum => {
+                (StatusCode::BAD_REQUEST, NO_CHECKSUM).into_response()
+            }
+            "GET" if is_locked && asks("object-lock") => OBJECT_LOCK.into_response(),
             method if method == "PUT" || asks("uploadId") => contents.write(request, key, bytes),
             "POST" if asks("uploads") => {
                 let id = uuid::Uuid::now_v7().to_string();

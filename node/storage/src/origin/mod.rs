@@ -101,6 +101,7 @@ struct Inner {
     health: health::Health,
     /// Set if this is the store of an archive.
     archive: Option<config::Archive>,
+    tape: archive::Tape,
 }
 
 impl std::fmt::Debug for Inner {
@@ -208,6 +209,7 @@ impl Origin {
                 ownership: Mutex::default(),
                 health: health::Health::default(),
                 archive,
+                tape: archive::Tape::default(),
             }),
         }
     }

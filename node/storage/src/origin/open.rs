@@ -91,32 +91,43 @@ pub(super) fn open(
     data_dir: &FilePath,
     environment: Environment<'_>,
 ) -> Result<Opened, Error> {
-    open_as(section, Some(data_dir), environment)
+    open_as(section, Purpose::Origin { data_dir }, environment)
 }
 
 /// Opens the store of an archive.
 pub(super) fn archive(
-    section: &config::Origin,
+    section: &config::Archive,
     environment: Environment<'_>,
 ) -> Result<Opened, Error> {
-    open_as(section, None, environment)
+    let is_tape = section.is_tape();
+    open_as(&section.store(), Purpose::Archive { is_tape }, environment)
 }
 
-/// `data_dir` is `None` for an archive.
+#[derive(Clone, Copy)]
+enum Purpose<'a> {
+    Origin { data_dir: &'a FilePath },
+    Archive { is_tape: bool },
+}
+
 fn open_as(
     section: &config::Origin,
-    data_dir: Option<&FilePath>,
+    purpose: Purpose<'_>,
     environment: Environment<'_>,
 ) -> Result<Opened, Error> {
     let described = section.store().map_err(|error| Error::Described {
         text: error.to_string(),
     })?;
     match described {
-        config::Store::Folder(path) => Ok(folder(match data_dir {
-            Some(data_dir) => FolderStore::open(Mount::new(data_dir.join(path)))?,
-            None => FolderStore::for_archive(Mount::new(path)),
+        config::Store::Folder(path) => Ok(folder(match purpose {
+            Purpose::Origin { data_dir } => FolderStore::open(Mount::new(data_dir.join(path)))?,
+            Purpose::Archive { is_tape } => {
+                FolderStore::for_archive(Mount::new(path).with_tape(is_tape))
+            }
         })),
-        config::Store::S3(s3) => bucket(section, &s3, environment, data_dir.is_none()),
+        config::Store::S3(s3) => {
+            let is_archive = matches!(purpose, Purpose::Archive { .. });
+            bucket(section, &s3, environment, is_archive)
+        }
         config::Store::Gcs {
             bucket,
             prefix,

@@ -92,6 +92,13 @@ impl Origin {
     /// # Errors
     /// The object does not exist or is larger, or the store fails.
     pub async fn get(&self, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
+        if self.is_tape_marker(key) {
+            return Box::pin(self.get_tape_marker(key, max_bytes)).await;
+        }
+        self.get_uncached(key, max_bytes).await
+    }
+
+    pub(super) async fn get_uncached(&self, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
         let path = self.path(key)?;
         let read = self.read_request("read", key, || async {
             let found = self.inner.store.get(&path).await?;

@@ -131,6 +131,27 @@ pub struct OriginalsChange {
     pub cold_bytes: u64,
     /// Whether the nodes have space for a restore; `null` if that is unknown or doesn't apply.
     pub has_room: Option<bool>,
+    /// The traffic for `changed` and `remaining`; `null` for a cancellation.
+    #[serde(default)]
+    pub traffic: Option<ArchiveTraffic>,
+}
+
+/// The bytes of originals that archiving or restoring transfers, without retries.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ArchiveTraffic {
+    /// Read from archives, including verification. Cloud providers can charge for it. It is an
+    /// upper limit, because a copy that is already in Glacier is verified only by its size.
+    pub read_bytes: u64,
+    /// Written to the archive or, in a restore, to all nodes together.
+    pub written_bytes: u64,
+}
+
+impl std::ops::AddAssign for ArchiveTraffic {
+    fn add_assign(&mut self, other: Self) {
+        self.read_bytes = self.read_bytes.saturating_add(other.read_bytes);
+        self.written_bytes = self.written_bytes.saturating_add(other.written_bytes);
+    }
 }
 
 /// A file that a request left unchanged.

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::originals::ArchiveTraffic;
 use crate::id::{PolicyId, ProjectId, VideoId};
 
 /// A policy that copies or moves matching originals to an archive.
@@ -48,6 +49,9 @@ pub struct PolicyPreview {
     /// Includes the other files of cards, and the packs of image sequences.
     pub files: u64,
     pub size_bytes: u64,
+    /// The traffic of archiving these files.
+    #[serde(default)]
+    pub traffic: Option<ArchiveTraffic>,
     /// Up to 100 of the videos, oldest first.
     pub first_videos: Vec<PolicyVideo>,
     /// The files that meet the conditions but wouldn't be archived.

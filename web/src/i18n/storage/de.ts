@@ -66,6 +66,8 @@ export default {
     reason: (number, reason) => `${files(number)}: ${reason}`,
     rendersFirst: (number) => `Zuerst werden die fehlenden Qualitätsstufen von ${videos(number)} gerendert.`,
     noRoom: "Die Knoten haben zu wenig freien Platz. Die Wiederherstellung wartet darauf.",
+    traffic: (written, read) =>
+      `Schreibt ${written} und liest bis zu ${read} aus Archiven. Cloud-Anbieter können das Lesen berechnen.`,
     confirmCold: (size) =>
       `${size} aus Cold Storage wiederherstellen. Das kann Stunden dauern und Kosten verursachen.`,
     inBackground: "Der Vorgang läuft, auch wenn Sie den Dialog schließen.",

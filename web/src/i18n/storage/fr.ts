@@ -66,6 +66,8 @@ export default {
     reason: (number, reason) => `${files(number)} : ${reason}`,
     rendersFirst: (number) => `Les qualités manquantes de ${videos(number)} seront d’abord rendues.`,
     noRoom: "Les nœuds manquent d’espace libre. La restauration attendra qu’il y en ait assez.",
+    traffic: (written, read) =>
+      `Écrit ${written} et lit au plus ${read} depuis les archives. Les fournisseurs cloud peuvent facturer la lecture.`,
     confirmCold: (size) =>
       `Restaurer ${size} depuis le stockage froid. Cela peut prendre des heures et être facturé.`,
     inBackground: "L’opération est en cours et continue si vous fermez cette fenêtre.",

@@ -149,7 +149,7 @@ fn fill(mut sentence: &str, values: &[(&str, &str)]) -> String {
 }
 
 /// Formats a size in decimal units, rounded down to one decimal place.
-fn size(bytes: u64) -> String {
+pub fn size(bytes: u64) -> String {
     let units = [("TB", 12), ("GB", 9), ("MB", 6), ("kB", 3)];
     for (unit, digits) in units {
         let tenths = bytes / 10_u64.pow(digits - 1);

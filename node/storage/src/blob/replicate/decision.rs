@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
+use catalog::archive::Tier;
 use catalog::library::video::Video;
 use catalog::placement::{Holding, Policy, Presence};
 use catalog::render::job::Phase;
@@ -25,6 +26,8 @@ const GONE_AFTER: Span = Span::from_secs(600);
 /// that the transfer takes at [`SLOW_BYTES_PER_S`].
 const STUCK_AFTER_S: u64 = 60;
 pub(super) const SLOW_BYTES_PER_S: u64 = 10_000_000;
+/// The same for a restore from a cold archive. A bulk retrieval from Glacier takes up to two days.
+const COLD_STUCK_AFTER: Span = Span::from_secs(3 * 24 * 3600);
 /// A copy that hasn't crossed a slow link after this time is made at the holder's site first.
 const LOCAL_COPY_AFTER: Span = Span::from_secs(5);
 /// A link with this measured speed and no limit is about as fast as a copy within a site.
@@ -41,6 +44,8 @@ pub(super) struct View {
     pub(super) reports: Table,
     /// Measured speeds of transfers from other nodes, in bytes per second.
     pub(super) speeds: BTreeMap<NodeId, u64>,
+    /// The tapes that this node has loaded.
+    pub(super) tapes: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -193,6 +198,20 @@ impl Original<'_> {
             nodes,
             patience: patience.saturating_mul(round as u64),
         };
+        if let Some(restorer) = self.restorer(&awaited) {
+            if restorer == me {
+                return Some(Start::Now);
+            }
+            if self.catalog.restores_from_cold(self.video) {
+                return target.contains(&me).then(|| Start::IfStuck {
+                    nodes: vec![restorer],
+                    patience: COLD_STUCK_AFTER,
+                });
+            }
+            if target.contains(&me) {
+                return Some(if_stuck(vec![restorer], 1));
+            }
+        }
         if target.contains(&me) {
             // If a site needs several copies, only the first one crosses the link.
             awaited.retain(|node| !is_local && *node < me && self.site(*node) == self.site(me));
@@ -209,11 +228,29 @@ impl Original<'_> {
             .iter()
             .filter(|node| self.is_behind_slow_link(**node));
         let missing = self.policy.missing(&self.holders, &presence);
-        if is_local && rank < slow.count().min(missing) {
+        if is_local && self.video.tier() != Tier::Restoring && rank < slow.count().min(missing) {
             return Some(Start::After(LOCAL_COPY_AFTER));
         }
         let round = rank.checked_div(awaited.len())? + 1;
         Some(if_stuck(awaited, round))
+    }
+
+    /// The node that makes the first copy of a restored original. The others copy it from there,
+    /// because each read from an archive can cost money or wind a tape.
+    fn restorer(&self, awaited: &[NodeId]) -> Option<NodeId> {
+        if self.video.tier() != Tier::Restoring || !self.holders.is_empty() {
+            return None;
+        }
+
+        // A tape is too slow for another node's ranged reads, so its own node makes a temporary copy.
+        let is_cold = self.catalog.restores_from_cold(self.video);
+        let others = self.policy.nodes.keys().filter(|_| is_cold);
+        awaited
+            .iter()
+            .chain(others)
+            .copied()
+            .filter(|node| self.view.presence(*node, self.video.size_bytes) == Presence::Ready)
+            .min_by_key(|node| !self.sources.contains(node))
     }
 
     /// Counts the original once for each site that will fetch it from this node. That includes

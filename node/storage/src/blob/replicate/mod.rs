@@ -36,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
 use super::Fetcher;
+use crate::archive::Archives;
 use crate::bandwidth::{Link, Queue};
 use crate::gate::sweep;
 use decision::{View, Work};
@@ -144,6 +145,7 @@ impl Options {
         let reports = self.statuses.borrow().clone();
         let speeds = self.fetcher.speeds();
         let speeds = speeds.lock().expect("never poisoned").clone();
+        let archives = self.fetcher.store().configured_archives();
         View {
             me,
             now,
@@ -151,6 +153,7 @@ impl Options {
             reachable: reachable_nodes(me, &reports, now),
             reports,
             speeds,
+            tapes: archives.map(Archives::loaded_tapes).unwrap_or_default(),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use catalog::archive::{ArchiveCommand, ArchiveFiles, Details, Finding, Mount, Report};
 use catalog::cluster::node::Node;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::VERIFY;
@@ -99,6 +100,7 @@ impl Cluster {
             reachable: reachable_nodes(NodeId(me), &reports, now),
             reports,
             speeds: BTreeMap::new(),
+            tapes: ["tape".to_owned()].into(),
         };
         let tracker = self.trackers.entry(me).or_default();
         tracker.poll(catalog, &view);
@@ -124,6 +126,42 @@ impl Cluster {
             cluster.apply(Command::CancelJob { job });
         }
         cluster
+    }
+
+    /// Moves all originals to an archive that `readers` can access, and requests their restore.
+    fn archive_and_restore(&mut self, archive: &str, readers: &[u64]) -> Vec<VideoId> {
+        for node in readers {
+            self.apply(Command::Archive(ArchiveCommand::Mount(Mount {
+                archive: archive.to_owned(),
+                node: NodeId(*node),
+                details: Some(Details {
+                    id: "marker".to_owned(),
+                    is_cold: archive == "tape",
+                    ..Details::default()
+                }),
+            })));
+        }
+
+        let holdings = self.world.catalog.holdings();
+        let videos: Vec<VideoId> = holdings.flat_map(|(_, ids)| ids).copied().collect();
+        self.apply(Command::Archive(ArchiveCommand::Archive(ArchiveFiles {
+            archive: archive.to_owned(),
+            files: videos.iter().map(|video| (*video, None)).collect(),
+            frees: true,
+        })));
+
+        for &video in &videos {
+            let file = self.world.catalog.original(video).unwrap();
+            let report = Report {
+                video,
+                epoch: file.archive_copies().next().unwrap().epoch,
+                finding: Finding::Intact,
+            };
+            self.apply(Command::Archive(ArchiveCommand::Report(vec![report])));
+        }
+        self.apply(Command::Archive(ArchiveCommand::Free(videos.clone())));
+        self.apply(Command::Archive(ArchiveCommand::Restore(videos.clone())));
+        videos
     }
 
     /// Each node's recorded copies, as the use of a capacity of `size_bytes`.
@@ -427,4 +465,31 @@ async fn a_keeper_reads_its_copy_and_flags_it_if_it_is_damaged() {
     }
     shutdown.cancel();
     served.await.unwrap();
+}
+
+#[test]
+fn only_the_node_with_the_tape_restores_from_it_one_file_at_a_time() {
+    let sizes = [1, 128, 3, 4, 5, 6].into_iter().map(|mib: u64| mib << 20);
+    let mut cluster = Cluster::with_files(&["a"; 3], sizes);
+    let videos = cluster.archive_and_restore("tape", &[3]);
+    for (node, secs) in [(1, 0), (2, 0), (1, 3600), (2, 3600)] {
+        assert!(cluster.started(node, secs).is_empty());
+    }
+
+    for video in videos {
+        let mut tasks = cluster.poll(3, 3600);
+        assert_eq!((tasks.len(), tasks[0].video), (1, video));
+        cluster.finish(3, tasks.remove(0), 3600);
+    }
+}
+
+#[test]
+fn a_restore_reads_a_bucket_once() {
+    let mut cluster = Cluster::with_files(&["a"; 2], std::iter::once(1000));
+    let videos = cluster.archive_and_restore("bucket", &[1, 2]);
+    assert_eq!(cluster.started(1, 0), videos);
+    assert!(cluster.started(2, 0).is_empty());
+
+    cluster.copy(videos[0], 1);
+    assert_eq!(cluster.started(2, 3), videos);
 }

@@ -13,6 +13,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
+use catalog::library::video::Video;
 use catalog::placement::{Holding, Policy, Presence, Source};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Backoff, Span, Timestamp};
@@ -49,12 +50,14 @@ enum Lane {
     LocalLarge,
     RemoteSmall,
     RemoteLarge,
+    Tape,
     Retire,
     /// The balancer has its queue.
     Rebalance,
 }
 
-/// A position in the queues: the lane, the number of available copies and the video.
+/// A position in the queues: the lane, the number of available copies and the video. The tape lane
+/// has the result of [`tape_folder`] instead of that number.
 type Position = (Lane, usize, VideoId);
 
 #[derive(Debug, Default)]
@@ -109,11 +112,12 @@ struct Entry {
 
 impl Lane {
     /// Each lane with its limit. Small files are limited by round trips, large ones by bandwidth.
-    const LIMITS: [(Self, usize); 5] = [
+    const LIMITS: [(Self, usize); 6] = [
         (Self::LocalSmall, 8),
         (Self::LocalLarge, 2),
         (Self::RemoteSmall, 8),
         (Self::RemoteLarge, 2),
+        (Self::Tape, 1),
         (Self::Retire, 2),
     ];
 
@@ -280,7 +284,10 @@ impl Tracker {
         let is_due = due_at <= view.now && !self.running.contains_key(&id);
         let work = decision.work.filter(|_| is_due);
         let lane = work.as_ref().map(|work| Lane::of(work, video.size_bytes));
-        entry.queued = lane.map(|lane| (lane, decision.available, id));
+        entry.queued = lane.map(|lane| match tape_folder(catalog, view, video) {
+            Some(folder) => (Lane::Tape, folder, id),
+            None => (lane, decision.available, id),
+        });
         self.queue.extend(entry.queued);
         self.bytes_in = self.bytes_in.saturating_add(entry.bytes_in);
         self.bytes_out = self.bytes_out.saturating_add(entry.bytes_out);
@@ -346,6 +353,15 @@ impl Tracker {
         self.progress
             .retain(|node, _| view.reachable.contains(node));
     }
+}
+
+/// The ID of the folder from which this node restores `video`, if that is on a tape. Files are
+/// written in the order of their folders' IDs, and then of their own.
+fn tape_folder(catalog: &Catalog, view: &View, video: &Video) -> Option<usize> {
+    let copy = video
+        .readable_archive_copies()
+        .find(|copy| view.tapes.contains(&copy.archive) && catalog.restores_from_cold(video))?;
+    usize::try_from(copy.folder).ok()
 }
 
 /// The unsettled holdings and their videos, with those that have the fewest copies last.

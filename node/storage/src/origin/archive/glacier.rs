@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use node_base::config::{self, Provider};
+use node_base::config::{self, Provider, RestoreTier};
 use object_store::signer::{HeaderMap, HeaderName, HeaderValue, Method, SignedUrlOptions};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -22,7 +22,7 @@ const COPIES_AT_ONCE: usize = 4;
 const COPY_TIMEOUT: Duration = Duration::from_mins(30);
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Days for which a restored object stays readable: enough for a large restore over a slow link.
+/// Days for which a restored object stays readable, unless its restore is extended.
 const RESTORED_DAYS: u32 = 5;
 
 const CLASS: &str = "x-amz-storage-class";
@@ -197,6 +197,28 @@ impl Origin {
             return Err(Error::Described { text });
         }
         let found = self.inspect(key).await?;
+        self.request_restore(key, &found).await
+    }
+
+    /// Restarts the period for which a restored object is readable. Never starts a retrieval.
+    pub(crate) async fn extend_restore(&self, key: &str) -> Result<(), Error> {
+        if !self.inner.provider.is_some_and(Provider::speaks_s3) {
+            return Ok(());
+        }
+
+        let found = self.inspect(key).await?;
+        if found.is_cold() && found.header("x-amz-restore").contains("\"false\"") {
+            self.request_restore(key, &found).await?;
+        }
+        Ok(())
+    }
+
+    async fn request_restore(&self, key: &str, found: &Response) -> Result<(), Error> {
+        let section = self.inner.archive.as_ref();
+        let tier = match section.and_then(|section| section.restore_tier) {
+            Some(RestoreTier::Bulk) => "Bulk",
+            Some(RestoreTier::Standard) | None => "Standard",
+        };
         let days = match found.header(CLASS) {
             _ if found.header("x-amz-restore").contains("\"true\"") => return Ok(()),
             "" | "STANDARD" => return Ok(()),
@@ -208,7 +230,7 @@ impl Origin {
             method: Method::POST,
             query: vec![("restore", String::new())],
             body: format!(
-                "<RestoreRequest>{days}<GlacierJobParameters><Tier>Standard</Tier></GlacierJobParameters></RestoreRequest>"
+                "<RestoreRequest>{days}<GlacierJobParameters><Tier>{tier}</Tier></GlacierJobParameters></RestoreRequest>"
             ),
             ..Request::default()
         };

@@ -2,6 +2,7 @@
 
 mod glacier;
 mod staging;
+mod tape;
 #[cfg(test)]
 mod tests;
 
@@ -13,6 +14,7 @@ use node_base::config;
 use object_store::{Attribute, Attributes, PutMode};
 use protocol::time::Timestamp;
 pub(super) use staging::STAGING_FOLDER;
+pub(super) use tape::Tape;
 
 use super::upload::Source;
 use super::{Environment, Error, ObjectInfo, Origin, UnfinishedList, client, mark, open};
@@ -32,8 +34,8 @@ impl Origin {
         environment: Environment<'_>,
     ) -> Result<Self, Error> {
         let bucket = section.bucket();
-        let store = bucket.store();
-        let opened = open::archive(&store, &bucket.environment(environment));
+        let store = section.store();
+        let opened = open::archive(section, &bucket.environment(environment));
         let opened = opened.map_err(|error| match error {
             Error::Described { text } => Error::Described {
                 text: text.replace("origin.", "archive."),
@@ -54,8 +56,9 @@ impl Origin {
         Ok(origin.as_class(Class::Original))
     }
 
-    /// Writes a file in constant memory; durable once this returns. Nothing appears at `key` unless
-    /// `source` ends without an error after exactly `size_bytes`.
+    /// Writes a file in constant memory. Nothing appears at `key` unless `source` ends without an
+    /// error after exactly `size_bytes`. It is durable once this returns, except on LTFS, where its
+    /// session must be committed too.
     ///
     /// `replaces` is the only version that may be overwritten. If the key has another one, this
     /// returns false or fails. That check is atomic with S3's conditional puts, and on most file

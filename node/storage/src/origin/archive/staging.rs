@@ -13,6 +13,7 @@ use object_store::PutPayload;
 use protocol::id::BlobHash;
 use rustix::fs::{Advice, fadvise};
 use tempfile::NamedTempFile;
+use tracing::debug;
 
 use crate::mount::Mount;
 use crate::origin::folder::{self, LONG_TIMEOUT, TIMEOUT};
@@ -89,12 +90,24 @@ async fn write(
     };
     let synced = run(mount, &key, sync).await?;
     source.finish().await?;
-    let rename = move || commit(synced.into_inner(), &target, replaces);
+
+    let prefix = name_prefix(&key);
+    let rename = move || {
+        let staged = synced.into_inner();
+        let path = staged.path().to_owned();
+        let is_written = commit(staged, &target, replaces)?;
+
+        // A crash may have left partial copies of this file.
+        if is_written && let Err(error) = fence(&path, &prefix) {
+            debug!(%error, "cannot remove a partial copy from an archive yet");
+        }
+        Ok(is_written)
+    };
     run(mount, &key, rename).await
 }
 
 /// The time limit is long, because any call can have to wait for a tape to wind.
-async fn run<T: Send + 'static>(
+pub(super) async fn run<T: Send + 'static>(
     mount: &Mount,
     key: &str,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
@@ -104,7 +117,7 @@ async fn run<T: Send + 'static>(
 }
 
 /// The start of the names of all staged files for `key`.
-fn name_prefix(key: &str) -> String {
+pub(super) fn name_prefix(key: &str) -> String {
     format!("upload-{}-", BlobHash::of(key.as_bytes()).short())
 }
 

@@ -205,3 +205,59 @@ async fn an_online_class_is_set_at_once_and_a_lifecycle_rule_is_undone() {
     store.complete_restores();
     assert_eq!(origin.get(KEY, 99).await.unwrap(), "several parts");
 }
+
+#[tokio::test]
+async fn a_complete_copy_removes_the_partial_ones_of_the_same_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let folder = dir.path().join(STAGING_FOLDER);
+    std::fs::create_dir_all(&folder).unwrap();
+    let partial = [KEY, "other.mov"].map(|key| folder.join(staging::name_prefix(key) + "a#1"));
+    for path in &partial {
+        std::fs::write(path, "half").unwrap();
+    }
+
+    assert!(put(&in_folder(dir.path()), "whole", false).await.unwrap());
+    assert_eq!(partial.map(|path| path.exists()), [false, true]);
+}
+
+#[tokio::test]
+async fn a_bucket_with_object_lock_works_with_the_key_that_its_error_names() {
+    let store = FakeStore::start(Behaviour {
+        locks_objects: true,
+        ..Behaviour::default()
+    });
+    let mut section = store.archive("");
+    let error = put(&open_small(&section), "one", false).await.unwrap_err();
+    assert!(
+        error.reason().ends_with("archive.checksum = \"sha256\""),
+        "{error}"
+    );
+
+    section.checksum = Some(config::Checksum::Sha256);
+    for text in ["one", "several parts"] {
+        assert!(put(&open_small(&section), text, true).await.unwrap());
+    }
+}
+
+#[tokio::test]
+async fn only_a_finished_restore_is_extended() {
+    let store = FakeStore::start(Behaviour::default());
+    let origin = open_small(&config::Archive {
+        restore_tier: Some(config::RestoreTier::Bulk),
+        ..store.archive("GLACIER")
+    });
+    put(&origin, "one", false).await.unwrap();
+    origin.freeze(KEY).await.unwrap();
+    origin.extend_restore(KEY).await.unwrap();
+    assert!(store.restore_requests().is_empty());
+
+    origin.thaw(KEY).await.unwrap();
+    origin.extend_restore(KEY).await.unwrap();
+    assert_eq!(store.restore_requests().len(), 1);
+
+    store.complete_restores();
+    origin.extend_restore(KEY).await.unwrap();
+    let requests = store.restore_requests();
+    assert_eq!(requests.len(), 2);
+    assert!(requests.iter().all(|body| body.contains("<Tier>Bulk<")));
+}

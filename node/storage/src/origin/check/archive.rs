@@ -52,7 +52,7 @@ async fn examine(
             "it has no marker, so no node has used this storage yet",
             "if the archive is new, start the node; otherwise check that the right storage is mounted",
         )],
-        Err(error) if section.cold && origin.is_folder() => {
+        Err(error) if section.is_tape() => {
             let remedy = "load its tape before you archive or restore";
             return vec![Finding::warning(error.to_string(), remedy)];
         }
@@ -74,7 +74,25 @@ async fn examine(
     findings.push(tried.unwrap_or_else(|error| Finding::failed(error.reason(), REMEDY)));
     let versions = check.versions().await.ok();
     findings.extend(versions.filter(|it| it.outcome == Outcome::Warning));
+    findings.extend(locked_versions(&check.origin).await);
     findings
+}
+
+/// Warns if the copy to a cold class leaves a version that no lifecycle rule can delete.
+async fn locked_versions(origin: &Origin) -> Option<Finding> {
+    if !origin.freezes() {
+        return None;
+    }
+
+    // A bucket without Object Lock responds with an error.
+    let query = vec![("object-lock".to_owned(), String::new())];
+    let settings = origin.bucket_request(query).await.ok()?;
+    settings.contains("<DefaultRetention>").then(|| {
+        Finding::warning(
+            "the bucket has Object Lock, so each original also keeps a STANDARD version, which is charged for the whole retention period",
+            "replace storage_class with cold = true and a lifecycle transition (see docs/reference/storage.md)",
+        )
+    })
 }
 
 /// Writes, reads and deletes a test file.
@@ -118,6 +136,22 @@ async fn shares_file_system(origin: &Origin, data_dir: &Path) -> bool {
 mod tests {
     use super::*;
     use crate::origin::fake_store::{Behaviour, FakeStore, keys};
+
+    #[tokio::test]
+    async fn object_lock_is_reported_with_a_cold_class() {
+        for (locks_objects, class, warns) in [
+            (true, "GLACIER", true),
+            (true, "", false),
+            (false, "GLACIER", false),
+        ] {
+            let store = FakeStore::start(Behaviour {
+                locks_objects,
+                ..Behaviour::default()
+            });
+            let origin = Origin::for_archive(&store.archive(class), None, &keys).unwrap();
+            assert_eq!(locked_versions(&origin).await.is_some(), warns);
+        }
+    }
 
     #[tokio::test]
     async fn problems_are_reported_and_nothing_is_left() {
