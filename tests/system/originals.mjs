@@ -238,7 +238,7 @@ async function lostNode(cluster) {
 async function scheduledBackup(node) {
   const folder = join(node.data, "backups");
   const names = await untilPasses(() => {
-    const names = (existsSync(folder) ? readdirSync(folder) : []).sort();
+    const names = (existsSync(folder) ? readdirSync(folder) : []).filter((name) => name[0] !== ".").sort();
     const numbers = names.map((name) => Number(/_(\d{6})_\d{8}T\d{6}Z_\d+-files\.backup$/.exec(name)?.[1]));
     assert.ok(numbers[0] > 1, `the first backup is deleted: ${names}`);
     assert.deepEqual(numbers, [numbers[0], numbers[0] + 1], `the two newest backups are kept: ${names}`);

@@ -16,6 +16,7 @@ pub(crate) mod pool_worker;
 mod preview;
 pub(crate) mod recover;
 mod reload;
+mod reserve_file;
 mod services;
 mod settings;
 mod slots;
@@ -92,6 +93,7 @@ impl App {
         let listeners = start::api::Listeners::open(node.http).await?;
         let address = listeners.acceptor.address();
         let folder = DataFolder::open(&node.data_dir)?;
+        reserve_file::release_if_full(folder.path());
         restore::finish(folder.path())?;
         let metrics = metrics::install().context("cannot start metrics")?;
         let identity = Arc::new(identify(&config, &node, &folder, options.token.as_ref()).await?);
@@ -103,6 +105,9 @@ impl App {
         let [mut services, mut features, mut rendering] =
             [(); 3].map(|()| Services::of(node.has_catalogue()));
         let core = start::core::start(config, node, &folder, identity, &mut services).await?;
+        features.add_on_replica("reserve file", |stop| {
+            reserve_file::maintain(core.data_dir.clone(), stop)
+        });
         start::storage::start(&core, &mut features)?;
         let ingest = start::ingest::start(&core, address.port(), &mut features)?;
         let publish = start::publish::start(&core, &mut features);

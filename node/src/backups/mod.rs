@@ -1,9 +1,14 @@
 //! Scheduled backups of this node's replica of the catalogue.
 //!
-//! They need no leader. The files themselves record the schedule, so it survives a restart.
+//! Those in the backup folder need no leader. The files themselves record the schedule, so it
+//! survives a restart.
 
+pub(crate) mod archive;
+pub(crate) mod encryption;
+mod marker;
 mod plan;
 pub(crate) mod restore;
+mod series;
 #[cfg(test)]
 mod tests;
 
@@ -14,9 +19,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::Catalog;
 use coordinator::raft::{Backup, Clock, Handle};
+use futures::future::join_all;
 use node_base::config::{self, Config};
 use node_base::runtime::blocking;
+use node_storage::archive::Archives;
+use node_storage::origin;
+use node_telemetry::{metrics, readings};
 use protocol::id::ClusterId;
 use protocol::time::Timestamp;
 use rustix::fs::Advice;
@@ -24,8 +34,9 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use node_telemetry::metrics;
-pub(crate) use plan::Stored;
+use marker::Marker;
+pub(crate) use plan::{Archived, Stored, restore_candidates};
+use series::Series;
 
 /// Minimum time between the node's start and a backup, so that the replica can catch up.
 const START_DELAY: Duration = Duration::from_mins(1);
@@ -50,6 +61,28 @@ pub(crate) enum Error {
     InOrigin { path: PathBuf, origin: PathBuf },
     #[error("the disk of {} has too little free space; free some, or change backup.folder", .0.display())]
     NoSpace(PathBuf),
+    #[error(
+        "{} doesn't have this node's marker, so its disk is probably not mounted; mount it, or delete {} if you have replaced the disk",
+        folder.display(),
+        record.display()
+    )]
+    Unmarked { folder: PathBuf, record: PathBuf },
+    #[error("backup.public_key is not valid; copy it again from the recovery key's file")]
+    PublicKey,
+    #[error("cannot encrypt the backup: {0}")]
+    Encrypt(io::Error),
+    #[error("this node cannot reach the cluster's leader, so its catalogue may be out of date")]
+    NoLeader,
+    #[error("the archive is unavailable; check that its storage is mounted and reachable")]
+    Unavailable,
+    #[error(
+        "the archive belongs to another cluster; if that no longer exists, run `reelmesh originals take-over`"
+    )]
+    NotOwner,
+    #[error("the archive did not store the backup correctly; check its storage")]
+    NotStored,
+    #[error("{0}")]
+    Archive(String),
     #[error("{action} {}: {source}", path.display())]
     Io {
         action: &'static str,
@@ -65,6 +98,12 @@ impl Error {
             path: path.to_owned(),
             source,
         }
+    }
+}
+
+impl From<origin::Error> for Error {
+    fn from(error: origin::Error) -> Self {
+        Self::Archive(error.reason())
     }
 }
 
@@ -90,26 +129,41 @@ impl std::fmt::Debug for Options {
 /// Takes backups until `shutdown`. `warnings` reports a failure until a backup succeeds.
 pub(crate) async fn run(
     options: Options,
+    archives: Archives,
     warnings: watch::Sender<Vec<String>>,
     shutdown: CancellationToken,
 ) {
-    let schedule = Box::pin(schedule(Arc::new(options), warnings));
-    shutdown.run_until_cancelled(schedule).await;
+    let options = Arc::new(options);
+    let sections = options.config.archives_on(&options.node);
+
+    // Each destination has its own schedule, so that one that fails doesn't stop the others.
+    let mut to_archives = Vec::new();
+    for section in &sections {
+        if options.config.backup.archives.contains(&section.name) {
+            to_archives.push(Box::pin(archive::schedule(
+                &options,
+                &archives,
+                &section.name,
+                &warnings,
+            )));
+        }
+    }
+    let to_folder = Box::pin(schedule(Arc::clone(&options), warnings.clone()));
+
+    let all = async { tokio::join!(to_folder, join_all(to_archives)) };
+    shutdown.run_until_cancelled(all).await;
 }
 
 async fn schedule(options: Arc<Options>, warnings: watch::Sender<Vec<String>>) {
     let every = Duration::from(options.config.backup.every);
     let mut last = None;
+    let subject = "The scheduled backup of the catalogue";
     let fail = |problem: &str, last: Option<Timestamp>| {
-        warn!(problem, "the scheduled backup failed");
-        metrics::backup_failed((options.clock)());
-        let last = last.map_or_else(String::new, |at| format!(" The last backup is from {at}."));
-        warnings.send_replace(vec![format!(
-            "The scheduled backup of the catalogue failed: {problem}.{last}"
-        )]);
+        let last = last.map_or_else(String::new, |at| format!(". The last backup is from {at}"));
+        options.report(&warnings, subject, Some(&format!("{problem}{last}")));
     };
     let own = Arc::clone(&options);
-    let listed = watched(move || own.list(), |problem| fail(problem, None)).await;
+    let listed = watched(move || own.list_at_start(), |problem| fail(problem, None)).await;
     let now = (options.clock)();
     let every_ms = options.config.backup.every.as_millis();
     let wait_ms = match listed.as_deref() {
@@ -136,7 +190,7 @@ async fn schedule(options: Arc<Options>, warnings: watch::Sender<Vec<String>>) {
                 (last, wait) = (Some(stored.at), every);
                 options.newest.send_replace(last);
                 metrics::backed_up(stored.at);
-                warnings.send_replace(Vec::new());
+                options.report(&warnings, subject, None);
             }
             Err(error) => {
                 fail(&error.to_string(), last);
@@ -160,6 +214,28 @@ async fn watched<T: Send + 'static>(
 }
 
 impl Options {
+    /// Sets or clears the warning about one destination. The alert fires while there is any.
+    fn report(&self, warnings: &watch::Sender<Vec<String>>, subject: &str, problem: Option<&str>) {
+        if let Some(problem) = problem {
+            warn!(subject, problem, "the scheduled backup failed");
+            metrics::backup_failed((self.clock)());
+        }
+
+        warnings.send_modify(|warnings| {
+            warnings.retain(|warning| !warning.starts_with(subject));
+            warnings.extend(problem.map(|problem| format!("{subject} failed: {problem}.")));
+            readings::update(|readings| readings.has_backup_failed = !warnings.is_empty());
+        });
+    }
+
+    /// Marks the folder first, because it may be unmounted by the time of the first backup.
+    fn list_at_start(&self) -> Result<Vec<Stored>, Error> {
+        if !Marker::of(&self.config, &self.node).is_missing_subfolder() {
+            self.open_folder()?;
+        }
+        self.list()
+    }
+
     /// Lists this node's backups of this cluster, oldest first. A restore creates a new cluster, so
     /// the backups from before it are never deleted.
     fn list(&self) -> Result<Vec<Stored>, Error> {
@@ -168,9 +244,11 @@ impl Options {
         Ok(stored)
     }
 
-    /// Writes and verifies a backup, and then deletes expired ones.
-    fn back_up(&self) -> Result<Stored, Error> {
+    /// Checks the folder's marker. Creates and marks the folder at its first use.
+    fn open_folder(&self) -> Result<PathBuf, Error> {
         let folder = config::Backup::folder_on(&self.config, &self.node)?;
+        let existing = self.list()?;
+
         // Outside the data folder, a missing parent can mean that a share is not mounted.
         let is_local = folder.starts_with(&self.node.data_dir);
         let mut builder = DirBuilder::new();
@@ -181,15 +259,48 @@ impl Options {
                 .map_err(Error::io("cannot create", &folder))?,
         }
         check_outside_origin(&folder)?;
+
+        // Backups without a marker are from a version that recorded no series.
+        let marker = Marker::of(&self.config, &self.node);
+        if !marker.exists()
+            && let Some(newest) = existing.last()
+        {
+            Series::default().record(&self.series_path(), newest.name(&self.node.name));
+        }
+
+        marker.write()?;
+        Ok(folder)
+    }
+
+    fn series_path(&self) -> PathBuf {
+        Series::path(&self.node.data_dir, "folder")
+    }
+
+    fn describe(&self, backup: &Backup, number: u64) -> Stored {
+        Stored {
+            cluster: self.cluster,
+            number,
+            at: (self.clock)(),
+            files: backup.catalog.videos_after(None).count() as u64,
+        }
+    }
+
+    /// The backups to delete from a series. There are none while the catalogue is in doubt.
+    fn expired(&self, series: &[Stored]) -> Vec<Stored> {
+        if self.catalog.read(Catalog::are_deletions_held) {
+            return Vec::new();
+        }
+        plan::expired(series, self.config.backup.keep as usize)
+    }
+
+    /// Writes and verifies a backup, and then deletes expired ones.
+    fn back_up(&self) -> Result<Stored, Error> {
+        let folder = self.open_folder()?;
         let name = &self.node.name;
         let mut all = self.list()?;
         let backup = Backup::of(&self.catalog);
-        let stored = Stored {
-            cluster: self.cluster,
-            number: all.last().map_or(1, |last| last.number.saturating_add(1)),
-            at: (self.clock)(),
-            files: backup.catalog.videos_after(None).count() as u64,
-        };
+        let number = all.last().map_or(1, |last| last.number.saturating_add(1));
+        let stored = self.describe(&backup, number);
         let previous = all
             .last()
             .and_then(|last| fs::metadata(folder.join(last.name(name))).ok());
@@ -199,6 +310,12 @@ impl Options {
         // This file exists only if the node was killed during a backup.
         drop(fs::remove_file(&temporary));
         self.check_space(&folder, estimate_bytes)?;
+
+        let newest = all.last().map(|last| last.name(name));
+        let series = Series::load(&self.series_path()).continued(newest, number);
+        all.retain(|old| old.number >= series.first);
+        series.record(&self.series_path(), stored.name(name));
+
         let path = folder.join(stored.name(name));
         let written = write(&backup, &temporary)
             .map_err(Error::io("cannot write", &path))
@@ -210,7 +327,7 @@ impl Options {
         info!(path = %path.display(), "backed up the catalogue");
 
         all.push(stored);
-        for old in plan::expired(&all, self.config.backup.keep as usize) {
+        for old in self.expired(&all) {
             let path = folder.join(old.name(name));
             if let Err(error) = fs::remove_file(&path) {
                 warn!(path = %path.display(), %error, "cannot delete an old backup");
@@ -242,9 +359,11 @@ impl Options {
 /// sequence numbers. Blocks on the disk.
 ///
 /// # Errors
-/// The folder is not allowed, or cannot be read.
+/// The folder is not allowed, is not mounted, or cannot be read.
 pub(crate) fn list(config: &Config, node: &config::Node) -> Result<(PathBuf, Vec<Stored>), Error> {
     let folder = config::Backup::folder_on(config, node)?;
+    Marker::of(config, node).check()?;
+
     let mut stored = Vec::new();
     match fs::read_dir(&folder) {
         Err(error) if error.kind() == ErrorKind::NotFound => {}

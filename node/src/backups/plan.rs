@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use protocol::id::ClusterId;
 use protocol::time::Timestamp;
 
@@ -55,6 +57,60 @@ impl Stored {
     }
 }
 
+/// An encrypted backup in an archive. Its sequence number counts the backups of all nodes and
+/// clusters there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Archived {
+    pub node: String,
+    /// Sequence number of the first backup of its series.
+    pub series: u64,
+    pub stored: Stored,
+}
+
+impl Archived {
+    pub(crate) fn name(&self) -> String {
+        format!(
+            "series-{}_{}.age",
+            self.series,
+            self.stored.name(&self.node)
+        )
+    }
+
+    pub(super) fn parse(name: &str) -> Option<Self> {
+        let (series, rest) = name.strip_prefix("series-")?.split_once('_')?;
+        let node = rest.split('_').nth(2)?;
+
+        Some(Self {
+            node: node.to_owned(),
+            series: series.parse().ok()?,
+            stored: Stored::parse(rest.strip_suffix(".age")?, node)?,
+        })
+    }
+}
+
+/// The backups that may have the newest state, from `all`, which is sorted by sequence number.
+///
+/// Normally that is the last one. With several clusters, or several series of one node, the last one
+/// can be from a clone or an old catalogue, so the last of each series is a candidate.
+pub(crate) fn restore_candidates(all: &[Archived]) -> Vec<&Archived> {
+    let series_of = |backup: &Archived| (backup.stored.cluster, backup.node.clone(), backup.series);
+    let last_numbers: BTreeMap<_, _> = all
+        .iter()
+        .map(|backup| (series_of(backup), backup.stored.number))
+        .collect();
+    let candidates: Vec<&Archived> = all
+        .iter()
+        .filter(|backup| last_numbers[&series_of(backup)] == backup.stored.number)
+        .collect();
+
+    let clusters: BTreeSet<_> = all.iter().map(|backup| backup.stored.cluster).collect();
+    let nodes: BTreeSet<_> = all.iter().map(|backup| &backup.node).collect();
+    if clusters.len() == 1 && nodes.len() == candidates.len() {
+        return all.last().into_iter().collect();
+    }
+    candidates
+}
+
 /// Milliseconds until `interval_ms` have passed since `last`. If `last` is in the future, one of
 /// the two times is wrong, and the backup is due.
 pub(super) fn wait_ms(last: Timestamp, interval_ms: u64, now: Timestamp) -> u64 {
@@ -102,6 +158,22 @@ mod tests {
         assert_eq!(Stored::parse(&name, "a"), None);
         assert_eq!(Stored::parse(&format!("old-{name}"), "a-1"), None);
         assert_eq!(Stored::parse("catalogue.backup", "a-1"), None);
+    }
+
+    #[test]
+    fn the_newest_backup_is_chosen_without_the_clock_and_only_within_one_cluster() {
+        let mut all = [("a", 1), ("b", 2)].map(|(node, number)| Archived {
+            node: node.to_owned(),
+            series: number,
+            stored: backup(number, 5),
+        });
+        assert_eq!(Archived::parse(&all[0].name()).unwrap(), all[0]);
+
+        all[0].stored.at = Timestamp::from_millis(1_900_000_000_000);
+        assert_eq!(restore_candidates(&all), [&all[1]]);
+
+        all[1].stored.cluster = ClusterId::from_uuid(uuid::Uuid::from_u128(1));
+        assert_eq!(restore_candidates(&all), [&all[0], &all[1]]);
     }
 
     #[test]

@@ -54,6 +54,9 @@ pub(crate) struct Restored {
     pub gone: Result<usize, String>,
     /// Whether the origin has the marker of another cluster, normally the old one.
     pub is_origin_shared: bool,
+    pub are_deletions_held: bool,
+    /// The archives that the catalogue or the configuration names.
+    pub archives: BTreeSet<String>,
 }
 
 /// Counts of the user-added items in a catalogue.
@@ -137,6 +140,9 @@ pub(crate) async fn restore(
     whole.with_context(|| format!("cannot write to {}", beside.display()))?;
     finish(&data_dir)?;
     let mut restored = restored?;
+    restored
+        .archives
+        .extend(config.archives.iter().map(|section| section.name.clone()));
     if restored.gone.is_ok() {
         let marked = Box::pin(mark_origin(config, &data_dir, restored.cluster, replaced));
         // After a failure, the running node reports what to do.
@@ -301,6 +307,11 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
             origin: String::new(),
             gone: Ok(0),
             is_origin_shared: false,
+            are_deletions_held: catalog.are_deletions_held(),
+            archives: catalog
+                .archives()
+                .map(|archive| archive.name.clone())
+                .collect(),
         }
     }))
 }

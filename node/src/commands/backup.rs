@@ -3,15 +3,17 @@
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use crate::backups;
+use age::x25519::Identity;
 use coordinator::raft::Backup;
-use node_base::config;
+use node_base::config::{self, Config};
 use node_cli::client::Client;
 use node_cli::output::Part;
 use node_cli::{Error, Kind, Shared, table};
+use node_storage::origin::Origin;
 
-use super::machine;
+use super::{machine, recovery_key};
 use crate::backups::restore::{ItemCounts, Restored};
+use crate::backups::{self, Archived, archive, encryption};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BackupArgs {
@@ -27,8 +29,16 @@ pub(crate) struct BackupArgs {
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     machine: machine::Args,
-    /// A scheduled backup, or a file written by `reelmesh backup`.
-    file: PathBuf,
+    /// A scheduled backup, or a file written by `reelmesh backup`. With --archive, the name of a
+    /// backup in that archive [default: the newest].
+    #[arg(required_unless_present = "archive")]
+    file: Option<PathBuf>,
+    /// Read the backup from this archive of the configuration file.
+    #[arg(long, value_name = "NAME", requires = "recovery_key")]
+    archive: Option<String>,
+    /// File with the key that decrypts the backup, or `-` for standard input.
+    #[arg(long, value_name = "FILE")]
+    recovery_key: Option<PathBuf>,
     /// Restore even if the data folder already has a database, intact or damaged. The old database
     /// is moved to the `replaced` subfolder.
     #[arg(long)]
@@ -97,7 +107,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
 
 pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let backup = Backup::read(&args.file).map_err(|error| unreadable(&args.file, &error))?;
+    let backup = Box::pin(read(&config, &args)).await?;
     let restored = match backups::restore::restore(&config, &node, backup, args.replace).await {
         Ok(restored) => restored,
         Err(error @ backups::restore::Error::InUse { .. }) => {
@@ -111,6 +121,108 @@ pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Er
     Ok(())
 }
 
+async fn read(config: &Config, args: &RestoreArgs) -> Result<Backup, Error> {
+    let key = args
+        .recovery_key
+        .as_deref()
+        .map(recovery_key::read)
+        .transpose()?;
+    if let (Some(name), Some(key)) = (&args.archive, &key) {
+        return read_from_archive(config, name, args.file.as_deref(), key).await;
+    }
+
+    let file = args
+        .file
+        .as_deref()
+        .expect("it is required without an archive");
+    let backup = match key {
+        Some(key) => std::fs::read(file).and_then(|bytes| encryption::decrypt(&bytes, &key)),
+        None => Backup::read(file),
+    };
+    backup.map_err(|error| {
+        let error = unreadable(file, &error);
+        if args.recovery_key.is_none() && file.extension().is_some_and(|suffix| suffix == "age") {
+            return error.hint("an encrypted backup needs --recovery-key");
+        }
+        error
+    })
+}
+
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+async fn read_from_archive(
+    config: &Config,
+    name: &str,
+    file: Option<&Path>,
+    key: &Identity,
+) -> Result<Backup, Error> {
+    let failed = |error: backups::Error| {
+        Error::new(
+            Kind::Failed,
+            format!("cannot read the archive {name}: {error}"),
+        )
+    };
+    let section = config
+        .archives
+        .iter()
+        .find(|section| section.name == name)
+        .ok_or_else(|| {
+            Error::new(
+                Kind::NotFound,
+                format!("the configuration has no archive {name}"),
+            )
+            .hint("pass a file with its [[archive]] section to --config")
+        })?;
+    let store = Origin::for_archive(section, None, &node_cli::environment)
+        .map_err(|error| failed(error.into()))?;
+
+    let all = archive::list(&store, name).await.map_err(failed)?;
+    let chosen = choose(&all, name, file)?;
+    let file = chosen.name();
+    eprintln!(
+        "Reading the backup from {} in the archive {name}.",
+        table::time(chosen.stored.at)
+    );
+
+    let bytes = archive::read(&store, &file).await.map_err(failed)?;
+    encryption::decrypt(&bytes, key)
+        .map_err(|error| unreadable(Path::new(&file), &error).hint(choices(&all)))
+}
+
+/// Never guesses, because restoring an old state would silently lose work.
+fn choose<'a>(all: &'a [Archived], name: &str, file: Option<&Path>) -> Result<&'a Archived, Error> {
+    if all.is_empty() {
+        let message = format!("the archive {name} has no backups");
+        return Err(Error::new(Kind::NotFound, message).hint(
+            "to recover only its originals, run `reelmesh cluster init`, start the node, and run `reelmesh originals take-over`",
+        ));
+    }
+
+    if let Some(file) = file {
+        let message = format!("the archive {name} has no backup {}", file.display());
+        return all
+            .iter()
+            .find(|backup| file.ends_with(backup.name()))
+            .ok_or_else(|| Error::new(Kind::NotFound, message).hint(choices(all)));
+    }
+
+    let candidates = backups::restore_candidates(all);
+    if let [only] = candidates[..] {
+        return Ok(only);
+    }
+    let message = format!(
+        "the archive {name} has several series of backups, so the last one may be from a clone or an old catalogue; nothing was changed"
+    );
+    Err(Error::new(Kind::Refused, message).hint(choices(candidates)))
+}
+
+fn choices<'a>(backups: impl IntoIterator<Item = &'a Archived>) -> String {
+    let names: Vec<String> = backups.into_iter().map(Archived::name).collect();
+    format!(
+        "to choose a backup, add its name to the command. They were written in this order:\n  {}",
+        names.join("\n  ")
+    )
+}
+
 /// Prints what the restored catalogue contains, and which files are missing.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Restored) {
@@ -122,6 +234,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
                 "videos": restored.holds.videos, "clips": restored.holds.clips,
                 "kept": restored.holds.kept, "originals": restored.originals,
                 "missing": restored.missing, "gone": restored.gone.as_ref().ok(),
+                "deletions_held": restored.are_deletions_held, "archives": restored.archives,
             })
         );
         return;
@@ -140,6 +253,21 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
             restored.missing, restored.originals
         );
     }
+
+    if restored.are_deletions_held {
+        println!(
+            "Deletions are held. Review them with `reelmesh deletions`, and then run `reelmesh deletions resume`."
+        );
+    }
+    println!(
+        "Originals on the nodes that are newer than this catalogue are moved to `found`. List them with `reelmesh found`."
+    );
+    for name in &restored.archives {
+        println!(
+            "The archive {name} is read-only. Once the old cluster is permanently stopped, run `reelmesh originals take-over {name}`, which also adds the files that were archived later."
+        );
+    }
+
     let origin = &restored.origin;
     if restored.is_origin_shared {
         println!(

@@ -12,6 +12,8 @@ pub struct Readings {
     pub units_published: u64,
     pub units_to_publish: usize,
     pub backed_up_at: Option<Timestamp>,
+    /// Whether the last scheduled backup to any destination failed.
+    pub has_backup_failed: bool,
     /// The start and the end of the public certificate's validity.
     pub certificate: Option<(Timestamp, Timestamp)>,
 }

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use tracing::warn;
 
 use crate::raft::blocking::blocking;
 
@@ -15,26 +16,48 @@ const POLL_EVERY: Duration = Duration::from_secs(2);
 /// would stop again right after its restart.
 const HEADROOM_BYTES: u64 = 32 << 20;
 
-/// Returns once the catalogue in the data folder `dir` has room to grow.
+/// A file in the data folder that only occupies space, to be released when the disk is full.
+pub const RESERVE_FILE: &str = "reserve";
+
+/// Releases the reserve file, and returns once the catalogue in the data folder `dir` has room to
+/// grow.
 pub fn wait_for_space(dir: &Path) -> BoxFuture<'static, ()> {
     let dir = dir.to_owned();
     Box::pin(async move {
         loop {
             tokio::time::sleep(POLL_EVERY).await;
             let dir = dir.clone();
-            if blocking(move || try_write(&dir)).await.is_ok() {
+            let written = blocking(move || {
+                release_reserve(&dir);
+                try_write(&dir)
+            });
+            if written.await.is_ok() {
                 return;
             }
         }
     })
 }
 
+/// Deletes the reserve file in the data folder `dir`, if there is one. Blocks.
+pub fn release_reserve(dir: &Path) {
+    match fs::remove_file(dir.join(RESERVE_FILE)) {
+        Ok(()) => warn!("the data disk is full; released the reserve file"),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        Err(error) => warn!(%error, "cannot delete the reserve file"),
+    }
+}
+
+/// The free bytes that the catalogue in the data folder `dir` needs. Blocks.
+pub fn space_needed(dir: &Path) -> u64 {
+    let snapshots = fs::read_dir(dir.join("snap")).into_iter().flatten();
+    let sizes = snapshots.filter_map(|entry| Some(entry.ok()?.metadata().ok()?.len()));
+    HEADROOM_BYTES + sizes.max().unwrap_or(0)
+}
+
 /// Writes and removes a test file. Unlike the free space of the file system, this also covers
 /// quotas.
 fn try_write(dir: &Path) -> io::Result<()> {
-    let snapshots = fs::read_dir(dir.join("snap")).into_iter().flatten();
-    let sizes = snapshots.filter_map(|entry| Some(entry.ok()?.metadata().ok()?.len()));
-    let size_bytes = HEADROOM_BYTES + sizes.max().unwrap_or(0);
+    let size_bytes = space_needed(dir);
     // Use bytes that a file system can't compress.
     let mut bytes = blake3::Hasher::new().finalize_xof().take(size_bytes);
     let path = dir.join("space.tmp");
@@ -120,6 +143,8 @@ mod tests {
             catalog.propose(Caller::Node, Command::AnnounceNode { node })
         };
         announce(1).await.unwrap();
+        let reserve = dir.path().join(RESERVE_FILE);
+        fs::write(&reserve, b"").unwrap();
 
         // A folder in its place makes the test file fail too.
         let obstacle = dir.path().join("space.tmp");
@@ -136,6 +161,7 @@ mod tests {
         fs::remove_dir(&obstacle).unwrap();
         is_full.store(false, Ordering::Relaxed);
         restarts.changed().await.unwrap();
+        assert!(!reserve.exists());
         shutdown.cancel();
         running.await.unwrap().unwrap();
         let (reopened, _service) = open(dir.path(), &is_full).await;

@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Config, Error, Node, Span, Store};
+use super::{Archive, Config, Error, Node, Span, Store};
 
 const EVERY_MIN: Span = Span::from_millis(10_000);
 const EVERY_MAX: Span = Span::from_millis(366 * 86_400_000);
@@ -19,6 +19,10 @@ pub struct Backup {
     pub every: Span,
     /// Number of backups that each node keeps.
     pub keep: u32,
+    /// Names of the archives that also get backups.
+    pub archives: Vec<String>,
+    /// The age recipient to which the backups in archives are encrypted.
+    pub public_key: String,
 }
 
 impl Default for Backup {
@@ -27,6 +31,8 @@ impl Default for Backup {
             folder: PathBuf::from("backups"),
             every: Span::from_millis(86_400_000),
             keep: 7,
+            archives: Vec::new(),
+            public_key: String::new(),
         }
     }
 }
@@ -36,7 +42,7 @@ impl Backup {
         self.every.as_millis() > 0
     }
 
-    pub(super) fn check(&self) -> Result<(), Error> {
+    pub(super) fn check(&self, archives: &[Archive]) -> Result<(), Error> {
         if self.folder.as_os_str().is_empty() {
             return Err(Error::invalid(
                 "backup.folder",
@@ -54,6 +60,22 @@ impl Backup {
                 "backup.keep",
                 "must be at least 1; to turn scheduled backups off, set backup.every = \"0s\"",
             ));
+        }
+
+        let needs_key = !self.archives.is_empty() || !self.public_key.is_empty();
+        if needs_key && !self.public_key.starts_with("age1") {
+            return Err(Error::invalid(
+                "backup.public_key",
+                "must be the public key that `reelmesh recovery-key create` prints, which starts with \"age1\"",
+            ));
+        }
+        for name in &self.archives {
+            if !archives.iter().any(|archive| archive.name == *name) {
+                let problem = format!(
+                    "no [[archive]] is named {name:?}; add its section, or remove the name"
+                );
+                return Err(Error::invalid("backup.archives", problem));
+            }
         }
         Ok(())
     }
@@ -111,13 +133,16 @@ mod tests {
 
     #[test]
     fn invalid_values_are_refused_with_their_key() {
-        let check = |text: &str| toml::from_str::<Backup>(text).unwrap().check();
+        let check = |text: &str| toml::from_str::<Backup>(text).unwrap().check(&[]);
         assert!(check("").is_ok() && check("every = \"0s\"").is_ok());
         for (text, key) in [
             ("folder = \"\"", "backup.folder"),
             ("every = \"9s\"", "backup.every"),
             ("every = \"367d\"", "backup.every"),
             ("keep = 0", "backup.keep"),
+            ("archives = ['nas']", "backup.public_key"),
+            ("public_key = 'AGE-SECRET-KEY-1'", "backup.public_key"),
+            ("archives = ['nas']\npublic_key = 'age1'", "backup.archives"),
         ] {
             assert!(check(text).unwrap_err().to_string().starts_with(key));
         }

@@ -1,36 +1,138 @@
-//! Checks the folder of the scheduled backups, and the age of the newest one.
+//! Checks the destinations of the scheduled backups, and the age of the newest one in each.
 
-use crate::backups;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
 use node_storage::origin::check::Outcome;
+use node_storage::origin::{Environment, Origin};
+use protocol::time::Timestamp;
 
-use super::{CheckResult, check_mount};
+use super::{CheckResult, MOUNT_TIMEOUT, check_mount, existing_ancestor, ok, on_mount, warning};
+use crate::backups::{self, archive, encryption};
 
-pub(super) async fn check(config: &Config, node: &config::Node) -> CheckResult {
+const CHECK_NODE: &str = "start the node if it is stopped; otherwise check its warnings";
+
+pub(super) async fn check(
+    config: &Config,
+    node: &config::Node,
+    environment: Environment<'_>,
+) -> Vec<CheckResult> {
     if !config.backup.is_enabled() {
         let seen = "scheduled backups are turned off".to_owned();
-        return (Outcome::Skipped, seen, None);
+        return vec![(Outcome::Skipped, seen, None)];
     }
+
     let folder = node.data_dir.join(&config.backup.folder);
-    let (config, node) = (config.clone(), node.clone());
-    check_mount(&folder, move |_| newest(&config, &node)).await
+    let (own_config, own_node) = (config.clone(), node.clone());
+    let mut results = vec![check_mount(&folder, move |_| in_folder(&own_config, &own_node)).await];
+    let mut shares_disk = is_on_data_disk(&folder, node).await;
+
+    for section in &config.archives {
+        if !config.backup.archives.contains(&section.name) {
+            continue;
+        }
+
+        shares_disk &= match section.folder() {
+            Some(path) if section.is_on(node) => is_on_data_disk(path, node).await,
+            _ => false,
+        };
+        if section.is_on(node) {
+            let result = Box::pin(in_archive(config, node, section, environment)).await;
+            results.push(result.unwrap_or_else(|error| {
+                let seen = format!("cannot back up to the archive {}: {error}", section.name);
+                (Outcome::Warning, seen, None)
+            }));
+        }
+    }
+
+    if shares_disk {
+        results.push(warning(
+            "all backups are on the same disk as the data folder, and would be lost with it",
+            "set backup.archives, or move backup.folder to another disk; see docs/guides/recover-from-a-disaster.md",
+        ));
+    }
+    results
 }
 
-fn newest(config: &Config, node: &config::Node) -> CheckResult {
+fn in_folder(config: &Config, node: &config::Node) -> CheckResult {
     let (folder, stored) = match backups::list(config, node) {
         Ok(found) => found,
         Err(error) => return (Outcome::Warning, error.to_string(), None),
     };
-    let folder = folder.display();
-    let Some(at) = stored.iter().map(|backup| backup.at).max() else {
-        let seen = format!("scheduled backups will be written to {folder}");
-        return (Outcome::Ok, seen, None);
-    };
-    let seen = format!("the newest backup in {folder} is from {at}");
-    if now().since(at).as_millis() / 2 > config.backup.every.as_millis() {
-        let fix = "start the node if it is stopped; otherwise check its warnings".to_owned();
-        return (Outcome::Warning, seen, Some(fix));
+
+    let folder = folder.display().to_string();
+    match stored.iter().map(|backup| backup.at).max() {
+        Some(at) => check_age(config, &folder, at),
+        None => ok(format!("scheduled backups will be written to {folder}")),
     }
-    (Outcome::Ok, seen, None)
+}
+
+async fn in_archive(
+    config: &Config,
+    node: &config::Node,
+    section: &config::Archive,
+    environment: Environment<'_>,
+) -> Result<CheckResult, backups::Error> {
+    encryption::public_key(config)?;
+    let store = Origin::for_archive(section, None, environment)?;
+    let all = tokio::time::timeout(MOUNT_TIMEOUT, archive::list(&store, &section.name))
+        .await
+        .map_err(|_| backups::Error::Unavailable)??;
+
+    // A node without readable keys has written no backups.
+    let identity = Identity::load(&node.data_dir.join("tls")).ok().flatten();
+    let cluster = identity.map(|identity| identity.cluster());
+    let newest = all
+        .iter()
+        .rfind(|backup| Some(backup.stored.cluster) == cluster);
+
+    let destination = format!("the archive {}", section.name);
+    Ok(match newest {
+        Some(newest) => check_age(config, &destination, newest.stored.at),
+        None => warning(
+            format!("{destination} has no backup of this cluster"),
+            CHECK_NODE,
+        ),
+    })
+}
+
+fn check_age(config: &Config, destination: &str, at: Timestamp) -> CheckResult {
+    let seen = format!("the newest backup in {destination} is from {at}");
+    if now().since(at).as_millis() / 2 > config.backup.every.as_millis() {
+        return warning(seen, CHECK_NODE);
+    }
+    ok(seen)
+}
+
+async fn is_on_data_disk(folder: &Path, node: &config::Node) -> bool {
+    let data_dir = node.data_dir.clone();
+    let is_same = on_mount(folder, move |path| device(path) == device(&data_dir)).await;
+
+    // The data folder responds, so a folder that hangs is on another disk.
+    is_same.unwrap_or(false)
+}
+
+fn device(path: &Path) -> Option<u64> {
+    Some(fs::metadata(existing_ancestor(path)).ok()?.dev())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn backups_that_are_only_on_the_data_disk_get_a_warning() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = Config::default();
+        config.nodes[0].data_dir = dir.path().to_owned();
+
+        let results = check(&config, &config.nodes[0], &|_| None).await;
+        let (outcome, seen, _) = results.last().unwrap();
+        assert_eq!(*outcome, Outcome::Warning);
+        assert!(seen.contains("same disk"), "{seen}");
+    }
 }

@@ -81,7 +81,9 @@ pub(crate) async fn examine(
         timed("keys", began, seen);
         if node.has_catalogue() {
             let began = Instant::now();
-            timed("backups", began, backups::check(config, node).await);
+            for seen in backups::check(config, node, environment).await {
+                timed("backups", began, seen);
+            }
         }
     }
     for each in &config.delivery_folders {

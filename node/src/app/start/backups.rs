@@ -31,7 +31,9 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<Warn
             created_at: Timestamp::from_millis(created_ms.unwrap_or_default()),
             clock: Arc::new(now),
         };
-        services.add("backups", |stop| backups::run(options, sender, stop));
+        services.add("backups", |stop| {
+            backups::run(options, core.archives.clone(), sender, stop)
+        });
     }
     Ok(warnings)
 }

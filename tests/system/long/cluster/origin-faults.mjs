@@ -174,11 +174,14 @@ async function disk() {
   const video = await single.upload(4);
   await single.waitUntilReady(video);
 
-  await run("mount", ["-o", "remount,size=128m", folder]);
+  await run("mount", ["-o", "remount,size=192m", folder]);
   await fill(join(folder, "filler"));
   const created = [];
+  let attempts = 0;
   const createBin = async () => {
-    const name = `bin ${created.length}`;
+    // A refused request may still have been saved, so no name is used twice.
+    attempts += 1;
+    const name = `bin ${attempts}`;
     const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ name }) };
     const response = await fetch(`${node.url}/api/v1/bins`, request);
     if (response.ok) created.push(name);
@@ -186,6 +189,11 @@ async function disk() {
   };
   // The Raft journal is preallocated, so some writes still succeed.
   await until("writes are refused", async () => (await createBin()).code === "no_space", 120, 5);
+  const commits = async () => (await createBin().catch(() => ({}))).status < 300;
+  await until("the reserve file lets the node commit again", commits, 120);
+
+  await fill(join(folder, "second-filler"));
+  await until("writes are refused again", async () => (await createBin()).code === "no_space", 120, 5);
   const refusal = await createBin();
   assert.equal(refusal.status, 507);
   assert.match(refusal.detail, /disk of this node is full/);

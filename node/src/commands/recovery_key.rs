@@ -1,0 +1,108 @@
+//! `reelmesh recovery-key`: creates and reads the key that decrypts the backups in archives.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use age::secrecy::ExposeSecret as _;
+use age::x25519::Identity;
+use clap::Subcommand;
+use node_cli::{Error, Kind, Shared, examples};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecoveryKey {
+    /// Write a new recovery key to a file, and print its public key.
+    ///
+    /// Set `backup.public_key` to the public key, and keep the file off the cluster. The file has the
+    /// same format as those of `age-keygen`.
+    #[command(after_help = examples!("recovery-key create /media/usb/recovery.key"))]
+    Create {
+        /// File to create. An existing file is never replaced.
+        file: PathBuf,
+    },
+}
+
+#[expect(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "this is the command line"
+)]
+pub(crate) fn run(shared: &Shared, action: &RecoveryKey) -> Result<(), Error> {
+    let RecoveryKey::Create { file } = action;
+    let public_key = create(file).map_err(|error| {
+        let kind = match error.kind() {
+            ErrorKind::AlreadyExists => Kind::Refused,
+            _ => Kind::Failed,
+        };
+        Error::new(kind, format!("cannot create {}: {error}", file.display()))
+    })?;
+
+    if shared.json {
+        println!(
+            "{}",
+            serde_json::json!({ "file": file, "public_key": public_key })
+        );
+    } else {
+        println!("{public_key}");
+        eprintln!(
+            "Keep {} off the cluster. The backups in archives can't be restored without it.",
+            file.display()
+        );
+    }
+    Ok(())
+}
+
+/// Returns the public key.
+fn create(path: &Path) -> io::Result<String> {
+    let key = Identity::generate();
+    let public_key = key.to_public().to_string();
+
+    let mut file = File::options()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)?;
+    writeln!(file, "# Reelmesh recovery key\n# public key: {public_key}")?;
+    writeln!(file, "{}", key.to_string().expose_secret())?;
+    durable::sync_file(&file)?;
+    durable::sync_parent(path)?;
+
+    Ok(public_key)
+}
+
+/// Reads the key from a file, or from standard input if `path` is `-`.
+pub(super) fn read(path: &Path) -> Result<Identity, Error> {
+    let unreadable = |reason: &str| {
+        let message = format!(
+            "cannot read the recovery key from {}: {reason}",
+            path.display()
+        );
+        Error::new(Kind::Usage, message)
+    };
+    let text = if path == Path::new("-") {
+        io::read_to_string(io::stdin())
+    } else {
+        fs::read_to_string(path)
+    };
+
+    text.map_err(|error| unreadable(&error.to_string()))?
+        .lines()
+        .find_map(|line| line.trim().parse().ok())
+        .ok_or_else(|| unreadable("it has no valid line that starts with AGE-SECRET-KEY-1"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_never_replaced() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("recovery.key");
+
+        let public_key = create(&path).unwrap();
+        assert_eq!(create(&path).unwrap_err().kind(), ErrorKind::AlreadyExists);
+        assert_eq!(read(&path).unwrap().to_public().to_string(), public_key);
+    }
+}
