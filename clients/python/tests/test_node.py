@@ -87,6 +87,16 @@ class UploadTest(unittest.TestCase):
         path.write_bytes(path.read_bytes()[:-1] + b"5")
         self.assertEqual(upload(path)[1][0], 0)
 
+    def test_the_start_of_a_faulty_copy_is_discarded(self) -> None:
+        path = copy_of_take("faulty.mp4")
+        good = path.read_bytes()
+        path.write_bytes(bytes([good[0] ^ 1]) + good[1:])
+        os.utime(path, (7, 7))
+        kill_upload(path)
+        path.write_bytes(good)
+        os.utime(path, (7, 7))
+        self.assertEqual(client.download(upload(path)[0], "faulty-copy.mp4").read_bytes(), good)
+
     def test_a_repeated_upload_finds_its_video(self) -> None:
         path = copy_of_take("again.mp4")
         ids = [client.upload(path, project=PROJECT, fields={"episode": episode}).id for episode in "112"]

@@ -371,7 +371,9 @@ impl Pending {
                     effects.push(Effect::AccessChanged);
                     continue;
                 }
-                Item::SignIn(_) | Item::EmptyFile(_) | Item::CardReport(_) => continue,
+                Item::SignIn(_) | Item::EmptyFile(_) | Item::CardReport(_) | Item::Manifest(_) => {
+                    continue;
+                }
             };
             let (video, project) = (file.video, file.project());
             let replica = &self.0.replica;

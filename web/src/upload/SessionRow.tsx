@@ -122,7 +122,10 @@ function Uploaded({ id }: { id: string }) {
     <>
       <p
         className={
-          video.original?.state === "safe" && !video.original.shortfall && !video.waiting_to_sync
+          video.original?.state === "safe" &&
+          !video.original.shortfall &&
+          !video.original.is_single_copy &&
+          !video.waiting_to_sync
             ? "hint upload-stored"
             : "warn upload-stored"
         }

@@ -6,7 +6,7 @@ import { hashOf } from "./queue/duplicates";
 import { fetchCard } from "../library/originals/api";
 import { assignProject, uploadTarget } from "./project";
 import type { Phase } from "./session";
-import type { CardFile } from "../api/types";
+import type { CardFile, Video } from "../api/types";
 
 /** Bytes that are sampled at each end of a file, as the API prescribes. */
 const SAMPLE_BYTES = 32 * 1024;
@@ -45,6 +45,34 @@ export function addToCard(
     () => true,
     () => false,
   );
+}
+
+type Expected = readonly [path: string, file: File, blake3: string | null];
+
+/** Lists files in a card's manifest. Older clusters have no manifests, and rely on the file count. */
+async function addToManifest(key: string, project: string | undefined, listed: readonly Expected[]) {
+  const files = listed.map(([path, { size, lastModified }, blake3]) => ({
+    path,
+    size_bytes: size,
+    modified_ms: lastModified,
+    blake3,
+  }));
+  await request<unknown>("POST", "/cards/manifest", { body: { key, project, files } }).catch(() => undefined);
+}
+
+/** Reports the whole hash of a recording that has matched its card by samples. It then replaces a faulty copy. */
+export async function expectRecording(file: File, blake3: string | null) {
+  const place = placeOf(file);
+  if (place?.isStored && blake3) await addToManifest(place.key, place.project, [[place.path, file, blake3]]);
+}
+
+/** Adds an uploaded file to its card. */
+export async function addUpload(file: File, place: Place, id: string) {
+  if (place.isStored) {
+    const video = await request<Video>("GET", `/videos/${id}`).catch(() => null);
+    await expectRecording(file, video?.blake3 ?? (await hashOf(file).hash));
+  }
+  await addToCard(place, id);
 }
 
 interface FileInfo {
@@ -115,7 +143,14 @@ export async function rememberPlaces(
       const local = new Map(onCard.map(([{ path }, file]) => [path, file]));
       // Stills and audio files are recordings too.
       for (const path of stored) local.delete(path);
-      for (const { path, id, hash } of await changedFiles(contents.sidecars, local))
+      // Hashing recordings takes too long here, so each is listed when its upload starts.
+      for (const { path, blake3 } of contents.parts) if (blake3) local.delete(path);
+      const changed = await changedFiles(contents.sidecars, local);
+      const hashes = new Map(contents.sidecars.map(({ path, blake3 }) => [path, blake3]));
+      for (const { path, hash } of changed) hashes.set(path, hash);
+      const listed = [...local].map(([path, file]): Expected => [path, file, hashes.get(path) ?? null]);
+      await addToManifest(match.key, card.project, listed);
+      for (const { path, id, hash } of changed)
         await addToCard({ ...card, key: match.key, name, path }, id, hash);
     }
     // Sends the new count at once, so that a card with more footage is no longer shown as safe to erase.

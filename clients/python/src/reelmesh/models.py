@@ -54,6 +54,11 @@ class Video(Model):
     warnings: list[str] = field(default_factory=list)
 
     @property
+    def is_single_copy(self) -> bool:
+        """Whether the original counts as safe with only one copy, although its project is set to more."""
+        return bool((self.data.get("original") or {}).get("is_single_copy"))
+
+    @property
     def grade(self) -> Grade | None:
         cdl = self.data.get("grade")
         if cdl is None:

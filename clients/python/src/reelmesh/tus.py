@@ -55,10 +55,7 @@ class File:
             raise UploadError("file_changed", f"{self.path} changed during the upload. Upload it when it is complete.")
 
     def hash(self) -> str:
-        hasher = blake3()
-        for offset in range(0, self.size, CHUNK_BYTES):
-            hasher.update(self.read(offset, CHUNK_BYTES))
-        return hasher.hexdigest()
+        return Source([self]).hash()
 
 
 class Source:
@@ -87,6 +84,12 @@ class Source:
             offset -= len(part)
         return b"".join(pieces)
 
+    def hash(self) -> str:
+        hasher = blake3()
+        for offset in range(0, self.size, CHUNK_BYTES):
+            hasher.update(self.read(offset, CHUNK_BYTES))
+        return hasher.hexdigest()
+
     def fingerprint(self, target: object) -> str:
         """Differs if any file's path, size or time does, or the place that it is uploaded to."""
         files = [(str(part.path), part.size, part.modified_ns) for part in self.parts if isinstance(part, File)]
@@ -106,11 +109,19 @@ class Upload:
         # Unknown after a failed request.
         self._offset: int | None = None
         self._video_id: str | None = None
+        # Set for a resumed upload, because a faulty copy of the file has the same fingerprint.
+        self._hash: str | None = None
 
     def run(self, progress: Progress | None) -> str:
         """Sends the data that the cluster lacks, and returns the video's ID."""
         while self._video_id is None:
-            self._http.retry(self._advance, _can_resume)
+            try:
+                self._http.retry(self._advance, _can_resume)
+            except NotFoundError:
+                if self._hash is None:
+                    raise
+                # The node has discarded the earlier data, which came from another file.
+                self._route = self._hash = None
             if progress:
                 progress(self._offset or 0, self._source.size)
         return self._video_id
@@ -134,6 +145,7 @@ class Upload:
             except NotFoundError:
                 continue
             if response.headers.get("Upload-Metadata") == self._metadata:
+                self._hash = self._source.hash()
                 self._route = route
                 self._accept(response)
                 return
@@ -154,6 +166,8 @@ class Upload:
             "Upload-Offset": str(offset),
             "Upload-Checksum": f"blake3 {_base64(blake3(chunk).digest())}",
         }
+        if self._hash:
+            headers["Reelmesh-Blake3"] = self._hash
         response = self._send("PATCH", route, headers, chunk)
         if not chunk and "Reelmesh-Video-Id" not in response.headers:
             raise UploadError("no_video_id", "The response lacks Reelmesh-Video-Id. Check that the proxy passes it on.")

@@ -13,7 +13,7 @@ use protocol::id::{NodeId, ProjectId, VideoId};
 
 use super::Policy;
 use crate::Catalog;
-use crate::archive::Tier;
+use crate::archive::{CopyState, Tier};
 use crate::cluster::node::Role;
 use crate::library::video::Video;
 use crate::limits::count;
@@ -64,6 +64,8 @@ pub(crate) struct Assessment<'a> {
     pub(crate) missing_sites: Vec<&'a str>,
     /// Set if it has the required copies, but those are fewer than configured.
     pub(crate) shortfall: Option<CopyShortfall>,
+    /// Whether it is safe with one copy, although its project is set to more.
+    is_single_copy: bool,
 }
 
 impl Holding {
@@ -145,8 +147,49 @@ impl Catalog {
                 .map(|site| (*site).to_owned())
                 .collect(),
             shortfall: found.shortfall.filter(|_| found.state == SafetyState::Safe),
+            is_single_copy: found.is_single_copy,
+            is_backup_pending: (found.is_single_copy || found.shortfall.is_some())
+                && self.is_backup_pending(video, is_online),
             detail: self.safety_detail(&holding, &found) + self.exclusions(&holding).as_str(),
         })
+    }
+
+    /// Whether a policy that copies every new original to an online archive has yet to copy this one.
+    fn is_backup_pending(&self, video: &Video, is_online: &impl Fn(NodeId) -> bool) -> bool {
+        let mut policies = self.storage_policies().filter(|policy| {
+            let archive = self.archive(&policy.archive);
+            let mut nodes = self.archive_nodes(&policy.archive, video.project);
+            policy.keep_local
+                && !policy.has_age()
+                && !policy.is_disabled
+                && archive.is_some_and(|archive| !archive.details.is_cold)
+                && nodes.any(is_online)
+        });
+
+        policies.any(|policy| {
+            self.packs_of(video.id).chain([video]).any(|file| {
+                let is_queued = file.archive_copies().any(|copy| {
+                    copy.archive == policy.archive
+                        && copy.is_due
+                        && copy.state == CopyState::Unwritten
+                });
+                let plans = self.plan_policy(policy, &[file.id], self.at);
+                is_queued || plans.iter().any(|planned| planned.outcome.is_ok())
+            })
+        })
+    }
+
+    /// Whether one copy is enough by choice: `copies` is 1 for the project or the cluster.
+    pub fn accepts_single_copy(&self, project: ProjectId) -> bool {
+        self.copies_in(project) <= 1
+    }
+
+    /// Whether `archive` would have the only copy of `file` once the nodes have freed theirs, although
+    /// its project is set to more.
+    pub fn would_leave_single_copy(&self, file: &Video, archive: &str) -> bool {
+        let mut others = file.intact_archives().into_iter();
+        !self.accepts_single_copy(file.project)
+            && others.all(|name| name == archive || self.excludes_archive(file.project, name))
     }
 
     /// The holding that a video's safety depends on. For a sequence, that is the one of its frames,
@@ -299,11 +342,7 @@ impl Catalog {
         // If every node is draining, the copies have nowhere better to go.
         let will_keep =
             |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(*node);
-        // A tape on a shelf is as safe as one in the drive.
-        let is_available = |name: &&String| {
-            let archive = self.archive(name);
-            archive.is_some_and(|it| it.details.is_cold || it.nodes.iter().any(|it| is_online(*it)))
-        };
+        let is_available = |name: &&String| self.is_archive_available(name, is_online);
         let archives: Vec<&String> = holding.archives.iter().filter(is_available).collect();
         let allowed = archives
             .iter()
@@ -343,6 +382,10 @@ impl Catalog {
             available,
             lasting,
             missing_sites,
+            is_single_copy: state == SafetyState::Safe
+                && lasting == 1
+                && holding.source != Source::InPlace
+                && !self.accepts_single_copy(holding.project),
             shortfall: is_short.then(|| CopyShortfall {
                 copies: to_u32(lasting),
                 configured_copies: to_u32(configured),
@@ -391,6 +434,10 @@ impl Catalog {
             }
             SafetyState::Safe => match found.shortfall {
                 Some(shortfall) => format!("The original has {}.{leaving}", shortfall.with_reason()),
+                None if found.is_single_copy => {
+                    let place = in_archives.trim_end_matches(',');
+                    format!("The original has only 1 copy{place}.{leaving}")
+                }
                 None => format!("{}.", has.trim_end_matches(',')),
             },
             SafetyState::AtRisk => {

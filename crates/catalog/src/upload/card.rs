@@ -13,6 +13,7 @@ use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, CardLocation, Rules};
 
+use super::manifest::ManifestPart;
 use crate::Catalog;
 use crate::context::Context;
 use crate::index::Facet;
@@ -95,6 +96,9 @@ pub enum CardCommand {
     /// Renames a card, because its folder was renamed.
     #[since(3)]
     Rename(CardId, String) = 2,
+    /// Adds entries to the manifest of a card, which need not exist yet.
+    #[since(5)]
+    Manifest(ManifestPart) = 3,
 }
 
 /// Adds a file to a card and creates the card if needed.
@@ -162,7 +166,7 @@ impl Catalog {
                 let before = before.filter(|video| video.is_sidecar() && video.slots.len() == 1);
                 (before.map(|video| video.id).into_iter().collect(), false)
             }
-            CardCommand::Rename(..) => (BTreeSet::new(), false),
+            CardCommand::Rename(..) | CardCommand::Manifest(_) => (BTreeSet::new(), false),
             CardCommand::Delete { card } => {
                 let files = self.files_of_card(*card).map(|(_, file)| file);
                 let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
@@ -183,6 +187,7 @@ impl Catalog {
             CardCommand::File(command) => self.add_file(context, command),
             CardCommand::Delete { card } => self.delete_card(context, card),
             CardCommand::Rename(card, name) => self.rename_card(context, card, name),
+            CardCommand::Manifest(part) => self.extend_manifest(context, part),
         }
     }
 
@@ -199,10 +204,7 @@ impl Catalog {
             expected,
         } = location;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
-        card::check_path(&path).map_err(|_| Rejection::WrongState {
-            what: "the path".to_owned(),
-            state: "none of a file on a card".to_owned(),
-        })?;
+        check_path(&path)?;
         let slot = Slot { card, path };
         let video = id.map(|id| self.video_or_refuse(id)).transpose()?;
         let before = self.file_at(&slot);
@@ -255,6 +257,7 @@ impl Catalog {
             }
         };
 
+        self.follow_card_file(&slot, video.as_ref());
         let replaced = before.and_then(|id| self.video(id));
         let replaces_sidecar = replaced.is_some_and(|file| !file.is_media());
         // The card was uploaded before, and this file has changed since.
@@ -461,6 +464,7 @@ impl Catalog {
             self.leave_card(context, video, &slot);
         }
         self.cards.remove(&id);
+        self.manifests.remove(&id);
         Ok(Reply::Done)
     }
 
@@ -486,6 +490,13 @@ impl Catalog {
             }
         }
     }
+}
+
+pub(super) fn check_path(path: &str) -> Result<(), Rejection> {
+    card::check_path(path).map_err(|_| Rejection::WrongState {
+        what: "the path".to_owned(),
+        state: "none of a file on a card".to_owned(),
+    })
 }
 
 #[cfg(test)]

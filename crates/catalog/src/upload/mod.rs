@@ -3,6 +3,7 @@
 mod admission;
 pub mod card;
 pub mod link;
+pub mod manifest;
 pub mod offline;
 pub mod quota;
 pub mod resume;
@@ -200,6 +201,7 @@ impl Catalog {
             self.store_original(context, video, blob, vec![node]);
             return Ok(Reply::UploadCompleted { video: id });
         }
+        self.record_arrival(id, blob);
         let can_merge = can_edit && !self.is_from_guest(id);
         if let Some(video) = self.repair_with_upload(context, id, blob, &[node], can_merge) {
             return Ok(Reply::UploadCompleted { video });

@@ -89,3 +89,32 @@ async fn the_folders_of_a_card_are_listed_in_natural_order() {
         assert_eq!(page.total, expected, "{query}");
     }
 }
+
+#[tokio::test]
+async fn a_card_with_the_right_count_is_unsafe_while_it_differs_from_its_manifest() {
+    let node = Node::new().await;
+    let body = r#"{"key": "A001/1", "name": "A001", "path": "A.XML", "video": null, "files": 1}"#;
+    let card: Card = node.json(Method::POST, "/api/v1/cards", body).await.json();
+
+    for (path, size_bytes, expected) in [
+        ("A.XML", 5, (false, true, 0)),
+        ("A.XML", 0, (true, false, 0)),
+        ("C4.MP4", 9, (false, false, 1)),
+    ] {
+        let files = serde_json::json!([{"path": path, "size_bytes": size_bytes}]);
+        let body = serde_json::json!({"key": "A001/1", "files": files, "empty_folders": ["SUB"]});
+        let body = body.to_string();
+        let answer = node
+            .json(Method::POST, "/api/v1/cards/manifest", &body)
+            .await;
+        assert_eq!(answer.status, StatusCode::NO_CONTENT);
+
+        let shown: CardContents = node.get(&format!("/api/v1/cards/{}", card.id)).await.json();
+        let found = (
+            shown.card.safe_to_erase,
+            shown.others[0].is_outdated,
+            shown.missing_files,
+        );
+        assert_eq!(found, expected, "{path} {size_bytes}");
+    }
+}

@@ -516,6 +516,12 @@ async fn a_removed_node_starts_no_upload_and_calls_no_card_safe() {
     let card: Value = node.json(Method::POST, "/api/v1/cards", &card).await.json();
     assert_eq!(card["safe_to_erase"], true);
 
+    // With one voter, another CA is the only sign of the removal.
+    let suspected = coordinator::raft::Exclusion::OtherCa { voters: 1 };
+    node.catalog.set_exclusion(Some(suspected));
+    let listed: Value = node.get_with("/api/v1/cards", &[AGENT]).await.json();
+    assert_eq!(listed["items"][0]["safe_to_erase"], false);
+
     let removed = coordinator::raft::Exclusion::Removed;
     node.catalog.set_exclusion(Some(removed));
     let path = format!("/api/v1/cards/{}", card["id"].as_str().unwrap());

@@ -6,6 +6,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command};
+use coordinator::raft::Exclusion;
 use node_base::card_manifest::id_of_key;
 use node_base::runtime::now;
 use node_cluster::node_status::Table;
@@ -56,7 +57,7 @@ pub(crate) async fn list(
         .transpose()?;
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
-    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
+    let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
     Ok(Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
         if !access.0.sees_all() {
@@ -69,7 +70,7 @@ pub(crate) async fn list(
             items: shown
                 .iter()
                 .map(|card| view::card(catalog, &access.0, card, &is_online))
-                .map(|card| with_node_state(&live, is_removed, catalog, card))
+                .map(|card| with_node_state(&live, exclusion, catalog, card))
                 .collect(),
             next_cursor: shown
                 .last()
@@ -91,26 +92,34 @@ pub(crate) async fn one(
 ) -> Result<Json<CardContents>, Error> {
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
-    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
+    let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
     api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let mut contents = view::contents(catalog, &access.0, card, &is_online);
-        contents.card = with_node_state(&live, is_removed, catalog, contents.card);
+        contents.card = with_node_state(&live, exclusion, catalog, contents.card);
         Ok(Json(contents))
     })
 }
 
 /// Adjusts a card's safety to this node's state. A removed node reports no card as safe, because the
 /// cluster may have deleted it since. Other nodes add whether copies are waiting for disk space.
-fn with_node_state(live: &LiveStats, is_removed: bool, catalog: &Catalog, mut card: Card) -> Card {
-    if is_removed {
+fn with_node_state(
+    live: &LiveStats,
+    exclusion: Option<Exclusion>,
+    catalog: &Catalog,
+    mut card: Card,
+) -> Card {
+    if let Some(exclusion) = exclusion {
+        let state = if exclusion.refuses_uploads() {
+            connection::REMOVED
+        } else {
+            "This node was probably removed from the cluster"
+        };
         return Card {
             safe_to_erase: false,
             shortfall: None,
-            safety_detail: format!(
-                "{}, so check the card on another node.",
-                connection::REMOVED
-            ),
+            is_single_copy: false,
+            safety_detail: format!("{state}, so check the card on another node."),
             ..card
         };
     }
@@ -138,11 +147,7 @@ pub(crate) async fn file(
     Json(request): Json<CardFiling>,
 ) -> Result<Json<Card>, Error> {
     check_path(&request.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
-    if request.key.is_empty() || request.key.len() > KEY_MAX {
-        return Err(Error::bad_query(format!(
-            "The card's key must be 1 to {KEY_MAX} bytes long."
-        )));
-    }
+    let card = card_of_key(&request.key)?;
     let expected = request
         .blake3
         .as_deref()
@@ -161,7 +166,7 @@ pub(crate) async fn file(
     };
     let caller = caller.in_project(api.catalog.node(), project);
     let location = CardLocation {
-        card: id_of_key(&request.key),
+        card,
         name: request.name.trim().to_owned(),
         path: request.path,
         files: request.files,
@@ -171,21 +176,18 @@ pub(crate) async fn file(
     let (card, location) = card_match::destination(&api, project, video, location).await;
     if let Some(location) = location {
         let file = AddFile { video, location };
-        match offline::add_to_card(&api.catalog, &api.blobs, caller, file).await {
-            Ok(()) => {}
-            Err(upload::Error::Catalogue(error)) => return Err(error.into()),
-            Err(error) => return Err(Error::unavailable(error.code().name(), error.sentence())),
-        }
+        let added = offline::add_to_card(&api.catalog, &api.blobs, caller, file).await;
+        added.map_err(from_upload_error)?;
     }
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
-    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
+    let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
     api.catalog.read(|catalog| {
         let card = catalog
             .card(card)
             .ok_or_else(|| Error::card_not_found(card))?;
         let card = view::card(catalog, &access.0, card, &is_online);
-        Ok(Json(with_node_state(&live, is_removed, catalog, card)))
+        Ok(Json(with_node_state(&live, exclusion, catalog, card)))
     })
 }
 
@@ -208,6 +210,22 @@ pub(crate) async fn remove(
     let command = CardCommand::Delete { card: id };
     api.catalog.propose(caller, Command::Card(command)).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) fn card_of_key(key: &str) -> Result<CardId, Error> {
+    if key.is_empty() || key.len() > KEY_MAX {
+        return Err(Error::bad_query(format!(
+            "The card's key must be 1 to {KEY_MAX} bytes long."
+        )));
+    }
+    Ok(id_of_key(key))
+}
+
+pub(super) fn from_upload_error(error: upload::Error) -> Error {
+    match error {
+        upload::Error::Catalogue(error) => error.into(),
+        error => Error::unavailable(error.code().name(), error.sentence()),
+    }
 }
 
 /// Whether the account can see at least one file on the card.

@@ -3,5 +3,6 @@
 pub(crate) mod card;
 pub(crate) mod card_match;
 pub(crate) mod link;
+pub(crate) mod manifest;
 pub mod quic;
 pub mod tus;

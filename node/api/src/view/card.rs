@@ -1,6 +1,6 @@
 //! Converts camera cards and their files into response bodies.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use catalog::Catalog;
@@ -12,7 +12,7 @@ use node_ingest::upload::card_identity::successor;
 use protocol::format_level::FormatLevel;
 use protocol::http as body;
 use protocol::http::library::original::{CopyShortfall, SafetyState};
-use protocol::id::NodeId;
+use protocol::id::{CardId, NodeId};
 use protocol::upload::card::{File, Rules};
 
 use super::video::status;
@@ -34,6 +34,7 @@ pub(crate) fn card(
         size_bytes: 0,
         safe_to_erase,
         shortfall: tally.shortfall.filter(|_| safe_to_erase),
+        is_single_copy: safe_to_erase && tally.is_single_copy,
         safety_detail,
         archive: super::archive::of_card(catalog, permissions, card.id),
     };
@@ -70,6 +71,7 @@ pub(crate) fn contents(
             size_bytes: video.map_or(0, |video| video.size_bytes),
         })
         .collect();
+    let gaps = Gaps::of(catalog, card);
     let shown = |indexes: Vec<usize>| {
         let shown = indexes.into_iter().map(|index| {
             let (path, video) = files[index];
@@ -80,12 +82,12 @@ pub(crate) fn contents(
                 status: video.map(|video| status(video.status)),
                 blake3: video.and_then(|video| Some(video.blob?.to_string())),
                 is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
-                is_outdated: video.is_some_and(|video| card.is_outdated(path, video)),
+                is_outdated: gaps.outdated.contains(path),
             }
         });
         shown.collect()
     };
-    let all_files = (catalog.count_paths(card.id) as u64).max(card.files.unwrap_or(0).into());
+    let all_files = (catalog.count_paths(card.id) as u64).max(gaps.expected.unwrap_or(0).into());
     let sorted = protocol::upload::card::sort(&shapes);
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
@@ -112,6 +114,43 @@ fn path_for_grouping(path: &str, is_media: bool) -> &str {
     dot.map_or(path, |dot| &path[..=dot])
 }
 
+/// How a card differs from the folder that its clients have reported.
+struct Gaps<'a> {
+    /// Number of files that the card must have.
+    expected: Option<u32>,
+    /// The paths at which the folder has other content.
+    outdated: BTreeSet<&'a str>,
+}
+
+impl<'a> Gaps<'a> {
+    fn of(catalog: &'a Catalog, card: &Card) -> Self {
+        let unmet = catalog.unmet_paths(card.id, &second_cards(catalog, card.id));
+        let (mut outdated, missing): (BTreeSet<&str>, BTreeSet<&str>) = unmet
+            .into_iter()
+            .partition(|path| catalog.has_card_path(card.id, path));
+
+        for (path, file) in catalog.files_of_card(card.id) {
+            if card.is_outdated(path, file) {
+                outdated.insert(path);
+            } else if file.blob.is_none() {
+                outdated.remove(path);
+            }
+        }
+
+        // The count also covers skipped files, and clients that send no manifest.
+        let listed = u32::try_from(catalog.count_paths(card.id) + missing.len()).ok();
+        let expected = card.files.max(listed.filter(|_| !missing.is_empty()));
+        Self { expected, outdated }
+    }
+}
+
+/// The cards that get the files whose paths are taken on `card`.
+fn second_cards(catalog: &Catalog, card: CardId) -> Vec<CardId> {
+    let first = catalog.files_of_card(card).next();
+    let next = first.map(|(_, file)| successor(card).in_project(file.project));
+    catalog.overflow_cards(card).chain(next).collect()
+}
+
 /// The files of a card by their safety, including those in projects that the client can't see.
 #[derive(Debug, Default)]
 struct Tally {
@@ -130,19 +169,21 @@ struct Tally {
     /// The fewest available copies that any file has.
     copies: Option<u32>,
     shortfall: Option<CopyShortfall>,
+    is_single_copy: bool,
 }
 
 impl Tally {
     fn of(catalog: &Catalog, card: &Card, is_online: &impl Fn(NodeId) -> bool) -> Self {
+        let gaps = Gaps::of(catalog, card);
         let mut tally = Self {
-            expected: card.files,
+            expected: gaps.expected,
+            outdated: u32::try_from(gaps.outdated.len()).unwrap_or(u32::MAX),
             complete: u32::try_from(card.empty.len()).unwrap_or(u32::MAX),
             ..Self::default()
         };
         // The files of a card have only a few different holdings, so each is assessed once.
         let mut assessed = BTreeMap::new();
-        for (path, file) in catalog.files_of_card(card.id) {
-            tally.outdated += u32::from(card.is_outdated(path, file));
+        for (_, file) in catalog.files_of_card(card.id) {
             let safety = Holding::of(file).and_then(|holding| {
                 let known = assessed.entry(holding);
                 known
@@ -155,19 +196,19 @@ impl Tally {
             };
             let (state, copies) = (safety.state, safety.available_copies);
             tally.shortfall = CopyShortfall::worst(tally.shortfall, safety.shortfall);
+            tally.is_single_copy |= safety.is_single_copy;
             tally.complete += 1;
             tally.at_risk += u32::from(state != SafetyState::Safe);
             tally.lost += u32::from(state == SafetyState::Lost);
             tally.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
             tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
         }
-        let first = catalog.files_of_card(card.id).next();
-        let next = first.map(|(_, file)| successor(card.id).in_project(file.project));
-        for other in catalog.overflow_cards(card.id).chain(next) {
+        for other in second_cards(catalog, card.id) {
             for (_, file) in catalog.files_of_card(other) {
                 let safety = catalog.safety(file, is_online);
                 let safety = safety.filter(|safety| safety.state == SafetyState::Safe);
                 tally.displaced += u32::from(safety.is_none());
+                tally.is_single_copy |= safety.as_ref().is_some_and(|safety| safety.is_single_copy);
                 let shortfall = safety.and_then(|safety| safety.shortfall);
                 tally.shortfall = CopyShortfall::worst(tally.shortfall, shortfall);
             }
@@ -218,6 +259,10 @@ impl Tally {
                 Some(copies) => format!(
                     "Every file is stored, but with {copies}. Keep the card or another backup."
                 ),
+                None if self.is_single_copy => {
+                    "Every file is stored, but with only 1 copy. Keep the card or another backup."
+                        .to_owned()
+                }
                 None => format!("Every file is stored, with at least {copies}."),
             };
             if self.waiting_to_sync > 0 {
@@ -260,6 +305,13 @@ mod tests {
         });
         let detail = "Every file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the card or another backup.";
         let found = assess(|tally| tally.shortfall = shortfall);
+        assert_eq!(found, (true, detail.to_owned()));
+    }
+
+    #[test]
+    fn a_card_with_one_copy_in_an_archive_says_so() {
+        let detail = "Every file is stored, but with only 1 copy. Keep the card or another backup.";
+        let found = assess(|tally| tally.is_single_copy = true);
         assert_eq!(found, (true, detail.to_owned()));
     }
 

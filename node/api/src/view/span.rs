@@ -37,10 +37,10 @@ pub(super) fn safety(
 ) -> Option<OriginalSafety> {
     let is_online = &|node: NodeId| figures.reachable.contains(&node);
     let danger = |safety: &OriginalSafety| match safety.state {
-        SafetyState::Safe | SafetyState::External => 0,
-        SafetyState::AtRisk => 1,
-        SafetyState::Unreachable => 2,
-        SafetyState::Lost => 3,
+        SafetyState::Safe | SafetyState::External => u8::from(safety.is_single_copy),
+        SafetyState::AtRisk => 2,
+        SafetyState::Unreachable => 3,
+        SafetyState::Lost => 4,
     };
     let mut worst = catalog.safety(video, is_online)?;
     for part in catalog.sources(video).skip(1) {

@@ -35,6 +35,8 @@ pub struct Listing {
     pub unreadable: Vec<PathBuf>,
     /// Files and folders that are not listed, except for those that operating systems create.
     pub skipped: BTreeMap<PathBuf, Reason>,
+    /// Subfolders without any listed file or folder.
+    pub empty_folders: Vec<PathBuf>,
 }
 
 /// Lists every file below `root` that looks finished, by its relative path. Symbolic links are not
@@ -99,6 +101,7 @@ fn walk(
             Err(error) => return Err(error),
         };
         let mut files = Vec::new();
+        let queued = folders.len();
         for entry in entries {
             let entry = match entry {
                 Ok(entry) => entry,
@@ -122,6 +125,9 @@ fn walk(
             } else {
                 files.push(entry);
             }
+        }
+        if is_subfolder && files.is_empty() && folders.len() == queued {
+            found.empty_folders.push(folder.clone());
         }
         if let Some(frames) = filter.and_then(|it| it.frames.as_ref()) {
             frames.leave_out(&folder, &mut files, &mut found);

@@ -171,8 +171,7 @@ pub async fn known(
         .map_err(|_| Error::Protocol)?;
     let shared = Arc::clone(source);
     let (hash, proof) = blocking(move || {
-        shared.hash_all(&|done_bytes| on_event(Event::Hashing { done_bytes }))?;
-        let hash = shared.root()?;
+        let hash = shared.whole_hash(&|done_bytes| on_event(Event::Hashing { done_bytes }))?;
         Ok::<_, Error>((hash, shared.prove(&secret, &hash)?))
     })
     .await?;
@@ -243,7 +242,7 @@ pub async fn upload(
     on_event: impl Fn(Event) + Send + Sync + 'static,
 ) -> Result<Finished, Error> {
     let on_event: OnEvent = Arc::new(on_event);
-    let opened = open(connection, source, begin).await?;
+    let opened = Box::pin(open_verified(connection, source, begin, &on_event)).await?;
     let resumed_bytes = (0..opened.have.chunks())
         .filter(|&index| opened.have.contains(index))
         .map(|index| u64::from(source.layout().length(index)))
@@ -271,7 +270,51 @@ pub async fn upload(
 
 type OnEvent = Arc<dyn Fn(Event) + Send + Sync>;
 
+/// Opens an upload, and accepts a finished one only if it has the hash of the whole file. A key
+/// doesn't cover the middle of a file, so a faulty copy can have the same one.
+async fn open_verified(
+    connection: &Connection,
+    source: &Arc<Source>,
+    begin: Begin,
+    on_event: &OnEvent,
+) -> Result<Opened, Error> {
+    let opened = open(connection, source, begin).await?;
+    let Some(stored) = opened.finished else {
+        return Ok(opened);
+    };
+
+    let shared = Arc::clone(source);
+    let on_event = Arc::clone(on_event);
+    let on_progress = move |done_bytes: u64| on_event(Event::Hashing { done_bytes });
+    let hash = blocking(move || shared.whole_hash(&on_progress)).await?;
+
+    let mut location = source.location().cloned();
+    match &mut location {
+        Some(location) if level(connection).confirms_finished_uploads() => {
+            location.expected = Some(hash);
+        }
+        _ if hash == stored => return Ok(opened),
+        _ => {}
+    }
+
+    let is_fresh = hash != stored;
+    let opened = open_at(connection, source, Begin { is_fresh, ..begin }, location).await?;
+    if opened.finished.is_some_and(|stored| stored != hash) {
+        return Err(Error::Protocol);
+    }
+    Ok(opened)
+}
+
 pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Result<Opened, Error> {
+    open_at(connection, source, begin, source.location().cloned()).await
+}
+
+async fn open_at(
+    connection: &Connection,
+    source: &Source,
+    begin: Begin,
+    location: Option<CardLocation>,
+) -> Result<Opened, Error> {
     let request = Request::Open(Open {
         key: source.key(),
         filename: source.filename().to_owned(),
@@ -280,7 +323,7 @@ pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Res
         fresh: begin.is_fresh,
         here: begin.is_here,
         first: source.first(),
-        location: source.location().cloned(),
+        location,
         project: source.project,
         sequence: source.sequence,
     });

@@ -41,6 +41,8 @@ pub struct Source {
     pub secret: Option<Secret>,
     /// Project of the video, if the user named one.
     pub project: Option<ProjectId>,
+    /// Hash of the whole file, if the caller has already read it. It saves a read in comparisons.
+    pub hash: Option<BlobHash>,
     /// The image sequence that a pack of frames belongs to.
     pub(super) sequence: Option<VideoId>,
     /// Hashes of the chunks that have been read so far.
@@ -174,6 +176,7 @@ impl Source {
             modified,
             secret: None,
             project: None,
+            hash: None,
             sequence: None,
             hashes: Mutex::new(vec![None; layout.chunks() as usize]),
             buffers: Arc::default(),
@@ -290,7 +293,7 @@ impl Source {
     }
 
     /// Hashes the chunks that have not been read yet, and reports progress. Blocks.
-    pub(super) fn hash_all(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<(), Error> {
+    fn hash_all(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<(), Error> {
         let (next, done) = (AtomicU32::new(0), AtomicU64::new(0));
         let work = || {
             loop {
@@ -328,6 +331,16 @@ impl Source {
             self.read_exact_at(&mut bytes[at..], offset)?;
         }
         Ok(Proof::new(secret, hash, &bytes))
+    }
+
+    /// Hash of the whole file, to compare it with a stored one. Blocks.
+    pub(super) fn whole_hash(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<BlobHash, Error> {
+        if let Some(hash) = self.hash {
+            on_progress(self.size_bytes());
+            return Ok(hash);
+        }
+        self.hash_all(on_progress)?;
+        self.root()
     }
 
     /// Hash of the whole file; reads chunks that have not been read yet. Blocks.

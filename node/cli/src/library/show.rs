@@ -306,9 +306,10 @@ fn safety(video: &Video) -> Vec<(&'static str, String)> {
         facts.push(("sync", text.to_owned()));
     }
     if let Some(original) = &video.original {
-        let state = match original.shortfall {
-            Some(_) => "stored",
-            None => originals::state(original.state),
+        let state = if original.shortfall.is_some() || original.is_single_copy {
+            "stored"
+        } else {
+            originals::state(original.state)
         };
         let text = format!("{state}. {}", original.detail);
         facts.push(("original", table::printable(&text)));

@@ -301,7 +301,13 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     }
     let with_safety = |card: &Card| {
         let [id, videos, others, size, name] = row(card);
-        let safe = if card.safe_to_erase { "yes" } else { "no" };
+        let safe = if card.is_single_copy {
+            "only 1 copy"
+        } else if card.safe_to_erase {
+            "yes"
+        } else {
+            "no"
+        };
         let safe = card
             .shortfall
             .map_or_else(|| safe.to_owned(), |it| it.to_string());
@@ -362,10 +368,12 @@ fn show(shared: &Shared, card: &CardContents) {
 
 /// Says whether a card is safe to erase, and why.
 pub(super) fn erase_advice(card: &Card) -> String {
-    let state = match card.shortfall {
-        Some(_) => "has too few copies",
-        None if card.safe_to_erase => "is safe to erase",
-        None => "is not safe to erase",
+    let state = if card.shortfall.is_some() || card.is_single_copy {
+        "has too few copies"
+    } else if card.safe_to_erase {
+        "is safe to erase"
+    } else {
+        "is not safe to erase"
     };
     format!("{} {state}. {}", card.name, card.safety_detail)
 }

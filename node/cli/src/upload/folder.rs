@@ -9,6 +9,7 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
+use protocol::http::upload::card::ExpectedFile;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::sequence::name::Arrival;
 use protocol::upload::card::{self, CardLocation, Clips, check_path};
@@ -33,6 +34,8 @@ pub(super) struct Item {
     pub(super) is_kept: bool,
     /// The file that the card already has at this path, with its hash.
     pub(super) stored: Option<(VideoId, BlobHash)>,
+    /// Hash of the file, if the card has one to compare it with and it can be read.
+    pub(super) hash: Option<BlobHash>,
 }
 
 impl Item {
@@ -46,7 +49,18 @@ impl Item {
             card: None,
             checksum: None,
             stored: None,
+            hash: None,
         }
+    }
+
+    pub(super) fn card_path(&self) -> Option<&str> {
+        Some(self.location.as_ref()?.path.as_str())
+    }
+
+    /// An unreadable file may have changed, so it gets a hash that matches no content.
+    pub(super) fn reported_hash(&self) -> BlobHash {
+        self.hash
+            .unwrap_or_else(|| blake3::Hash::from([0; 32]).into())
     }
 }
 
@@ -61,6 +75,9 @@ pub(super) struct Folder {
     /// Warnings about its checksum files, as complete sentences.
     pub(super) warnings: Vec<String>,
     pub(super) manifest: CardManifest,
+    /// All files of the card, without their hashes.
+    pub(super) listing: Vec<ExpectedFile>,
+    pub(super) empty_folders: Vec<String>,
     /// Files and folders that are not uploaded.
     pub(super) skipped: BTreeMap<PathBuf, Reason>,
     /// Its image sequences, whose files are not part of the card.
@@ -139,42 +156,23 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
     let name = if name.is_empty() { "card" } else { &*name }.to_owned();
     let Listing {
-        mut files, skipped, ..
+        mut files,
+        skipped,
+        empty_folders,
+        ..
     } = listing::finished(root).map_err(cannot)?;
     let shots = if finds_sequences {
         take_shots(root, &mut files)
     } else {
         Vec::new()
     };
-    let mut named = Vec::with_capacity(files.len());
-    for (path, stamp) in &files {
-        let text = slash_path(path).ok_or_else(|| {
-            let message = format!("the name of {} is not valid Unicode", path.display());
-            Error::new(Kind::Usage, message)
-        })?;
-        check_path(&text).map_err(|error| {
-            Error::new(Kind::Usage, format!("{}: {error}", path.display()))
-                .hint("rename the file, or upload the other files individually")
-        })?;
-        named.push((path, text, stamp));
-    }
-    if named.len() > card::FILES_MAX {
-        let message = format!(
-            "{} has {} files, but a card can have at most {}",
-            root.display(),
-            named.len(),
-            card::FILES_MAX
-        );
-        return Err(Error::new(Kind::Usage, message).hint(
-            "upload its subfolders separately, or add --sequences if it has image sequences",
-        ));
-    }
+    let named = named_files(root, &files)?;
     let known = named.iter().map(|(_, text, stamp)| {
         let modified_ms = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
         (&**text, stamp.size_bytes, modified_ms)
     });
     // A fallback id, for nodes that cannot identify a card by its content.
-    let card = CardId::of_key(&card::key(&name, known));
+    let card = CardId::of_key(&card::key(&name, known.clone()));
     let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
     // Other files don't identify a card that has recordings, so they needn't be read.
     let has_recordings = named
@@ -193,6 +191,8 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             project: None,
             files: Vec::new(),
         },
+        listing: known.map(expected_file).collect(),
+        empty_folders: card_paths(&empty_folders),
         skipped: skipped
             .into_iter()
             .map(|(path, reason)| (root.join(path), reason))
@@ -203,7 +203,7 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
         let location = CardLocation {
             card,
             name: name.clone(),
-            path: text.to_string(),
+            path: text.clone(),
             files: None,
             expected: None,
         };
@@ -217,6 +217,7 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             }
             folder.items.push(Item {
                 stored: None,
+                hash: None,
                 card: Some(card),
                 path: root.join(path),
                 size_bytes: Some(stamp.size_bytes),
@@ -229,6 +230,59 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
         }
     }
     checked(root, folder)
+}
+
+/// A listed file with its path on the card.
+type Named<'a> = (&'a PathBuf, String, &'a FileStamp);
+
+/// Fails if a card can't have these files.
+fn named_files<'a>(
+    root: &Path,
+    files: &'a BTreeMap<PathBuf, FileStamp>,
+) -> Result<Vec<Named<'a>>, Error> {
+    let mut named = Vec::with_capacity(files.len());
+    for (path, stamp) in files {
+        let text = slash_path(path).ok_or_else(|| {
+            let message = format!("the name of {} is not valid Unicode", path.display());
+            Error::new(Kind::Usage, message)
+        })?;
+        check_path(&text).map_err(|error| {
+            Error::new(Kind::Usage, format!("{}: {error}", path.display()))
+                .hint("rename the file, or upload the other files individually")
+        })?;
+        named.push((path, text.into_owned(), stamp));
+    }
+    if named.len() > card::FILES_MAX {
+        let message = format!(
+            "{} has {} files, but a card can have at most {}",
+            root.display(),
+            named.len(),
+            card::FILES_MAX
+        );
+        return Err(Error::new(Kind::Usage, message).hint(
+            "upload its subfolders separately, or add --sequences if it has image sequences",
+        ));
+    }
+    Ok(named)
+}
+
+fn expected_file((path, size_bytes, modified_ms): (&str, u64, i64)) -> ExpectedFile {
+    ExpectedFile {
+        path: path.to_owned(),
+        size_bytes,
+        blake3: None,
+        modified_ms: Some(modified_ms),
+    }
+}
+
+/// Leaves out the empty folders that a card can't record, because they hold no data.
+fn card_paths(folders: &[PathBuf]) -> Vec<String> {
+    folders
+        .iter()
+        .filter_map(|folder| Some(slash_path(folder)?.into_owned()))
+        .filter(|path| check_path(path).is_ok())
+        .take(card::FILES_MAX)
+        .collect()
 }
 
 /// Refuses a folder without files to upload. Empty files alone don't make a card.

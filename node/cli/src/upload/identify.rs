@@ -1,24 +1,23 @@
 //! Asks a node which card a folder belongs to.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::path::Path;
 
 use node_base::card_manifest::{CardMatch, id_of_key, is_recording};
-use node_base::runtime::blocking;
 use node_base::upload_client::Finished;
 use protocol::http::upload::card::{Card, CardContents, CardFile, CardFiling};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 
 use super::super::client::Client;
 use super::super::{Error, Kind};
-use super::cards;
 use super::folder::{Folder, Item};
+use super::{cards, manifest};
+use crate::progress::Bars;
 
-/// Assigns the folder to its card, and counts the files that the card must have. With
+/// Assigns the folder to its card, and reports the files that the card must have. With
 /// `finds_stored`, also records which files the card already has.
 pub(super) async fn identify(
     client: &Client,
+    bars: &Bars,
     folder: &mut Folder,
     project: Option<ProjectId>,
     finds_stored: bool,
@@ -71,7 +70,17 @@ pub(super) async fn identify(
             location.path
         ));
     }
-    let mut reports = compare(folder, &known).await;
+
+    // The node leaves out the recordings that it found damaged, or couldn't compare.
+    let matched: BTreeSet<&str> = found.stored_paths.iter().map(String::as_str).collect();
+    let by_path: BTreeMap<&str, &CardFile> =
+        known.iter().map(|file| (&*file.path, *file)).collect();
+    let has_manifest = Box::pin(manifest::send(client, bars, folder, &found.key, &by_path)).await;
+    warn_of_changed_recordings(folder, &stored);
+
+    let mut reports = compare(folder, &by_path, &|path| {
+        !has_manifest && matched.contains(path)
+    });
     if let Some((path, (video, _))) = stored.first_key_value()
         && reports.is_empty()
     {
@@ -88,16 +97,19 @@ pub(super) async fn identify(
             files: Some(files),
             blake3: hash.map(|hash| hash.to_string()),
         };
-        // Older nodes reject the fields, and any other error will occur again in the upload itself.
-        if client.post_json::<Card>("/cards", &filing).await.is_err() {
-            break;
+        match client.post_json::<Card>("/cards", &filing).await {
+            Ok(_) => {}
+            // The card would keep a changed recording, and still seem safe.
+            Err(error) if error.kind() == Kind::Unreachable && !has_manifest && hash.is_some() => {
+                return Err(error);
+            }
+            // Older nodes reject the fields, and other errors will occur again in the upload itself.
+            Err(_) => break,
         }
     }
     for path in &found.unreachable_paths {
         stored.remove(path.as_str());
     }
-    // The node leaves out the recordings that it found damaged, or couldn't compare.
-    let matched: BTreeSet<&str> = found.stored_paths.iter().map(String::as_str).collect();
     stored.retain(|path, _| !is_recording(path) || matched.contains(path));
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
@@ -110,36 +122,50 @@ pub(super) async fn identify(
     Ok(())
 }
 
+fn warn_of_changed_recordings(folder: &mut Folder, stored: &BTreeMap<&str, (VideoId, BlobHash)>) {
+    for item in &folder.items {
+        if let Some(path) = item.card_path().filter(|path| is_recording(path))
+            && let Some((video, earlier)) = stored.get(path)
+            && item.hash.is_some_and(|hash| hash != *earlier)
+        {
+            folder.warnings.push(format!(
+                "Warning: {path} differs from the file that was uploaded earlier, so one of them may be damaged. The earlier one is kept as {video}, in the library or the trash."
+            ));
+        }
+    }
+}
+
 /// A path, the video that is stored there, and the hash of the folder's file.
 type Report = (String, Option<VideoId>, Option<BlobHash>);
 
-/// Finds the files that the card wrongly takes for current or for outdated. Cameras don't rewrite
-/// recordings, so these are read only if they are marked as outdated.
-async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<Report> {
-    let known: BTreeMap<&str, &CardFile> = known.iter().map(|file| (&*file.path, *file)).collect();
+/// Finds the files that the card wrongly takes for current or for outdated. A changed recording is
+/// included only if it `needs_report`, because the manifest normally has its hash.
+fn compare(
+    folder: &Folder,
+    known: &BTreeMap<&str, &CardFile>,
+    needs_report: &dyn Fn(&str) -> bool,
+) -> Vec<Report> {
     let items = folder.items.iter();
-    let items = items.filter_map(|item| Some((item.location.as_ref()?, Some(&item.path))));
+    let items = items.filter_map(|item| Some((item.location.as_ref()?, Some(item))));
     let empty = folder.empty.iter().map(|location| (location, None));
     let mut reports = Vec::new();
-    for (location, path) in items.chain(empty) {
+    for (location, item) in items.chain(empty) {
         let Some(file) = known.get(&*location.path) else {
             continue;
         };
+        let hash = item.map_or_else(|| BlobHash::of(b""), Item::reported_hash);
+        let is_same = Some(hash.to_string()) == file.blake3;
         let is_compared = match file.id {
-            Some(_) => file.blake3.is_some() && (file.is_outdated || !is_recording(&file.path)),
-            None => path.is_some(),
+            Some(_) => {
+                file.blake3.is_some()
+                    && (!is_recording(&file.path) || needs_report(&file.path) || is_same)
+            }
+            None => item.is_some(),
         };
         if !is_compared {
             continue;
         }
-        let hash = match path {
-            // An unreadable file may have changed, so it gets a hash that matches no content.
-            Some(path) => hash_of(path)
-                .await
-                .unwrap_or_else(|| blake3::Hash::from([0; 32]).into()),
-            None => BlobHash::of(b""),
-        };
-        if file.is_outdated || Some(hash.to_string()) != file.blake3 {
+        if file.is_outdated || !is_same {
             reports.push((file.path.clone(), file.id, Some(hash)));
         }
     }
@@ -148,21 +174,10 @@ async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<Report> {
     reports
 }
 
-/// `None` if the file can't be read.
-pub(super) async fn hash_of(path: &Path) -> Option<BlobHash> {
-    let path = path.to_owned();
-    blocking(move || {
-        let mut hasher = blake3::Hasher::new();
-        std::io::copy(&mut File::open(path).ok()?, &mut hasher).ok()?;
-        Some(BlobHash::from(hasher.finalize()))
-    })
-    .await
-}
-
 /// The video that the card already has for this file, if the hashes of the whole files are equal.
-pub(super) async fn find_stored(item: &Item) -> Option<Finished> {
+pub(super) fn find_stored(item: &Item) -> Option<Finished> {
     let (video, hash) = item.stored?;
-    (hash_of(&item.path).await? == hash).then_some(Finished {
+    (item.hash? == hash).then_some(Finished {
         video,
         hash,
         was_there: true,

@@ -11,6 +11,7 @@ mod grade;
 mod identify;
 mod known_nodes;
 pub(crate) mod link;
+mod manifest;
 mod safety;
 mod send;
 mod sequence;
@@ -295,7 +296,7 @@ async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited
         let fields = json!({
             "card": null, "name": folder.name, "videos": folder.shots.len(), "other_files": 0,
             "skipped": folder.skipped.len(), "safe_to_erase": false, "safety_detail": null,
-            "shortfall": null,
+            "shortfall": null, "is_single_copy": false,
         });
         bars.event("card", fields);
         return;
@@ -345,7 +346,7 @@ async fn items(
             // file of a known card as a duplicate video.
             let finds_stored = login::token(shared).is_some();
             let client = Client::of(statuses.http(), shared)?;
-            identify::identify(&client, &mut folder, project, finds_stored).await?;
+            identify::identify(&client, bars, &mut folder, project, finds_stored).await?;
         }
         folders.push(folder);
     }
@@ -388,6 +389,7 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
             "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
             "safety_detail": card.map(|card| &card.safety_detail),
             "shortfall": card.and_then(|card| card.shortfall),
+            "is_single_copy": card.is_some_and(|card| card.is_single_copy),
         }),
     );
     bars.say(&format!(
@@ -452,7 +454,7 @@ async fn one(
     let source = open(item, login::token(shared), project).await?;
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
-    let result = match identify::find_stored(item).await {
+    let result = match identify::find_stored(item) {
         Some(finished) => send::nothing(statuses, finished).await,
         None => send::send(statuses, &source, &progress).await,
     };
@@ -598,6 +600,7 @@ async fn open(
     match opened {
         Ok(Some(mut source)) => {
             (source.secret, source.project) = (secret, project);
+            source.hash = item.hash;
             Ok(Arc::new(source))
         }
         Ok(None) => {

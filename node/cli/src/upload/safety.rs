@@ -20,6 +20,11 @@ const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(50), Duration::f
 /// How long a file can be unknown to the polled node, which may not have received the upload.
 const UNKNOWN_MAX: Duration = Duration::from_secs(30);
 
+/// A backup is not a required copy, and its archive may be failing. The wait for it ends after this
+/// time, plus the time to copy the files at the rate below.
+const BACKUP_WITHIN: Duration = Duration::from_mins(1);
+const BACKUP_BYTES_PER_S: u64 = 10_000_000;
+
 /// The part of a video that says whether it is safe.
 #[derive(Debug, Deserialize)]
 struct Polled {
@@ -31,7 +36,7 @@ struct Polled {
 
 impl Polled {
     /// Why the file at `path` is not safe yet; `None` once it is. Fails if waiting can't help.
-    fn waiting_for(self, path: &Path) -> Result<Option<String>, Error> {
+    fn waiting_for(self, path: &Path, awaits_backup: bool) -> Result<Option<String>, Error> {
         if self.waiting_to_sync.is_none() {
             let message = "the upload is complete, but the node runs an older version that can't report whether files have their required copies";
             return Err(
@@ -44,6 +49,9 @@ impl Polled {
             ));
         };
         match original.state {
+            SafetyState::Safe if original.is_backup_pending && awaits_backup => {
+                Ok(Some("It is being copied to an archive.".to_owned()))
+            }
             SafetyState::Safe | SafetyState::External => Ok(None),
             SafetyState::AtRisk => Ok(Some(original.detail)),
             SafetyState::Unreachable => Ok(Some(format!(
@@ -65,6 +73,9 @@ pub(super) async fn wait(
     files: &[(&Path, VideoId)],
 ) -> Result<(), Error> {
     let (mut reported, mut shortfall) = (None, None);
+    let mut is_single_copy = false;
+    let backup_deadline = Instant::now() + backup_time(files);
+
     for (done, &(path, video)) in files.iter().enumerate() {
         let began = Instant::now();
         let mut known_at = began;
@@ -73,12 +84,16 @@ pub(super) async fn wait(
             let reason = match poll(clients, video).await {
                 Ok(polled) => {
                     (known_at, backoff) = (Instant::now(), RetryTimer::new());
-                    let own = polled.original.as_ref().and_then(|it| it.shortfall);
-                    shortfall = CopyShortfall::worst(shortfall, own);
-                    match polled.waiting_for(path)? {
-                        Some(reason) => reason,
-                        None => break,
-                    }
+                    let original = polled.original.clone();
+                    let awaits_backup = Instant::now() < backup_deadline;
+                    let Some(reason) = polled.waiting_for(path, awaits_backup)? else {
+                        if let Some(original) = original {
+                            shortfall = CopyShortfall::worst(shortfall, original.shortfall);
+                            is_single_copy |= original.is_single_copy;
+                        }
+                        break;
+                    };
+                    reason
                 }
                 Err(error) if error.kind() == Kind::Unreachable => {
                     backoff.pause().await;
@@ -92,12 +107,8 @@ pub(super) async fn wait(
                 }
                 Err(_) => return Err(not_found(path, video)),
             };
-            if began.elapsed() > POLL_EVERY.1
-                && let Some(why) = findings::rejection(clients[0]).await
-            {
-                let message = format!("{} can't get its required copies", path.display());
-                let error = Error::new(Kind::Refused, message).hint(table::printable(&why));
-                return Err(error.hint("keep the files, and upload them to another node"));
+            if began.elapsed() > POLL_EVERY.1 {
+                check_member(clients[0], path).await?;
             }
             if reported.as_ref() != Some(&reason) {
                 let (left, name) = (files.len() - done, path.to_string_lossy());
@@ -113,13 +124,36 @@ pub(super) async fn wait(
             tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
         }
     }
-    let fields = json!({ "files": files.len(), "shortfall": shortfall });
+    if let Some((path, _)) = files.first() {
+        check_member(clients[0], path).await?;
+    }
+
+    let fields =
+        json!({ "files": files.len(), "shortfall": shortfall, "is_single_copy": is_single_copy });
     bars.event("safe", fields);
     bars.say(&match shortfall.map(CopyShortfall::with_reason) {
         Some(copies) => format!("Every uploaded file is stored, but with {copies}."),
+        None if is_single_copy => "Every uploaded file is stored, but with only 1 copy.".to_owned(),
         None => "Every uploaded file has its required copies.".to_owned(),
     });
     Ok(())
+}
+
+fn backup_time(files: &[(&Path, VideoId)]) -> Duration {
+    let sizes = files
+        .iter()
+        .filter_map(|(path, _)| Some(path.metadata().ok()?.len()));
+    BACKUP_WITHIN + Duration::from_secs(sizes.sum::<u64>() / BACKUP_BYTES_PER_S)
+}
+
+/// Fails if the node was removed from its cluster, because its own copies then don't count.
+async fn check_member(client: &Client, path: &Path) -> Result<(), Error> {
+    let Some(why) = findings::rejection(client).await else {
+        return Ok(());
+    };
+    let message = format!("{} can't get its required copies", path.display());
+    let error = Error::new(Kind::Refused, message).hint(table::printable(&why));
+    Err(error.hint("keep the files, and upload them to another node"))
 }
 
 async fn poll([first, second]: &[&Client; 2], video: VideoId) -> Result<Polled, Error> {
@@ -149,7 +183,7 @@ mod tests {
 
     fn waiting_for(video: serde_json::Value) -> Result<Option<String>, Error> {
         let polled: Polled = serde_json::from_value(video).unwrap();
-        polled.waiting_for(Path::new("a.mov"))
+        polled.waiting_for(Path::new("a.mov"), true)
     }
 
     fn video(state: &str) -> serde_json::Value {
@@ -168,6 +202,13 @@ mod tests {
         let unfinished = json!({ "waiting_to_sync": false, "original": null });
         assert!(waiting_for(unfinished).unwrap().is_some());
         assert_eq!(waiting_for(video("lost")).unwrap_err().kind(), Kind::Failed);
+    }
+
+    #[test]
+    fn a_pending_backup_is_awaited() {
+        let mut video = video("safe");
+        video["original"]["is_backup_pending"] = json!(true);
+        assert!(waiting_for(video).unwrap().is_some());
     }
 
     #[test]

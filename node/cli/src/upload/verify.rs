@@ -15,7 +15,7 @@ use crate::{Error, Kind, table};
 /// Files per verification, so that its lists of copies are usually complete.
 const BATCH: usize = 100;
 
-/// Verifies and repairs the nodes' copies of `videos`, and returns those that must be sent again.
+/// Verifies and repairs the copies of `videos`, and returns those that must be sent again.
 /// A copy that can't be read is an error if `is_required`, and a warning otherwise.
 pub(super) async fn to_send(
     client: &Client,
@@ -27,20 +27,13 @@ pub(super) async fn to_send(
     bars.say(&format!("Verifying the stored copies of {files}"));
     let (mut found, mut failure) = (BTreeSet::new(), None);
     for batch in videos.chunks(BATCH) {
-        let request = VerifyOriginals {
-            selection: Some(OriginalSelection {
-                videos: batch.to_vec(),
-                ..OriginalSelection::default()
-            }),
-            ..VerifyOriginals::default()
-        };
-        let verified = async { wait(client, start(client, &request).await?, false).await };
-        match verified.await {
+        match Box::pin(verify(client, batch)).await {
             Ok(state) => {
                 bars.event("verified", json!({ "results": state.results }));
                 if state.results.offline > 0 {
-                    failure = Some("a node with a copy is offline".to_owned());
+                    failure = Some("a node or an archive with a copy is offline".to_owned());
                 }
+                failure = state.error.clone().or(failure);
                 let videos = batch.iter().copied();
                 found.extend(videos.filter(|video| must_send(&state, *video)));
             }
@@ -58,9 +51,31 @@ pub(super) async fn to_send(
     Ok(found)
 }
 
+/// Includes the copies in archives, because they count towards safety.
+async fn verify(client: &Client, videos: &[VideoId]) -> Result<Verification, Error> {
+    let mut request = VerifyOriginals {
+        selection: Some(OriginalSelection {
+            videos: videos.to_vec(),
+            ..OriginalSelection::default()
+        }),
+        check_archives: true,
+        ..VerifyOriginals::default()
+    };
+
+    let started = match start(client, &request).await {
+        // Older nodes name the field that they don't know.
+        Err(error) if error.to_string().contains("check_archives") => {
+            request.check_archives = false;
+            start(client, &request).await?
+        }
+        started => started?,
+    };
+    wait(client, started, false).await
+}
+
 /// Whether no intact copy of `video` was read, and it has a damaged copy or one in an archive.
 ///
-/// Archives aren't read here, because that needs a manager and they can be cold. A node that
+/// Buckets and tapes aren't read here, because that can cost money or take hours. A node that
 /// receives an archived file keeps it until the archives have checked their copies.
 fn must_send(state: &Verification, video: VideoId) -> bool {
     let listed = state.copies.iter().chain(&state.problems);

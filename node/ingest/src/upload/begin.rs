@@ -66,14 +66,34 @@ impl Handle {
     ///
     /// # Errors
     /// The file cannot be accepted; the error says why.
-    pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
+    pub async fn begin(&self, caller: Caller, begin: Begin<'_>) -> Result<Opened, Error> {
+        Box::pin(self.begin_for(caller, begin, false)).await
+    }
+
+    /// Like [`Self::begin`]. A key doesn't cover the whole file, so for a client that
+    /// `confirms_hash`, a finished upload is added to a card only if the location has its hash.
+    pub(super) async fn begin_for(
+        &self,
+        caller: Caller,
+        mut begin: Begin<'_>,
+        confirms_hash: bool,
+    ) -> Result<Opened, Error> {
         let caller = self.prepare_pack(caller, &begin)?;
-        let location = begin.location.take();
+        let mut location = begin.location.take();
         if let Some(location) = &location {
             Self::check_location(location)?;
         }
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
+        if confirms_hash {
+            let confirmed = location
+                .as_mut()
+                .and_then(|location| location.expected.take());
+            if opened.finished.is_some() && opened.finished != confirmed {
+                return Ok(opened);
+            }
+        }
+
         // An upload that only this node knows has no video in the catalogue yet, so it can't be
         // added to the card.
         if let Some(location) = location

@@ -136,11 +136,17 @@ impl Matcher<'_> {
     /// Chooses a location that replaces no existing recording: `location`, or the same path on a
     /// fallback card (see `successor`). Returns `None` if the card already has this content as
     /// another video.
+    ///
+    /// The exception is another copy of the same recording, whose hash the card expects.
     pub async fn destination(
         &self,
         location: CardLocation,
         file: Incoming,
     ) -> Option<CardLocation> {
+        if file.blob.is_some() && file.blob == self.expected_replacement(&location, file) {
+            return Some(location);
+        }
+
         let is_protected = is_recording(&location.path);
         let mut card = location.card;
         loop {
@@ -170,6 +176,23 @@ impl Matcher<'_> {
         }
     }
 
+    /// The hash that a client has reported in place of the recording at `location`, which has the size
+    /// of `file`. One of the two is then a faulty copy, because their samples have matched.
+    fn expected_replacement(&self, location: &CardLocation, file: Incoming) -> Option<BlobHash> {
+        let offline = offline_nodes(self.catalog);
+        self.catalog.read(|all| {
+            let card = stored_id(all, location.card, self.project);
+            let stored = file_at(all, card, &location.path)?;
+            let hash = all.expected_hash(card, &location.path)?;
+
+            let was_sampled = is_recording(&location.path)
+                && !stored.is_cold()
+                && !is_unreachable(&stored, &offline);
+            (was_sampled && stored.size_bytes == file.size_bytes && stored.blob? != hash)
+                .then_some(hash)
+        })
+    }
+
     /// Whether `file` needs its hash before it is added to its card, because a file of the same size
     /// is at its path. Guessing would split a card whose recording is damaged or can't be read, or
     /// replace the record of an unchanged sidecar file.
@@ -177,6 +200,10 @@ impl Matcher<'_> {
         if file.blob.is_some() {
             return false;
         }
+        if self.expected_replacement(location, file).is_some() {
+            return true;
+        }
+
         let (offline, is_protected) = (offline_nodes(self.catalog), is_recording(&location.path));
         let occupants: Vec<(Arc<Video>, bool)> = self.catalog.read(|all| {
             let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));

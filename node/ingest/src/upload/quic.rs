@@ -171,7 +171,7 @@ impl Peer {
     async fn open(&self, open: Open) -> Result<Answer, Error> {
         let owner = open.secret.map(|secret| self.handle.token_of(&secret));
         let caller = self.handle.caller(owner, open.project)?;
-        let opened = self.handle.begin(
+        let opened = self.handle.begin_for(
             caller,
             Begin {
                 key: Some(open.key),
@@ -185,6 +185,7 @@ impl Peer {
                 sequence: open.sequence,
                 ..Begin::default()
             },
+            level(&self.connection).confirms_finished_uploads(),
         );
         let opened = opened.await?;
         let live = opened.live;

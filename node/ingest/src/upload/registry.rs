@@ -181,6 +181,23 @@ impl Handle {
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
+    /// Like [`Self::finish`], but discards an upload that has another hash, so that the next attempt
+    /// starts from the beginning. A video that was already complete is kept.
+    ///
+    /// # Errors
+    /// As for [`Self::finish`].
+    pub async fn finish_or_discard(
+        &self,
+        live: &Arc<ActiveUpload>,
+        expected: Option<BlobHash>,
+    ) -> Result<BlobHash, Error> {
+        let finished = self.finish(live, expected).await;
+        if matches!(finished, Err(Error::FileMismatch)) {
+            Box::pin(self.abort(live.upload())).await?;
+        }
+        finished
+    }
+
     /// Aborts an upload and deletes its data and its video.
     ///
     /// # Errors

@@ -25,6 +25,7 @@ impl Handle {
         let (catalog, statuses) = (self.catalogue(), self.statuses());
         let is_online = reachable(catalog, &statuses, now());
         let disconnected = catalog.is_disconnected();
+        let is_member = catalog.exclusion().is_none();
         catalog.read(|all| {
             let found = all.video(video)?;
             let safety = all.safety(found, &is_online)?;
@@ -33,7 +34,8 @@ impl Handle {
             Some(Storage {
                 nodes: names.collect::<BTreeSet<_>>().into_iter().collect(),
                 required_copies: safety.required_copies,
-                safe: matches!(safety.state, SafetyState::Safe | SafetyState::External),
+                safe: is_member
+                    && matches!(safety.state, SafetyState::Safe | SafetyState::External),
                 waiting_to_sync: all.is_waiting_to_sync(video),
                 disconnected,
                 unreachable_sites: unreachable_sites(all, &|node| self.is_up(node)),

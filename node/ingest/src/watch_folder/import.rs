@@ -101,6 +101,10 @@ impl Service {
         if file.may_be_known {
             let before = known.get(path).filter(|file| file.gone_since.is_none());
             let hash = hash(&file.whole, *stamp, before.is_some()).await?;
+            let is_imported = before.is_some_and(|before| before.content == Some(hash))
+                || known.moved_to(path, stamp, hash, all).is_some();
+            Box::pin(self.expect_hash(file, hash, is_imported)).await;
+
             if let Some(before) = before.filter(|before| before.content == Some(hash))
                 // After a remount, a card whose videos were deleted can get another id.
                 && (is_filed(before) || (before.needs_hash && before.stamp == *stamp))
@@ -236,7 +240,7 @@ impl Service {
     async fn import(
         &self,
         ready: &ReadyFile,
-        content: Option<BlobHash>,
+        mut content: Option<BlobHash>,
     ) -> Result<(VideoId, BlobHash), Error> {
         let (path, stamp, location) = (ready.whole.as_path(), ready.stamp, ready.location.clone());
         let layout = Layout::new(stamp.size_bytes).ok_or(Error::Empty)?;
@@ -257,10 +261,13 @@ impl Service {
             .map_or(&filename, |location| &location.path);
         let key = FileKey::new(name, stamp.size_bytes, modified, &first, &last);
         // A file that differs only in the middle has the key of the earlier upload.
-        let hashes = content.zip(self.handle.finished_hash(&key));
+        let earlier = self.handle.finished_hash(&key);
+        if earlier.is_some() && content.is_none() {
+            content = Some(hash(path, stamp, false).await?);
+        }
         let begin = Begin {
             key: Some(key),
-            is_fresh: hashes.is_some_and(|(own, earlier)| own != earlier),
+            is_fresh: earlier.is_some() && earlier != content,
             first: Some(first),
             filename: &filename,
             size_bytes: stamp.size_bytes,
@@ -272,6 +279,11 @@ impl Service {
         };
         let opened = self.handle.begin(self.caller, begin).await?;
         let live = opened.live;
+        let is_resumed = live.session().received_bytes() > 0;
+        if is_resumed && content.is_none() {
+            content = Some(hash(path, stamp, false).await?);
+        }
+
         if let Some(ticket) = opened.ticket {
             let offset = live.session().offset();
             let bytes = contents(Arc::clone(&file), offset, stamp.size_bytes);
@@ -281,7 +293,7 @@ impl Service {
                 return Err(changed);
             }
         }
-        let content = self.handle.finish(&live, None).await?;
+        let content = self.handle.finish_or_discard(&live, content).await?;
         Ok((live.video(), content))
     }
 

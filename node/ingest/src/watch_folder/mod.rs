@@ -10,6 +10,7 @@ pub mod folder;
 mod import;
 pub mod imported_files;
 pub mod journal;
+mod manifest;
 mod pack;
 mod sent_frames;
 mod sequences;
@@ -342,6 +343,7 @@ impl Service {
             .filter(|file| !writing.contains(&file.whole))
             .collect();
         ready.sort_by_key(|file| file.may_be_known);
+        Box::pin(self.expect_new_files(&ready)).await;
         let mut known_since = None;
         let mut touched: BTreeSet<PathBuf> = BTreeSet::new();
         let mut added = BTreeSet::new();

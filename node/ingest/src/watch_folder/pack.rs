@@ -10,7 +10,7 @@ use futures::Stream;
 use node_base::runtime::blocking;
 use node_base::upload_client::pack::Pack;
 use node_storage::blob::in_place::state;
-use protocol::id::VideoId;
+use protocol::id::{BlobHash, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{ChunkHash, FileKey, FileState, Layout};
 
@@ -44,6 +44,16 @@ pub(super) async fn upload(
     };
     let opened = handle.begin(caller, begin).await?;
     let live = opened.live;
+    // The key doesn't cover all contents, so the earlier upload may have had other frames.
+    let is_resumed = opened.finished.is_some() || live.session().received_bytes() > 0;
+    let expected = if is_resumed {
+        let shared = Arc::clone(&pack);
+        let hashed = blocking(move || hash(&shared)).await;
+        Some(hashed.map_err(|error| Error::Gone(error.to_string()))?)
+    } else {
+        None
+    };
+
     if let Some(ticket) = opened.ticket {
         let offset = live.session().offset();
         let bytes = contents(Arc::clone(&pack), offset);
@@ -54,7 +64,7 @@ pub(super) async fn upload(
         }
         appended?;
     }
-    handle.finish(&live, None).await?;
+    handle.finish_or_discard(&live, expected).await?;
     Ok(true)
 }
 
@@ -72,6 +82,17 @@ fn open(video: VideoId, files: &[(PathBuf, FileState)]) -> io::Result<Option<(Pa
     let (name, time) = (pack.fingerprint(video), Timestamp::default());
     let key = FileKey::new(&name, pack.size_bytes(), time, &first, &first);
     Ok(Some((pack, key)))
+}
+
+fn hash(pack: &Pack) -> io::Result<BlobHash> {
+    let mut hasher = blake3::Hasher::new();
+    let mut offset = 0;
+    while offset < pack.size_bytes() {
+        let length = READ_BYTES.min(pack.size_bytes() - offset);
+        hasher.update(&read(pack, offset, length)?);
+        offset += length;
+    }
+    Ok(hasher.finalize().into())
 }
 
 fn read(pack: &Pack, offset: u64, length: u64) -> io::Result<Bytes> {

@@ -777,3 +777,42 @@ async fn subtitle_files_attach_to_the_video_beside_them() {
     });
     assert_eq!(world.videos(), ["INT.mov", "INT.mov"]);
 }
+
+#[tokio::test]
+async fn a_card_expects_a_changed_file_that_is_refused() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    let mut settings = world.catalogue.read(|all| all.settings().clone());
+    settings.upload_max_bytes = 10;
+    let limit = Command::SetSettings { settings };
+    world.catalogue.propose(Caller::Node, limit).await.unwrap();
+    world.write("A001/1.mov", "one");
+
+    for (second, content, expected) in [
+        (0, "a", ""),
+        (100, "far too large", "INDEX"),
+        (200, "a", ""),
+    ] {
+        world.write("A001/INDEX", content);
+        node.settle(second).await;
+        let unmet = world.catalogue.read(|all| {
+            let card = all.cards().next().unwrap().id;
+            all.unmet_paths(card, &[]).concat()
+        });
+        assert_eq!(unmet, expected, "{second}");
+    }
+}
+
+#[tokio::test]
+async fn a_faulty_and_a_good_copy_in_one_poll_are_both_stored() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    let end = "x".repeat(protocol::upload::CHUNK_SIZE as usize);
+    for (path, middle) in [("A/1.mov", "g00d"), ("B/1.mov", "good")] {
+        world.write(path, &format!("{end}{middle}{end}"));
+        world.renew(path, Some(7));
+    }
+
+    node.settle(0).await;
+    assert_eq!(world.videos(), ["1.mov", "1.mov"]);
+}

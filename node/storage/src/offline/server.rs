@@ -47,11 +47,11 @@ impl Exchange {
     async fn receive(&self, from: NodeId, update: Update) -> Response {
         let files = update.changed.iter().filter_map(Item::as_file);
         let complete: Vec<File> = files.filter(|file| file.blob.is_some()).cloned().collect();
-        let is_empty_file = |item: &&Item| matches!(item, Item::EmptyFile(_));
-        let empty: Vec<Item> = update
+        let lacks_original = |item: &&Item| matches!(item, Item::EmptyFile(_) | Item::Manifest(_));
+        let records: Vec<Item> = update
             .changed
             .iter()
-            .filter(is_empty_file)
+            .filter(lacks_original)
             .cloned()
             .collect();
         let has_changes = !update.changed.is_empty();
@@ -59,12 +59,12 @@ impl Exchange {
             return Response::Failed;
         }
         let pending = self.catalog().pending();
-        // An empty file has no original to copy, so every node that receives its record stores it.
-        for item in empty {
+        // These have no original to copy, so every node that receives one stores it.
+        for item in records {
             if let Err(error) = pending.store_copy(item).await
                 && !matches!(error, coordinator::offline::Error::Syncing)
             {
-                warn!(%from, %error, "cannot store the copy of an empty card file");
+                warn!(%from, %error, "cannot store the copy of a pending item");
             }
         }
         let nodes: Vec<NodeId> = self.inboxes().keys().copied().collect();

@@ -21,6 +21,14 @@ pub struct OriginalSafety {
     /// Set if it is `safe` only because the cluster has too few nodes for the configured copies.
     #[serde(default)]
     pub shortfall: Option<CopyShortfall>,
+    /// Whether it is `safe` with only one copy, on a node or in an archive. False if `copies` is 1 for
+    /// its project or the cluster.
+    #[serde(default)]
+    pub is_single_copy: bool,
+    /// Whether it has fewer copies than configured, and a storage policy is about to add one in an
+    /// online archive.
+    #[serde(default)]
+    pub is_backup_pending: bool,
     /// The state in one or two full sentences.
     pub detail: String,
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::http::library::original::CopyShortfall;
 use crate::http::library::video::VideoStatus;
 use crate::http::storage::originals::ArchivalSummary;
-use crate::id::{CardId, ProjectId, VideoId};
+use crate::id::{BlobHash, CardId, ProjectId, VideoId};
 use crate::time::Timestamp;
 
 /// A camera card: a folder that was uploaded with all of its files.
@@ -23,13 +23,17 @@ pub struct Card {
     /// Total size of all files.
     pub size_bytes: u64,
     /// Whether all files of the card were uploaded and have all their required copies. Check
-    /// `shortfall` too before you erase the card.
+    /// `shortfall` and `is_single_copy` too before you erase the card.
     #[serde(default)]
     pub safe_to_erase: bool,
     /// Set if `safe_to_erase` is true only because the cluster has too few nodes for the configured
     /// copies.
     #[serde(default)]
     pub shortfall: Option<CopyShortfall>,
+    /// Whether `safe_to_erase` is true although a file has only one copy, on a node or in an archive.
+    /// False if `copies` is 1 for its project or the cluster.
+    #[serde(default)]
+    pub is_single_copy: bool,
     /// Why it is or isn't safe to erase, in one or two full sentences.
     #[serde(default)]
     pub safety_detail: String,
@@ -114,4 +118,38 @@ pub struct CardFiling {
     /// file at the path, send it without a `video`; from format level 4, that removes the empty file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blake3: Option<String>,
+}
+
+/// Entries for the manifest of a camera card.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ExpectedFiles {
+    /// The card key from `POST /api/v1/cards/match`.
+    pub key: String,
+    /// The card's project. Defaults to the account's default project.
+    #[serde(default)]
+    pub project: Option<ProjectId>,
+    pub files: Vec<ExpectedFile>,
+    /// Paths of the folders that contain nothing.
+    #[serde(default)]
+    pub empty_folders: Vec<String>,
+}
+
+/// A file that a camera card must have.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ExpectedFile {
+    /// Relative to the card's folder, separated by `/`.
+    pub path: String,
+    pub size_bytes: u64,
+    /// Hash of the whole file. Always send it if the card has a file at this path. Otherwise you can
+    /// leave it out, and the node records it when the file arrives.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub blake3: Option<BlobHash>,
+    /// Modification time, in milliseconds since 1970.
+    #[serde(default)]
+    pub modified_ms: Option<i64>,
 }

@@ -1,6 +1,7 @@
 // Sends one file to an upload link with tus, and resumes after every interruption.
 // tus-js-client starts a new upload when a node answers 5xx, which would use up the link's limit twice.
 
+import type { HashRequest, HashResult } from "../../upload/queue/hash.worker";
 import { Refusal } from "../session";
 
 const CHUNK_BYTES = 16 << 20;
@@ -64,6 +65,8 @@ export async function sendFile(
   report: (change: Partial<Transfer>) => void,
 ): Promise<void> {
   let url = resumeUrl;
+  // The earlier data may have come from a faulty copy. The node then discards the upload at its end.
+  const hashing = resumeUrl ? hashOf(file) : null;
   for (let failures = 0; ; failures += 1) {
     // Throws if the file can no longer be read, which a request would report as a network error.
     await file.slice(0, 1).arrayBuffer();
@@ -74,8 +77,13 @@ export async function sendFile(
       url ??= await create(link, file);
       report({ url, sentBytes: offset, isReconnecting: false });
       while (offset < file.size) {
+        const hash = offset + CHUNK_BYTES >= file.size ? await hashing : null;
         const response = await request("PATCH", url, {
-          headers: { "upload-offset": offset, "content-type": "application/offset+octet-stream" },
+          headers: {
+            "upload-offset": offset,
+            "content-type": "application/offset+octet-stream",
+            ...(hash && { "reelmesh-blake3": hash }),
+          },
           body: file.slice(offset, offset + CHUNK_BYTES),
           signal,
           onProgress: (bytes) => report({ sentBytes: offset + bytes }),
@@ -94,6 +102,18 @@ export async function sendFile(
       } else throw error;
     }
   }
+}
+
+/** `null` if the file can't be hashed. */
+function hashOf(file: File): Promise<string | null> {
+  const worker = new Worker(new URL("../../upload/queue/hash.worker.ts", import.meta.url), {
+    type: "module",
+  });
+  return new Promise<string | null>((resolve) => {
+    worker.onmessage = ({ data }: MessageEvent<HashResult>) => resolve(data.hash);
+    worker.onerror = () => resolve(null);
+    worker.postMessage({ id: 0, file } satisfies HashRequest);
+  }).finally(() => worker.terminate());
 }
 
 /** Can't be aborted, because cancelling the upload needs its URL. */

@@ -20,9 +20,10 @@ export function CardSafety({ id }: { id: string }) {
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  const { safe_to_erase, safety_detail, shortfall, archive } = data;
+  const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = data;
   const shared = { detail: safety_detail, archive };
-  if (shortfall) return <CardStatus isSafe={false} label={COPIES.onlyCopies(shortfall.copies)} {...shared} />;
+  const only = is_single_copy ? 1 : shortfall?.copies;
+  if (only) return <CardStatus isSafe={false} label={COPIES.onlyCopies(only)} {...shared} />;
   return <CardStatus isSafe={safe_to_erase} {...shared} />;
 }
 

@@ -22,14 +22,17 @@ const TONES: Record<SafetyState, Tone> = {
 /** Nothing if the original has its configured copies, or is on external storage. */
 export function SafetyWarning({ video: { original } }: { video: Video }) {
   if (!original) return null;
-  return original.state === "safe" && !original.shortfall ? null : <SafetyStatus original={original} />;
+  const isSafe = original.state === "safe" && !original.shortfall && !original.is_single_copy;
+  return isSafe ? null : <SafetyStatus original={original} />;
 }
 
-function SafetyStatus({ original: { state, shortfall } }: { original: NonNullable<Video["original"]> }) {
+function SafetyStatus({ original }: { original: NonNullable<Video["original"]> }) {
+  const { state, shortfall, is_single_copy } = original;
   if (state === "external") return null;
+  const only = is_single_copy ? 1 : shortfall?.copies;
   return (
-    <Chip tone={shortfall ? "warn" : TONES[state]} icon={state === "safe" && !shortfall ? "check" : "alert"}>
-      {shortfall ? COPIES.onlyCopies(shortfall.copies) : O.states[state]}
+    <Chip tone={only ? "warn" : TONES[state]} icon={state === "safe" && !only ? "check" : "alert"}>
+      {only ? COPIES.onlyCopies(only) : O.states[state]}
     </Chip>
   );
 }

@@ -54,9 +54,12 @@ export function hashOf(file: Blob): { id: number; hash: Promise<string | null> }
   return { id, hash };
 }
 
-export function findDuplicate(file: File): Search {
+/** `onHash` finishes before the library is searched. */
+export function findDuplicate(file: File, onHash: (hash: string) => Promise<void>): Search {
   const { id, hash } = hashOf(file);
-  const found = hash.then((hash) => (hash === null ? null : findVideo(hash))).catch(() => null);
+  const found = hash
+    .then((hash) => (hash === null ? null : onHash(hash).then(() => findVideo(hash))))
+    .catch(() => null);
   return {
     found,
     headStart: Promise.race([found, new Promise((resolve) => setTimeout(resolve, HEAD_START_MS))]),

@@ -9,6 +9,7 @@ vi.mock(
   () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
 );
 vi.mock("./duplicates", () => ({
+  hashOf: () => ({ id: 0, hash: Promise.resolve(null) }),
   findDuplicate: () => ({
     found: Promise.resolve(null),
     headStart: Promise.resolve(),

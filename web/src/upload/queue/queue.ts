@@ -8,7 +8,7 @@ import { ApiError, UPLOADS_URL } from "../../api/client";
 import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
-import { addToCard, placeOf, type Place } from "../cards";
+import { addToCard, addUpload, expectRecording, placeOf, type Place } from "../cards";
 import { applyFirstFrame, firstFrames, typed } from "../firstFrame";
 import { fileProjects } from "../project";
 import { sendAhead } from "./indexFirst";
@@ -26,7 +26,7 @@ import {
   type Event,
   type Session,
 } from "../session";
-import { findDuplicate, type Search } from "./duplicates";
+import { findDuplicate, hashOf, type Search } from "./duplicates";
 import { clearSkipped, reportSkipped } from "../skipped";
 import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
 import { dropNearest } from "../../api/nearest";
@@ -47,6 +47,8 @@ const TICK_MS = 500;
 const HOME_ENDPOINT = new URL(UPLOADS_URL, location.href).href;
 /** Authorises the upload at other nodes, where this browser is not signed in. */
 const TICKET_HEADER = "Reelmesh-Upload-Ticket";
+/** The node discards an upload that ends with another hash. */
+const HASH_HEADER = "Reelmesh-Blake3";
 
 /** An unfinished upload from an earlier visit. */
 export interface Unfinished {
@@ -80,6 +82,10 @@ interface Entry {
 
 let queue: Queue = { sessions: [], unfinished: [] };
 const entries = new Map<string, Entry>();
+/** The hashes of files that continue an earlier upload, whose data may have come from a faulty copy. */
+const resumedHashes = new WeakMap<Upload, Promise<string | null>>();
+/** Local storage may still list these uploads, which no longer exist. */
+const goneUrls = new Set<string>();
 const listeners = new Set<() => void>();
 let nextKey = 1;
 
@@ -196,7 +202,7 @@ function isSameFile(a: File | undefined, b: File): boolean {
 function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
   const key = `upload-${nextKey++}`;
   const upload = newUpload(file, key);
-  if (previous) resumeFrom(upload, previous);
+  if (previous) resumeFrom(upload, file, previous);
   entries.set(key, {
     file,
     upload,
@@ -219,9 +225,27 @@ function localUrl({ uploadUrl }: PreviousUpload): string | null {
   return uploadUrl && withOrigin(uploadUrl, location.origin);
 }
 
-function resumeFrom(upload: Upload, previous: PreviousUpload) {
+function resumeFrom(upload: Upload, file: File, previous: PreviousUpload) {
   upload.resumeFromPreviousUpload(previous);
-  upload.url = localUrl(previous);
+  resumeAt(upload, file, localUrl(previous));
+}
+
+function resumeAt(upload: Upload, file: File, url: string | null) {
+  upload.url = url;
+  resumedHashes.set(upload, hashOf(file).hash);
+}
+
+/** The hash for the request at `offset`, if that completes a resumed upload. */
+async function finalHash(key: string, offset: number): Promise<string | null> {
+  const entry = entries.get(key);
+  const hash = entry && resumedHashes.get(entry.upload);
+  if (!entry || !hash || offset + CHUNK_BYTES < entry.file.size) return null;
+  // Waiting for the hash is not a stall.
+  const timer = setInterval(
+    () => dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: offset }),
+    TICK_MS,
+  );
+  return await hash.finally(() => clearInterval(timer));
 }
 
 /** With `plan`, the file is its first pack. */
@@ -270,7 +294,10 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       const url = request.getURL();
       const isElsewhere = new URL(url).origin !== location.origin;
       if (ticket && isElsewhere) request.setHeader(TICKET_HEADER, ticket);
-      if (request.getMethod() !== "PATCH" || isIndexSent) return;
+      if (request.getMethod() !== "PATCH") return;
+      const hash = await finalHash(key, Number(request.getHeader("Upload-Offset")));
+      if (hash) request.setHeader(HASH_HEADER, hash);
+      if (isIndexSent) return;
       isIndexSent = true;
       await sendAhead(url, file, ticket && isElsewhere ? { [TICKET_HEADER]: ticket } : {});
     },
@@ -289,7 +316,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       }
       entries.get(key)?.search?.stop();
       // An upload that was created by another client may have no metadata for the card.
-      if (place && videoId) void addToCard(place, videoId);
+      if (place && videoId) void addUpload(file, place, videoId);
       if (videoId) applyFirstFrame(file, videoId);
       if (videoId) sendFolder(file, videoId);
       dispatch(key, { kind: "finish", videoId });
@@ -334,10 +361,15 @@ function isRecovered(key: string, method: string | undefined, status: number | n
     options.chunkSize = SMALL_CHUNK_BYTES;
     return true;
   }
+  // The earlier data came from another file, and the node has discarded it.
+  if (method === "PATCH" && status === 404 && resumedHashes.has(entry.upload)) return true;
   // The upload expired or was deleted in the meantime: start from the beginning.
   const isGone = method === "HEAD" && (status === 404 || status === 410);
   const isHere = entry.upload.url?.startsWith(HOME_ENDPOINT) ?? false;
-  if (isGone && isHere) entry.upload.url = null;
+  if (isGone && isHere) {
+    if (entry.upload.url) goneUrls.add(entry.upload.url);
+    entry.upload.url = null;
+  }
   return isGone && isHere;
 }
 
@@ -426,16 +458,17 @@ async function start(key: string) {
   const { upload } = entry;
   if (upload.url === null && !sequence) {
     // Resume automatically if an earlier upload of the same file is unfinished.
-    const [previous] = await upload.findPreviousUploads().catch(() => []);
+    const stored = await upload.findPreviousUploads().catch((): PreviousUpload[] => []);
+    const previous = stored.find((each) => !goneUrls.has(localUrl(each) ?? ""));
     if (!isSending(key)) return;
     if (previous) {
-      resumeFrom(upload, previous);
+      resumeFrom(upload, entry.file, previous);
       update({
         unfinished: queue.unfinished.filter(({ previous: old }) => old.uploadUrl !== previous.uploadUrl),
       });
     } else {
       const url = await findResumable(entry.file);
-      if (url) upload.url = url;
+      if (url) resumeAt(upload, entry.file, url);
       else if (!isUploadForced(key)) await searchDuplicate(key, entry);
       if (!isSending(key)) return;
     }
@@ -498,7 +531,7 @@ function isUploadForced(key: string): boolean {
 
 /** Starts the search for a duplicate in the library, and waits for its head start. */
 async function searchDuplicate(key: string, entry: Entry) {
-  const search = findDuplicate(entry.file);
+  const search = findDuplicate(entry.file, (hash) => expectRecording(entry.file, hash));
   entry.search = search;
   const handled = search.found.then(async (duplicate) => {
     if (!duplicate || entries.get(key) !== entry) return;

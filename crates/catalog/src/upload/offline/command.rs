@@ -11,7 +11,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId};
 use protocol::job::Unit;
 
-use super::{CardReport, EmptyFile, File, Item, Render, SignIn};
+use super::{CardReport, EmptyFile, File, Item, PendingManifest, Render, SignIn};
 use crate::Catalog;
 use crate::command::{Command, UnitTotals};
 use crate::context::Context;
@@ -51,6 +51,8 @@ pub enum SyncStep {
     EmptyFile(Box<EmptyFile>) = 3,
     SignIn(Box<SignIn>) = 4,
     CardReport(Box<CardReport>) = 5,
+    #[since(5)]
+    Manifest(Box<PendingManifest>) = 6,
 }
 
 impl SyncStep {
@@ -59,7 +61,7 @@ impl SyncStep {
         match self {
             Self::File { copy, .. } => *copy,
             Self::Plan { node, .. } | Self::Units { node, .. } => Some(*node),
-            Self::EmptyFile(_) | Self::SignIn(_) | Self::CardReport(_) => None,
+            Self::EmptyFile(_) | Self::SignIn(_) | Self::CardReport(_) | Self::Manifest(_) => None,
         }
     }
 
@@ -78,6 +80,7 @@ impl Item {
             Self::EmptyFile(empty) => vec![SyncStep::EmptyFile(Box::new(empty.clone()))],
             Self::SignIn(sign_in) => vec![SyncStep::SignIn(Box::new(sign_in.clone()))],
             Self::CardReport(report) => vec![SyncStep::CardReport(Box::new(report.clone()))],
+            Self::Manifest(manifest) => vec![SyncStep::Manifest(Box::new(manifest.clone()))],
         };
         let mut commands: Vec<Vec<SyncStep>> = Vec::new();
         let mut free_bytes = 0;
@@ -163,6 +166,7 @@ impl Catalog {
                 SyncStep::EmptyFile(empty) => self.import_empty_file(context, &empty),
                 SyncStep::SignIn(sign_in) => self.import_sign_in(context, &sign_in),
                 SyncStep::CardReport(report) => self.import_report(&report),
+                SyncStep::Manifest(manifest) => self.import_manifest(&manifest),
             };
         }
         Ok(if has_changed {

@@ -4,7 +4,7 @@
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::FileKey;
 
-use super::{CardReport, EmptyFile, File, Held, SignIn, merge_key};
+use super::{CardReport, EmptyFile, File, Held, PendingManifest, SignIn, merge_key};
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::{self, Authorization};
@@ -68,6 +68,7 @@ impl Catalog {
             self.offline
                 .receipts
                 .insert(merge_key(file.video), Some(video));
+            self.record_arrival(video, blob);
             return video;
         }
         let by = self.with_current_secret(file.by);
@@ -90,6 +91,7 @@ impl Catalog {
                 self.apply_report(location, Some(blob));
             }
         }
+        self.record_arrival(id, blob);
         let can_edit = reason.is_none();
         if let Some(video) = self.repair_with_upload(context, id, blob, copy.as_slice(), can_edit) {
             return video;
@@ -185,6 +187,16 @@ impl Catalog {
             return false;
         }
         self.apply_report(&report.location, report.location.expected);
+        true
+    }
+
+    /// Like a report, it is imported whatever the permissions are by now.
+    pub(super) fn import_manifest(&mut self, manifest: &PendingManifest) -> bool {
+        let key = manifest.receipt_key();
+        if self.offline.receipts.insert(key, None).is_some() {
+            return false;
+        }
+        self.merge_manifest(&manifest.part, manifest.at);
         true
     }
 

@@ -12,6 +12,7 @@ use protocol::upload::card::CardLocation;
 use super::Render;
 use crate::access::caller::Actor;
 use crate::access::users::{self, User};
+use crate::upload::manifest::ManifestPart;
 
 /// Something that a disconnected node has accepted. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -22,6 +23,8 @@ pub enum Item {
     EmptyFile(EmptyFile) = 1,
     SignIn(SignIn) = 2,
     CardReport(CardReport) = 3,
+    #[since(5)]
+    Manifest(PendingManifest) = 4,
 }
 
 /// Identifies an item on all nodes. Append only.
@@ -35,6 +38,9 @@ pub enum ItemId {
     SignIn(BlobHash) = 2,
     /// The hash of the card's id and the path.
     CardReport(BlobHash) = 3,
+    /// The key of its receipt.
+    #[since(5)]
+    Manifest(BlobHash) = 4,
 }
 
 /// An upload, finished or not.
@@ -84,6 +90,15 @@ pub struct CardReport {
     pub node: NodeId,
 }
 
+/// A part of a card's manifest.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct PendingManifest {
+    pub part: ManifestPart,
+    pub at: Timestamp,
+    /// The node that received it.
+    pub node: NodeId,
+}
+
 /// A session that was created with a password or through single sign-on.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SignIn {
@@ -104,6 +119,7 @@ impl Item {
             Self::File(file) => ItemId::File(file.video),
             Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.location)),
             Self::CardReport(report) => ItemId::CardReport(hash(&report.location)),
+            Self::Manifest(manifest) => ItemId::Manifest(manifest.receipt_key()),
             Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
         }
     }
@@ -114,6 +130,7 @@ impl Item {
             Self::File(File { node, .. })
             | Self::EmptyFile(EmptyFile { node, .. })
             | Self::CardReport(CardReport { node, .. })
+            | Self::Manifest(PendingManifest { node, .. })
             | Self::SignIn(SignIn { node, .. }) => *node,
         }
     }
@@ -121,7 +138,7 @@ impl Item {
     pub const fn as_file(&self) -> Option<&File> {
         match self {
             Self::File(file) => Some(file),
-            Self::EmptyFile(_) | Self::CardReport(_) | Self::SignIn(_) => None,
+            Self::EmptyFile(_) | Self::CardReport(_) | Self::Manifest(_) | Self::SignIn(_) => None,
         }
     }
 
@@ -130,10 +147,12 @@ impl Item {
         self.as_file().is_none_or(|file| file.blob.is_some())
     }
 
-    /// The sort key for imports: sign-ins, files, empty files and then reports, each oldest first.
+    /// The sort key for imports: sign-ins and manifests, files, empty files and then reports, each
+    /// oldest first.
     pub const fn order(&self) -> (u8, Timestamp) {
         match self {
             Self::SignIn(sign_in) => (0, sign_in.at),
+            Self::Manifest(manifest) => (0, manifest.at),
             Self::File(file) => (1, file.at),
             Self::EmptyFile(empty) => (2, empty.at),
             Self::CardReport(report) => (3, report.at),
@@ -146,6 +165,7 @@ impl Item {
             Self::File(file) => file.blob.map(|blob| file.receipt_key(blob)),
             Self::EmptyFile(empty) => Some(empty.receipt_key()),
             Self::CardReport(report) => Some(report.receipt_key()),
+            Self::Manifest(manifest) => Some(manifest.receipt_key()),
             Self::SignIn(sign_in) => Some(sign_in.session.credential),
         }
     }
@@ -183,6 +203,16 @@ impl CardReport {
     }
 }
 
+impl PendingManifest {
+    /// The parts of one listing have the same time, and differ in their first path.
+    pub(super) fn receipt_key(&self) -> BlobHash {
+        let ManifestPart { card, entries } = &self.part;
+        let path = entries.first().map_or("", |entry| entry.path.as_str());
+        let at = self.at.as_millis();
+        BlobHash::of(format!("manifest {at} {} {card}/{path}", self.node.0).as_bytes())
+    }
+}
+
 impl SignIn {
     /// Like [`Self::fingerprint`], but also defined for a user who has only single sign-on.
     pub fn password_of(user: &User) -> BlobHash {
@@ -204,6 +234,7 @@ impl fmt::Display for ItemId {
             Self::File(video) => write!(f, "file-{video}"),
             Self::EmptyFile(hash) => write!(f, "empty-{hash}"),
             Self::CardReport(hash) => write!(f, "report-{hash}"),
+            Self::Manifest(hash) => write!(f, "manifest-{hash}"),
             Self::SignIn(hash) => write!(f, "session-{hash}"),
         }
     }

@@ -104,6 +104,7 @@ impl Catalog {
             Item::CardReport(report) => {
                 self.apply_report(&report.location, report.location.expected);
             }
+            Item::Manifest(manifest) => self.merge_manifest(&manifest.part, manifest.at),
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }
     }
@@ -120,6 +121,7 @@ impl Catalog {
         if let Ok(video) = self.video_or_refuse(id)
             && video.blob.is_none()
         {
+            self.record_arrival(id, blob);
             self.store_original(context, video, blob, Vec::new());
         }
         for job in self.job_ids_of_video(id) {

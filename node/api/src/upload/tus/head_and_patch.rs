@@ -17,7 +17,7 @@ use node_ingest::upload::session::Stage;
 use node_ingest::upload::shape::Shape;
 use node_ingest::upload::writer::{self, Append, Check};
 use node_ingest::upload::{self, Handle, Opened};
-use protocol::id::{UploadId, VideoId};
+use protocol::id::{BlobHash, UploadId, VideoId};
 
 use super::headers::{
     self, COPIES, Checksum, STORAGE, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH, UPLOAD_EXPIRES,
@@ -242,6 +242,7 @@ pub(super) async fn receive(
     {
         return Err(upload::Error::TooMuch { size_bytes }.into());
     }
+    let expected = file_hash(request.headers())?;
     let trailers = Trailers::default();
     let append = Append {
         offset,
@@ -258,12 +259,27 @@ pub(super) async fn receive(
         .unwrap_or(Err(upload::Error::ShuttingDown))
         .map_err(Error::Upload)?;
     if live.session().missing() == 0 {
-        handle.finish(live, None).await?;
+        match handle.finish_or_discard(live, expected).await {
+            // This response makes tus clients start again.
+            Err(upload::Error::FileMismatch) => Err(upload::Error::NotFound(live.upload())),
+            finished => finished,
+        }?;
         handle.wait_for_copies(live.video()).await;
         video(handle, live.video(), answer);
     }
     answer.insert(UPLOAD_OFFSET, HeaderValue::from(reached));
     Ok(())
+}
+
+/// The hash that the complete file must have, if the client has sent one.
+fn file_hash(headers: &HeaderMap) -> Result<Option<BlobHash>, upload::Error> {
+    let Some(value) = headers.get(headers::BLAKE3) else {
+        return Ok(None);
+    };
+    let hash = value.to_str().unwrap_or_default().parse::<BlobHash>();
+    let problem = "the header Reelmesh-Blake3 must be 64 hexadecimal digits";
+    hash.map(Some)
+        .map_err(|_| upload::Error::Invalid(problem.to_owned()))
 }
 
 /// Trailers of a request, once they have arrived.

@@ -64,8 +64,11 @@ pub const COPIES: HeaderName = HeaderName::from_static("reelmesh-copies");
 /// Authorises one upload on nodes where the browser is not signed in.
 pub const TICKET: HeaderName = HeaderName::from_static("reelmesh-upload-ticket");
 
+/// Hash of the whole file, from a client that has resumed an upload.
+pub const BLAKE3: HeaderName = HeaderName::from_static("reelmesh-blake3");
+
 /// Headers that cross-origin requests can send.
-pub const ALLOWED: &str = "Authorization, Content-Type, Reelmesh-Upload-Ticket, Tus-Resumable, Upload-Checksum, \
+pub const ALLOWED: &str = "Authorization, Content-Type, Reelmesh-Blake3, Reelmesh-Upload-Ticket, Tus-Resumable, Upload-Checksum, \
     Upload-Concat, Upload-Defer-Length, Upload-Length, Upload-Metadata, Upload-Offset, \
     X-HTTP-Method-Override, X-Request-ID, X-Requested-With";
 

@@ -530,3 +530,26 @@ async fn only_configured_origins_may_upload() {
     let (_, answer) = f.ask("OPTIONS ", &headers, "").await;
     assert!(!answer.contains_key("access-control-allow-origin"));
 }
+
+#[tokio::test]
+async fn an_upload_with_another_whole_hash_is_discarded() {
+    let fixture = Fixture::new();
+    let hash = BlobHash::of(b"good").to_string();
+    let creation = [
+        ("upload-length", "4"),
+        ("upload-metadata", "filename YS5tb3Y="),
+    ];
+    let data = [
+        ("content-type", "application/offset+octet-stream"),
+        ("upload-offset", "0"),
+        ("reelmesh-blake3", hash.as_str()),
+    ];
+
+    for (content, expected) in [("g00d", (404, 0)), ("good", (204, 1))] {
+        let (_, created) = fixture.ask("POST ", &creation, "").await;
+        let line = format!("PATCH {}", created["location"].to_str().unwrap());
+        let (status, _) = fixture.ask(&line, &data, content).await;
+        let videos = fixture.catalogue.read(|all| all.videos().count());
+        assert_eq!((status.as_u16(), videos), expected);
+    }
+}

@@ -13,7 +13,7 @@ use protocol::id::VideoId;
 use super::Sequences;
 use crate::library::ls;
 use crate::progress::Bars;
-use crate::upload::identify::hash_of;
+use crate::upload::manifest::hash_of;
 use crate::upload::source_folder;
 
 /// Shortest time that another task has to start its upload.

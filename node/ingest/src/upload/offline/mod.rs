@@ -5,6 +5,7 @@
 //! an unfinished one becomes an ordinary upload through [`Handle::promote`].
 
 mod card_files;
+mod manifest;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -23,6 +24,7 @@ use tracing::info;
 
 pub use card_files::add_to_card;
 pub(super) use card_files::store_duplicate;
+pub use manifest::add_to_manifest;
 
 use super::Error;
 use super::active_upload::ActiveUpload;

@@ -4,7 +4,9 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use catalog::Command;
 use catalog::cluster::membership::ClusterCommand;
+use catalog::library::trash::TrashCommand;
 use catalog::placement::MarkDamaged;
+use catalog::upload::manifest::ManifestEntry;
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use node_storage::blob::fixture::{announce, propose};
@@ -14,6 +16,7 @@ use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
+use crate::upload::offline::add_to_manifest;
 
 fn location(path: &str) -> CardLocation {
     samples::location(CardId::of_key("A001"), path)
@@ -245,5 +248,118 @@ async fn a_released_client_cannot_displace_a_recording() {
     empty.unwrap();
     assert_eq!(files_of(&world, card), before);
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 3);
+    node.stop().await;
+}
+
+/// Uploads `content` with a fixed modification time.
+async fn upload_copy(node: &Node, location: CardLocation, content: &str) -> Finished {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join(&location.path);
+    std::fs::write(&path, content).unwrap();
+    let file = std::fs::File::open(&path).unwrap();
+    file.set_modified(std::time::UNIX_EPOCH).unwrap();
+
+    let source = Arc::new(
+        Source::open_of_card(&path, Some(location))
+            .unwrap()
+            .unwrap(),
+    );
+    let connection = node.connect().await;
+    let begin = upload_client::Begin::default();
+    upload_client::upload(&connection, &source, begin, |_| {})
+        .await
+        .unwrap()
+}
+
+async fn expect_file(world: &World, path: &str, content: &str, is_hashed: bool) {
+    let entry = ManifestEntry {
+        path: path.to_owned(),
+        size_bytes: content.len() as u64,
+        hash: is_hashed.then(|| BlobHash::of(content.as_bytes())),
+        ..Default::default()
+    };
+    let added = add_to_manifest(
+        &world.catalogue,
+        Caller::Node,
+        location("").card,
+        vec![entry],
+    );
+    added.await.unwrap();
+}
+
+fn matches_manifest(world: &World) -> bool {
+    let card = location("").card;
+    world
+        .catalogue
+        .read(|all| all.unmet_paths(card, &[]).is_empty())
+}
+
+/// A faulty and a good copy with the same resume key.
+fn copies_of_recording() -> [String; 2] {
+    let end = "x".repeat(CHUNK_SIZE as usize);
+    ["g00d", "good"].map(|middle| format!("{end}{middle}{end}"))
+}
+
+#[tokio::test]
+async fn the_good_copy_of_a_recording_replaces_a_faulty_one() {
+    let world = World::new();
+    let node = world.start();
+    let [faulty, good] = copies_of_recording();
+    expect_file(&world, "C1.MP4", &faulty, false).await;
+    let first = upload_copy(&node, location("C1.MP4"), &faulty).await;
+    assert!(matches_manifest(&world));
+
+    expect_file(&world, "C1.MP4", &good, true).await;
+    assert!(!matches_manifest(&world));
+    let second = upload_copy(&node, location("C1.MP4"), &good).await;
+
+    assert_eq!(second.hash, BlobHash::of(good.as_bytes()));
+    assert_eq!(files_of(&world, location("").card)[0].1, second.video);
+    assert!(matches_manifest(&world));
+    assert_eq!(
+        world.status(&first).unwrap().1,
+        Some(first.hash),
+        "both are kept"
+    );
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_finished_upload_joins_another_card_only_with_the_same_hash() {
+    let world = World::new();
+    let node = world.start();
+    let [faulty, good] = copies_of_recording();
+
+    for (key, content, is_sent) in [
+        ("a", &faulty, true),
+        ("b", &good, true),
+        ("c", &good, false),
+    ] {
+        let card = CardId::of_key(key);
+        let finished = upload_copy(&node, samples::location(card, "C1.MP4"), content).await;
+        assert_eq!(finished.was_sent, is_sent, "{key}");
+        assert_eq!(files_of(&world, card)[0].1, finished.video, "{key}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_restored_older_index_does_not_match_the_manifest() {
+    let world = World::new();
+    let node = world.start();
+    upload_copy(&node, location("C1.MP4"), "one").await;
+    expect_file(&world, "INDEX.XML", "old", false).await;
+    let older = upload_copy(&node, location("INDEX.XML"), "old").await.video;
+    // A client without a manifest can still replace the file.
+    let newer = upload_copy(&node, location("INDEX.XML"), "new").await.video;
+    assert!(matches_manifest(&world));
+
+    for command in [
+        TrashCommand::Put { video: newer },
+        TrashCommand::Restore { video: older },
+    ] {
+        propose(&world.catalogue, Command::Trash(command)).await;
+        assert!(!matches_manifest(&world));
+    }
     node.stop().await;
 }

@@ -302,6 +302,11 @@ impl Generator<'_> {
                 it.video = self.video().filter(|_| !self.rng.one_in(3));
                 it.location = location(number, path);
             }
+            CardCommand::Manifest(part) => {
+                part.card = card_id(number);
+                let path = self.rng.pick(["A001.braw", "A001.xml", "B001.mov"])?;
+                path.clone_into(&mut part.entries.first_mut()?.path);
+            }
             CardCommand::Delete { card } | CardCommand::Rename(card, _) => {
                 *card = card_id(number);
             }
