@@ -387,6 +387,42 @@ mod tests {
         assert_eq!(world.off().as_deref(), Some("24 hours ahead of true"));
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn a_single_node_follows_a_large_jump_only_once_it_is_confirmed() {
+        let world = World::of(1);
+        let year = 365 * DAY_MS;
+        assert_eq!(world.now(0), 0);
+
+        for off_ms in [year, 0, year] {
+            world.set(off_ms);
+            assert_eq!(world.now(0), 0);
+        }
+        assert_eq!(world.now(year), year, "from the entry that confirms it");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn another_clock_confirms_downtime_but_not_a_jump() {
+        let world = World::of(3);
+        let day = |number: i64| Timestamp::from_millis(NOW_MS + number * DAY_MS);
+        let confirms = |from, to| {
+            let gap = Gap {
+                from: day(from),
+                to: day(to),
+            };
+            world.clocks.confirms(gap, gap.to)
+        };
+        assert!(!confirms(-3, 0));
+
+        world.hear(2, 0);
+        assert_eq!(world.now(-3 * DAY_MS), 0);
+        assert!(confirms(-3, 0));
+
+        world.set(2 * DAY_MS);
+        world.hear(2, 2 * DAY_MS);
+        assert_eq!(world.now(0), 2 * DAY_MS);
+        assert!(!confirms(0, 2));
+    }
+
     #[test]
     fn a_clock_is_not_trusted_before_a_majority_confirms_it() {
         let alone = World::of(1);

@@ -40,6 +40,7 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     pools_are_consistent(catalog, &mut found);
     sequences_are_consistent(catalog, &mut found);
     archives_are_consistent(catalog, &mut found);
+    deletions_are_consistent(catalog, &mut found);
     transcripts_are_consistent(catalog, &mut found);
     found.0
 }
@@ -95,6 +96,34 @@ fn archives_are_consistent(catalog: &Catalog, found: &mut Violations) {
             job.state == State::Waiting,
             "only queued jobs are parked",
             job.id,
+        );
+    }
+}
+
+fn deletions_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    for tombstone in catalog.tombstones() {
+        found.require(
+            catalog.originals_of_blob(&tombstone.blob).next().is_none(),
+            "no video uses an original with a tombstone",
+            tombstone.blob,
+        );
+        found.require(
+            !tombstone.nodes.is_empty(),
+            "a tombstone is waiting for a node",
+            tombstone.blob,
+        );
+    }
+
+    let starts = catalog
+        .gaps()
+        .skip(1)
+        .map(|gap| gap.from)
+        .chain([catalog.at()]);
+    for (gap, next) in catalog.gaps().zip(starts) {
+        found.require(
+            gap.from < gap.to && gap.to <= next,
+            "gaps are in the past, and don't overlap",
+            gap.from,
         );
     }
 }

@@ -33,6 +33,8 @@ use protocol::api_token::Secret;
 use client::unknown::json;
 use command::Command;
 pub use exit::{Error, Kind};
+pub use prompt::require_confirmation;
+pub use upload::found;
 
 /// A self-hosted render cluster for video proxies, subclips and review.
 #[derive(Debug, Parser)]

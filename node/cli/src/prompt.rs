@@ -21,6 +21,19 @@ pub(super) fn confirm(question: &str) -> bool {
     is_yes
 }
 
+/// Asks before a step that can't be undone. Without a terminal, it fails and suggests `--yes`.
+pub fn require_confirmation(question: &str) -> Result<(), Error> {
+    if is_interactive() && confirm(question) {
+        return Ok(());
+    }
+
+    let error = Error::new(
+        Kind::Usage,
+        "nothing was changed, because it wasn't confirmed",
+    );
+    Err(error.hint("add --yes to confirm it"))
+}
+
 /// Asks a yes-or-no question whose default is yes. Returns `None` for Escape or Ctrl-C.
 pub(super) fn offer(question: &str) -> Option<bool> {
     let terminal = Term::stderr();

@@ -244,6 +244,32 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    async fn an_empty_data_folder_creates_no_cluster_if_an_archive_has_an_owner() {
+        let dir = tempfile::tempdir().unwrap();
+        let archive = dir.path().join("nas");
+        let file = dir.path().join("cluster.toml");
+        let text = format!(
+            "[[archive]]\nname = \"nas\"\nurl = \"{}\"\n",
+            archive.display()
+        );
+        std::fs::create_dir_all(archive.join(".reelmesh")).unwrap();
+        std::fs::write(&file, text).unwrap();
+
+        let config = Config::load(Some(file.as_path())).unwrap();
+        let start = async |name: &str| {
+            let folder = DataFolder::open(&dir.path().join(name)).unwrap();
+            Box::pin(identify(&config, &config.nodes[0], &folder, None)).await
+        };
+        let cluster = start("disk").await.expect("a first start").cluster();
+        std::fs::write(archive.join(".reelmesh/cluster"), cluster.to_string()).unwrap();
+
+        let refused = start("mount-point").await.unwrap_err().to_string();
+        assert!(refused.contains("the archive \"nas\" is used"), "{refused}");
+        assert!(!dir.path().join("mount-point/tls").exists());
+        assert_eq!(start("disk").await.unwrap().cluster(), cluster);
+    }
+
+    #[tokio::test]
     async fn an_empty_data_folder_creates_no_cluster_if_its_origin_has_a_marker() {
         let dir = tempfile::tempdir().unwrap();
         let mut config = Config::load(None).unwrap();

@@ -4,6 +4,7 @@ mod backup;
 mod cluster;
 mod doctor;
 mod extract;
+mod found;
 mod machine;
 mod origin;
 mod pause;
@@ -76,6 +77,11 @@ pub(crate) enum Command {
     /// command again to resume, or to add the data folder of another node.
     #[command(after_help = examples!("extract /var/lib/reelmesh -o /mnt/raid/recovered"))]
     Extract(extract::Args),
+    /// List, import or delete the originals on this node that are not in the catalogue.
+    ///
+    /// A node sets them aside in its `found` folder, for example after a restore from a backup.
+    #[command(after_help = examples!("found", "found import --config cluster.toml --node node-1"))]
+    Found(found::Args),
     /// Check or clean up the origin (the bucket or folder that stores rendered files).
     #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
@@ -110,6 +116,7 @@ impl NodeCommands for Command {
             Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
             Self::Restore(args) => block_on(backup::restore(shared, args)),
             Self::Extract(args) => extract::run(shared, &args).map(|()| ExitCode::SUCCESS),
+            Self::Found(args) => block_on(found::run(shared, args)),
             Self::Origin(action) => block_on(origin::run(shared, action)),
             Self::Doctor(args) => {
                 let runtime = serve::runtime()?;

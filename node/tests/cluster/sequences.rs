@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::download_all::single_node;
 use super::{done, eventually, reelmesh};
 
-fn write_frame(folder: &Path, number: u32, grey: u8) {
+pub(super) fn write_frame(folder: &Path, number: u32, grey: u8) {
     fs::create_dir_all(folder).expect("created");
     let frame = image::RgbImage::from_pixel(64, 64, image::Rgb([grey; 3]));
     let path = folder.join(format!("sh010.{number}.png"));
@@ -17,7 +17,7 @@ fn write_frame(folder: &Path, number: u32, grey: u8) {
 
 /// Runs a command with `--json`, checks its exit code and returns its lines. `args` are separated by
 /// spaces, and `path` follows them.
-fn run(url: &str, code: i32, args: &str, path: Option<&Path>) -> Vec<Value> {
+pub(super) fn run(url: &str, code: i32, args: &str, path: Option<&Path>) -> Vec<Value> {
     let mut all = vec!["--json", "--server", url];
     all.extend(args.split(' '));
     all.extend(path.and_then(Path::to_str));

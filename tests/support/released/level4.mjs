@@ -165,7 +165,10 @@ function archivedPart({ admin, level4 }, notes) {
 
 /** Imports the archives in `work` into the new cluster of `node`, and compares its library with `snapshot`. */
 export async function checkImport(node, work, notes, snapshot) {
+  // A first start refuses archives that belong to a cluster.
+  node.command(["cluster", "init", "--config", node.config, "--node", node.name]);
   await node.start();
+  await node.formatLevel();
   // A cluster without users would put everything into one project.
   node.command(["users", "add", "ana", "--admin"]);
   const reader = new Reader(node.url, bearer(node.command(["tokens", "create", "--api", "--name=test"])));

@@ -9,6 +9,7 @@ use protocol::time::{Span, Timestamp};
 
 use crate::Catalog;
 use crate::access::users::Project;
+use crate::library::video::Video;
 use crate::outcome::Rejection;
 use crate::rejection::Reason;
 use crate::upload::offline::HELD_UNTIL;
@@ -56,6 +57,18 @@ impl Catalog {
     /// The end of a project's deletion lock. It may be in the past.
     pub fn end_of_lock(&self, project: &Project) -> Option<Timestamp> {
         Some(self.deadline(project.locked_at, project.locked_until?))
+    }
+
+    /// The videos that still have the lock of a project that they were moved from.
+    pub fn videos_with_own_lock(&self, now: Timestamp) -> impl Iterator<Item = &Video> {
+        self.moved
+            .values()
+            .filter(move |moved| {
+                moved
+                    .locked_until
+                    .is_some_and(|until| now < self.deadline(moved.locked_at, until))
+            })
+            .filter_map(|moved| self.original(moved.video))
     }
 
     /// The start that is stored with a lock that is set at `now`.

@@ -39,7 +39,12 @@ impl Catalog {
             return;
         };
 
-        let nodes: BTreeSet<NodeId> = self.voters_and_learners().map(|node| node.id).collect();
+        // Workers with a replica count too, or they would set their fetched sources aside.
+        let nodes: BTreeSet<NodeId> = self
+            .members()
+            .filter(|node| !node.no_replica)
+            .map(|node| node.id)
+            .collect();
         // A frame list is derived from other files, so nodes delete it without a record.
         if !self.level.records_deletions() || file.sequence.is_some() || nodes.is_empty() {
             return;

@@ -1,6 +1,7 @@
 //! Pure: documents, such as PDFs, which are in the library but are never probed or rendered.
 
 use protocol::id::VideoId;
+use protocol::transcript::name::is_speech_model;
 use protocol::upload::document::{is_card_document, is_document};
 
 use super::tags::Labels;
@@ -23,6 +24,10 @@ impl Video {
 impl Catalog {
     /// Whether `file` should be a document. On a card, its path decides instead of its name.
     pub(crate) fn qualifies_as_document(&self, file: &Video) -> bool {
+        if self.is_unused_model(file) {
+            return true;
+        }
+
         let has_other_role = file.probe.is_some()
             || file.sequence.is_some()
             || file.pack.is_some()
@@ -40,6 +45,16 @@ impl Catalog {
         file.is_stored_only
             && ((file.is_document() && has_labels)
                 || file.slots.iter().any(|slot| is_card_document(&slot.path)))
+    }
+
+    /// Whether `file` was uploaded like a speech model, but isn't the cluster's. No other list has it.
+    pub(crate) fn is_unused_model(&self, file: &Video) -> bool {
+        self.level().lists_unused_models()
+            && matches!(file.kind(), FileKind::Sidecar | FileKind::Document)
+            && is_speech_model(&file.filename)
+            && file.slots.is_empty()
+            && file.in_place.is_none()
+            && self.check_not_the_model(file.id).is_ok()
     }
 
     /// Makes a file a document if it qualifies, and removes its probe job and its failure.

@@ -315,8 +315,8 @@ impl Catalog {
             || !self.project(project).is_some_and(|one| one.is_sealed)
     }
 
-    /// Whether the original of `video` can become `blob`. That deletes the cluster's copies of the
-    /// previous original, which a deletion lock forbids.
+    /// Whether the original of `video` can become `blob`. That takes the cluster's copies of the
+    /// previous original from it, which a deletion lock forbids.
     fn can_switch(&self, context: &Context, video: &Video, blob: Option<BlobHash>) -> bool {
         let locked_until = self.locked_until(video);
         video.blob == blob

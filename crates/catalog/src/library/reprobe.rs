@@ -13,8 +13,9 @@ use crate::render::job::{Job, Kind, State};
 use crate::sequence::Sequence;
 
 impl Catalog {
-    /// Stores an in-place video, and queues a probe if its original now has different bytes.
-    pub(super) fn put_and_reprobe(&mut self, context: &mut Context, video: Video) {
+    /// Stores an in-place video. If its original now has different bytes, the previous ones go to
+    /// the trash, and a probe is queued.
+    pub(super) fn put_and_reprobe(&mut self, context: &mut Context, mut video: Video) {
         let id = video.id;
         let old = self.video(id);
         let is_edited = old.is_some_and(|old| !old.is_unread() && old.blob != video.blob);
@@ -22,7 +23,18 @@ impl Catalog {
         // An edit can move the frames within the file, and renders seek by this index.
         let probe = video.probe.as_deref();
         let has_index = probe.is_some_and(|probe| !probe.found.seeking.index.is_empty());
+
+        let replaced = old
+            .filter(|_| is_edited && self.level().trashes_replaced_originals())
+            .cloned();
+        if replaced.is_some() {
+            video.archival = None;
+        }
         self.put_video(context, video);
+        if let Some(replaced) = replaced {
+            self.trash_replaced(context, &replaced);
+        }
+
         if !needs_probe {
             return;
         }

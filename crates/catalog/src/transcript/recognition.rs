@@ -15,6 +15,7 @@ use protocol::transcript::speech;
 use crate::Catalog;
 use crate::context::Context;
 use crate::editing::stringout::timeline::hash;
+use crate::library::tags::Labels;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -206,10 +207,17 @@ impl Catalog {
     }
 
     fn set_speech_model(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
-        let file = self.video_or_refuse(id)?;
-        if !file.is_speech_model() || file.blob.is_none() {
+        let mut file = self.video_or_refuse(id)?;
+        if !(file.is_speech_model() || self.is_unused_model(&file)) || file.blob.is_none() {
             return Err(Reason::NotASpeechModel.into());
         }
+
+        if file.is_document() {
+            file.is_listed_as_document = false;
+            file.labels = Labels::default();
+            self.put_video(context, file);
+        }
+
         let previous = self.recognition.model.replace(id);
         if previous == Some(id) {
             return Ok(Reply::Already);

@@ -1,9 +1,11 @@
 //! In-place files whose metadata is edited, or that are archived.
 
 use catalog::Command;
+use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::command::AssignJob;
 use catalog::library::in_place::{FoundFile, HashedFile, InPlaceCommand};
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
+use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
 use protocol::format_level::FormatLevel;
@@ -17,7 +19,11 @@ struct Storage(World);
 
 impl Storage {
     fn new() -> Self {
-        let mut storage = Self(World::at_level(FormatLevel::THIRD));
+        Self::at_level(FormatLevel::THIRD)
+    }
+
+    fn at_level(level: FormatLevel) -> Self {
+        let mut storage = Self(World::at_level(level));
         storage.apply(commands::announce(node(1)));
         storage.change(commands::mount("san", NodeId(1)));
         storage
@@ -148,4 +154,34 @@ fn an_object_is_archived_until_it_is_read() {
     }];
     storage.change(InPlaceCommand::Hashed { files });
     assert!(!storage.video().is_archived());
+}
+
+#[test]
+fn the_clusters_copy_of_an_edited_file_goes_to_the_trash() {
+    let mut storage = Storage::at_level(FormatLevel::NEWEST);
+    storage.write(1, true);
+    storage.apply(Command::Cluster(ClusterCommand::AddCopy(AddCopy {
+        video: video_id(1),
+        blob: blob(1),
+        node: NodeId(1),
+    })));
+
+    storage.write(2, true);
+    let video = storage.0.catalog.trash().next().unwrap().video.id;
+    storage.apply(Command::Trash(TrashCommand::Restore { video }));
+
+    let restored = storage.0.catalog.video(video).unwrap();
+    assert_eq!(restored.blob, Some(blob(1)));
+    assert_eq!(restored.copies, [NodeId(1)]);
+    assert_eq!(storage.video().blob, Some(blob(2)));
+}
+
+#[test]
+fn an_edited_file_without_copies_leaves_a_tombstone() {
+    let mut storage = Storage::at_level(FormatLevel::NEWEST);
+    storage.write(1, true);
+    storage.write(2, true);
+
+    assert_eq!(storage.0.catalog.trash().count(), 0);
+    assert!(storage.0.catalog.tombstone(&blob(1)).is_some());
 }

@@ -382,3 +382,12 @@ proptest! {
         prop_assert_eq!(end, 2 * half);
     }
 }
+
+#[test]
+fn a_ggml_file_is_a_document_unless_it_is_the_model() {
+    let mut studio = Studio::new();
+    studio.upload(1, "stray.ggml");
+
+    let is_listed = |number| studio.0.catalog.listed_file(video_id(number)).is_some();
+    assert_eq!([1, MODEL].map(is_listed), [true, false]);
+}

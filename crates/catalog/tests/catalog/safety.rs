@@ -1,5 +1,6 @@
 //! Regression tests for data loss and excess access, at each format level that has the fix.
 
+mod deletions;
 mod trash;
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret, Scope};

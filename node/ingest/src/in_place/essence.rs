@@ -413,12 +413,30 @@ pub(super) mod tests {
         assert_eq!(hash(&[&mov(["", "onetwo"], 1)]), original);
         let without = atom("moov", &track("avc1", 8));
         assert_eq!(hash(&[&atom("mdat", b"onetwo"), &without]), original);
-        let moov = |offset| atom("moov", &[track("avc1", 0), track("tmcd", offset)].concat());
+        let moov = |offset: usize| {
+            atom(
+                "moov",
+                &[track("avc1", offset + 4), track("tmcd", offset)].concat(),
+            )
+        };
         let fast_start = moov(moov(0).len() + 8);
         assert_eq!(hash(&[&fast_start, &atom("mdat", b"TIMEonetwo")]), original);
         for frames in [["One", "two"], ["onE", "two"], ["one", "Two"]] {
             assert_ne!(hash(&[&mov(frames, 90_000)]), original, "{frames:?}");
         }
+    }
+
+    #[test]
+    fn a_box_that_is_inserted_without_updating_the_chunk_offsets_is_no_metadata_edit() {
+        let mdat = atom("mdat", b"frames");
+        let tags = atom("free", b"tags");
+        let moov = |offset| atom("moov", &track("avc1", offset));
+
+        assert_eq!(
+            hash(&[&tags, &mdat, &moov(8 + tags.len())]),
+            hash(&[&mdat, &moov(8)])
+        );
+        assert_eq!(essence(&[tags, mdat, moov(8)].concat()), None);
     }
 
     #[test]

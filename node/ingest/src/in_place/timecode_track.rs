@@ -21,6 +21,9 @@ type Atom = ([u8; 4], Range<u64>);
 
 /// Returns the description of each timecode track and the first sample of its chunks, sorted by
 /// offset. Other formats and damaged indexes have none.
+///
+/// If a track starts before the media data, a tool has moved that without updating the index. The
+/// whole file is then returned, so that it gets no essence hash and can't pass for a metadata edit.
 pub(super) fn ranges(
     file: &mut (impl Read + Seek),
     size_bytes: u64,
@@ -29,6 +32,8 @@ pub(super) fn ranges(
     let Some(moov) = find(file, 0..size_bytes, &[b"moov"])? else {
         return Ok(ranges);
     };
+    let media_start = find(file, 0..size_bytes, &[b"mdat"])?.map_or(0, |media| media.start);
+
     for (kind, track) in children(file, moov)? {
         if &kind != b"trak" {
             continue;
@@ -39,9 +44,14 @@ pub(super) fn ranges(
         let tables = children(file, table)?;
         if has_timecode_samples(file, &tables)? {
             ranges.push(track);
-            for offset in chunk_offsets(file, &tables)? {
+            for offset in chunk_offsets(file, &tables, CHUNKS_MAX)? {
                 ranges.push(offset..offset.saturating_add(SAMPLE_BYTES));
             }
+        } else if chunk_offsets(file, &tables, 1)?
+            .iter()
+            .any(|first| *first < media_start)
+        {
+            ranges.push(0..size_bytes);
         }
     }
     ranges.sort_unstable_by_key(|range| range.start);
@@ -58,14 +68,18 @@ fn has_timecode_samples(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::R
     }
 }
 
-fn chunk_offsets(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::Result<Vec<u64>> {
+fn chunk_offsets(
+    file: &mut (impl Read + Seek),
+    tables: &[Atom],
+    limit: u64,
+) -> io::Result<Vec<u64>> {
     let mut tables = tables.iter();
     let Some((kind, table)) = tables.find(|(kind, _)| matches!(kind, b"stco" | b"co64")) else {
         return Ok(Vec::new());
     };
     let width = if kind == b"co64" { 8 } else { 4 };
     let count = (table.end - table.start).saturating_sub(8) / width;
-    let offsets = (0..count.min(CHUNKS_MAX)).map(|index| {
+    let offsets = (0..count.min(limit)).map(|index| {
         let at = table.start + 8 + index * width;
         Ok(match width {
             8 => u64::from_be_bytes(read_array(file, at)?),

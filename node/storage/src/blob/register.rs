@@ -93,7 +93,6 @@ async fn register_once(
         return false;
     }
     let (replica, listed) = (catalog.clone(), store.clone());
-    // Merged packs come first, because the sweep soon moves them aside.
     let list = move || recover_packs(&replica, &listed).and_then(|()| listed.list());
     let held = match try_blocking(list).await {
         Ok(Ok(held)) => held,

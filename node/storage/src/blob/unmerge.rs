@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::Path;
 
 use catalog::Catalog;
 use catalog::placement::Source;
@@ -18,7 +19,9 @@ use protocol::sequence::pack::padding;
 use tracing::{info, warn};
 
 use super::file_hash::hash_file;
+use super::labels::Entry;
 use super::{Error, Store, partial};
+use crate::gate::found;
 
 #[derive(Debug, Clone, Copy)]
 struct Pack {
@@ -26,7 +29,8 @@ struct Pack {
     size_bytes: u64,
 }
 
-/// Adds the lost packs to `store` that are part of a merged pack in it. Blocks on the disk.
+/// Adds the lost packs to `store` that are part of a merged pack, also of one that was set
+/// aside. Blocks on the disk.
 ///
 /// # Errors
 /// The store can't be listed. A merged pack that fails is logged and skipped.
@@ -37,18 +41,34 @@ pub fn recover_packs(catalog: &Handle, store: &Store) -> Result<(), Error> {
     if sequences.is_empty() {
         return Ok(());
     }
-    for merged in store.list()? {
-        if catalog.read(|all| all.originals_of_blob(&merged).next().is_some()) {
-            continue;
-        }
-        let entries = store.label(&merged).unwrap_or_default().files;
+
+    let recover = |merged: &Path, entries: Vec<Entry>| {
         let parts = entries.into_iter().filter_map(|entry| entry.sequence);
-        for part in parts.filter(|it| it.pack.is_some() && sequences.contains(&it.id)) {
+        for part in parts.filter(|part| part.pack.is_some() && sequences.contains(&part.id)) {
             let packs = catalog.read(|all| packs_of(all, part.id));
-            if let Err(error) = split(store, &merged, &packs) {
-                warn!(blob = %merged, %error, "cannot recover packs of frames from a merged pack");
+            if let Err(error) = split(store, merged, &packs) {
+                warn!(path = %merged.display(), %error, "cannot recover packs of frames from a merged pack");
             }
         }
+    };
+
+    for hash in store.list()? {
+        if catalog.read(|all| all.originals_of_blob(&hash).next().is_none()) {
+            recover(
+                &store.path(&hash),
+                store.label(&hash).unwrap_or_default().files,
+            );
+        }
+    }
+
+    // These come second, so that a pack that the sweep moves meanwhile isn't missed.
+    match found::list(store.root()) {
+        Ok(originals) => {
+            for original in originals {
+                recover(&original.path(), original.uses);
+            }
+        }
+        Err(error) => warn!(%error, "cannot list the originals that were set aside"),
     }
     Ok(())
 }
@@ -80,8 +100,8 @@ fn packs_of(catalog: &Catalog, sequence: VideoId) -> Vec<Pack> {
 }
 
 /// Stores those of `packs` that `merged` contains and the store lacks.
-fn split(store: &Store, merged: &BlobHash, packs: &[Pack]) -> io::Result<()> {
-    let mut file = File::open(store.path(merged))?;
+fn split(store: &Store, merged: &Path, packs: &[Pack]) -> io::Result<()> {
+    let mut file = File::open(merged)?;
     let total_bytes = file.metadata()?.len();
     for first in first_packs(&file, total_bytes, packs)? {
         let mut offset = 0;

@@ -9,8 +9,8 @@ use std::time::{Duration, SystemTime};
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 
-use super::Permit;
 use super::status::LocalStatus;
+use super::{Permit, found};
 use crate::blob::frame_lists::is_frame_list;
 use crate::blob::{Error, Store};
 
@@ -79,9 +79,9 @@ pub(super) fn sweep_among(
                 LocalStatus::Keep | LocalStatus::Remove => false,
             };
             if may_be_needed {
-                match store.put_aside(&hash, &unknown_originals.folder, Permit(())) {
+                match found::set_aside(store, &hash, &unknown_originals.folder) {
                     Ok(path) => {
-                        warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
+                        warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; see `reelmesh found`");
                     }
                     // It stays where it is, and must not keep the others from being deleted.
                     Err(error) => warn!(%error, "cannot move an unknown original aside"),

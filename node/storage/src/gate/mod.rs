@@ -5,6 +5,7 @@
 //! The stores delete only with a [`Permit`], which no other module can create.
 
 pub(crate) mod archive;
+pub mod found;
 mod gc;
 pub mod leader;
 pub(crate) mod revision;

@@ -328,6 +328,7 @@ await steps.run("a subclip restores a cold original by itself", [frozen], async 
 await steps.run("permanent deletion reaches the folder", [inFolder], async () => {
   const file = join(nas, await archivedPath(INTERVIEW, "nas"));
   await execute("rm", "--permanently", ids[INTERVIEW]);
+  await execute("deletions", "purge", "--yes");
   await until(`${file} is deleted`, () => !existsSync(file));
 });
 
@@ -353,6 +354,7 @@ const resumed = await steps.run("archiving and `--wait` continue after kill -9",
 
 await steps.run("permanent deletion reaches the bucket", [resumed], async () => {
   await execute("rm", "--permanently", ids[INTERRUPTED]);
+  await execute("deletions", "purge", "--yes");
   await untilPasses(async () => {
     const { stdout } = await store.rclone("lsf", "--recursive", "--files-only", "store:archive/studio");
     assert.ok(!stdout.includes(INTERRUPTED) && stdout.includes(LARGE), stdout);

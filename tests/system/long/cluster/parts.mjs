@@ -47,7 +47,7 @@ const sizeBytes = statSync(film).size;
 const fetched = (node) => {
   const files = readdirSync(join(node.data, "blobs"), { recursive: true, withFileTypes: true });
   const sizes = files.map((file) => {
-    if (!file.isFile()) return 0;
+    if (!file.isFile() || file.name === "revision.json") return 0;
     try {
       return statSync(join(file.parentPath, file.name)).blocks * 512;
     } catch {

@@ -112,13 +112,20 @@ impl Catalog {
 
     /// The string-outs in the trash that are due for permanent deletion.
     pub fn expired_stringouts(&self, now: Timestamp) -> Vec<StringoutId> {
-        let is_due = |it: &&Stringout| {
-            it.trashed
-                .is_some_and(|trashed| self.is_over(trashed.deleted_at, trashed.kept_until, now))
-                && !self.are_deletions_held()
-                && self.check_project_lock(it.project, now).is_ok()
-        };
-        self.stringouts().filter(is_due).map(|it| it.id).collect()
+        self.stringouts()
+            .filter(|stringout| {
+                !self.are_deletions_held() && self.has_stringout_expired(stringout, now)
+            })
+            .map(|stringout| stringout.id)
+            .collect()
+    }
+
+    /// Whether its trash period and its project's lock are over, whether or not deletions are held.
+    pub fn has_stringout_expired(&self, stringout: &Stringout, now: Timestamp) -> bool {
+        stringout
+            .trashed
+            .is_some_and(|trashed| self.is_over(trashed.deleted_at, trashed.kept_until, now))
+            && self.check_project_lock(stringout.project, now).is_ok()
     }
 
     pub(crate) fn change_stringouts(

@@ -9,6 +9,7 @@ mod item;
 mod parts;
 mod protected;
 mod purge;
+mod replaced;
 mod subclip;
 mod thread;
 

@@ -12,6 +12,7 @@ use catalog::snapshot::Record;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use protocol::time::Timestamp;
 use testkit::world::{at_ms, bin_id, blob, clip_id, comment_id, marker_id, video_id};
 
 use super::project_id;
@@ -85,6 +86,7 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
     let moved = Moved {
         video: video_id(3),
         locked_until: Some(at_ms(4)),
+        locked_at: Timestamp::default(),
         bins: [bin_id(1)].into(),
     };
     let entry = Entry {

@@ -22,8 +22,9 @@ pub(crate) use studio::{Proposer, Studio, actor};
 const STEPS: usize = 400;
 
 /// The kinds of command that take effect only in a state that the model doesn't reach.
-const NEVER_ACCEPTED: [&str; 7] = [
+const NEVER_ACCEPTED: [&str; 8] = [
     "clip_metadata",
+    "deletion_release",
     "delivery_reject_pieces",
     "delivery_render_all_renditions",
     "delivery_retry_join",
@@ -115,6 +116,11 @@ fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
         report.broken,
         report.reached
     );
+}
+
+#[test]
+fn level_4_breaks_no_rule() {
+    assert_lacks_only(FormatLevel::FOURTH, &[]);
 }
 
 /// The rules that need the records of format level 4.

@@ -19,13 +19,14 @@ use catalog::notify::alert::AlertCommand;
 use catalog::render::job::Phase;
 use catalog::render::scheduler::{View, space};
 use coordinator::raft::scheduling::date;
-use node_base::runtime::now;
+use node_base::runtime::{blocking, now};
+use node_storage::gate;
 use node_telemetry::{metrics, readings};
 use protocol::cluster::alert::{Alert, Condition};
 use protocol::http::Page;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-use tracing::warn;
+use tracing::{debug, warn};
 
 use super::{health, node};
 use crate::server::extract::Json;
@@ -44,6 +45,8 @@ pub(crate) struct Monitor {
     tracker: Tracker,
     /// The conditions that `/metrics` has.
     exported: Vec<Condition>,
+    /// The number of files in this node's `found` folders.
+    found_files: usize,
 }
 
 /// The result of a check.
@@ -76,7 +79,23 @@ pub async fn run(api: Api, own: watch::Sender<Vec<Condition>>, shutdown: Cancell
             tokio::time::sleep(CHECK_EVERY).await;
         }
     };
-    shutdown.run_until_cancelled(work).await;
+    let both = async { tokio::join!(work, count_found_files(&api)) };
+    shutdown.run_until_cancelled(both).await;
+}
+
+/// Runs beside the checks, so that a slow disk doesn't delay them. Never returns.
+async fn count_found_files(api: &Api) {
+    loop {
+        let blobs = api.blobs.clone();
+        match blocking(move || gate::found::count(blobs.root())).await {
+            Ok(files) => {
+                let monitor = api.transient.alerts.lock();
+                monitor.unwrap_or_else(PoisonError::into_inner).found_files = files;
+            }
+            Err(error) => debug!(%error, "cannot count the originals that were set aside"),
+        }
+        tokio::time::sleep(CHECK_EVERY).await;
+    }
 }
 
 async fn record(api: &Api, changes: Vec<AlertCommand>) {
@@ -97,7 +116,7 @@ fn check(api: &Api) -> Outcome {
         .unwrap_or_else(PoisonError::into_inner);
     let (live, me, due_now) = (api.live.snapshot(), api.catalog.node(), api.catalog.now());
     let nodes = node::matching(api, |_, _| true);
-    let mut own = own_conditions(api, &live, &mut monitor.history);
+    let mut own = own_conditions(api, &live, &mut monitor);
     // Every node counts the failed jobs of the whole cluster.
     let mut found = Found(
         own.extract_if(.., |it| it.name == "ReelmeshJobsFail")
@@ -145,7 +164,7 @@ fn check(api: &Api) -> Outcome {
 }
 
 /// The conditions that only this node can check, without their subject.
-fn own_conditions(api: &Api, live: &LiveStats, history: &mut History) -> Vec<Condition> {
+fn own_conditions(api: &Api, live: &LiveStats, monitor: &mut Monitor) -> Vec<Condition> {
     let mut found = Found::default();
     let report = live.vitals.get(&api.catalog.node());
     found.add("ReelmeshNotReady", "", !health::reasons(api).is_empty());
@@ -160,6 +179,7 @@ fn own_conditions(api: &Api, live: &LiveStats, history: &mut History) -> Vec<Con
     }
     let damaged = api.blobs.damaged().borrow().len();
     found.add("ReelmeshOriginalDamaged", "", damaged as u64);
+    found.add("ReelmeshOriginalsFound", "", monitor.found_files as u64);
     // Old failures would look new while the node catches up.
     if api.catalog.has_caught_up() {
         let sample = Sample {
@@ -171,7 +191,7 @@ fn own_conditions(api: &Api, live: &LiveStats, history: &mut History) -> Vec<Con
                 it.disk_total_bytes.saturating_sub(it.disk_reserve_bytes)
             }),
         };
-        history.check(&mut found, sample);
+        monitor.history.check(&mut found, sample);
     }
     found.0
 }

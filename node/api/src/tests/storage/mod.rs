@@ -1,6 +1,7 @@
 //! Tests of archives, storage policies, verification and the storage report.
 
 mod alerts;
+mod deletions;
 mod originals;
 pub(super) mod policies;
 mod usage;

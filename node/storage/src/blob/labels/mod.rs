@@ -39,6 +39,9 @@ pub struct Entry {
     pub sequence: Option<SequencePart>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_in_trash: bool,
+    /// Whether the project is restricted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_restricted: bool,
 }
 
 /// The image sequence that a pack or a frame list belongs to.
@@ -67,7 +70,7 @@ impl Label {
     }
 
     /// Reads the label of the original at `blob`. It is empty if its file is missing or invalid.
-    pub(super) fn read(blob: &Path) -> io::Result<Self> {
+    pub(crate) fn read(blob: &Path) -> io::Result<Self> {
         match fs::read(Self::path(blob)) {
             Ok(text) => Ok(serde_json::from_slice(&text).unwrap_or_default()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
@@ -155,6 +158,9 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             cluster,
             sequence: sequence_part(catalog, video),
             is_in_trash: catalog.trashed(video.id).is_some(),
+            is_restricted: catalog
+                .project(video.project)
+                .is_some_and(|project| project.is_sealed),
         };
         if video.slots.is_empty() {
             entries.push(entry(None));

@@ -86,7 +86,7 @@ pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
 
 /// Durably adds the original at `blob` to `root` under each of its names, or under its hash if it
 /// has no label. Returns at least one path.
-pub(in crate::blob) fn add(
+pub(crate) fn add(
     blob: &Path,
     hash: &BlobHash,
     root: &Path,

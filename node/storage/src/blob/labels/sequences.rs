@@ -207,6 +207,7 @@ mod tests {
                 pack,
             }),
             is_in_trash: false,
+            is_restricted: false,
         };
         let label = Label { files: vec![entry] };
         store.write_label(&hash, &label).unwrap();

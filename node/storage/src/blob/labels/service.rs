@@ -106,7 +106,7 @@ pub(super) struct Labeller {
     /// The originals that the current scan has not reached yet.
     unscanned: Vec<BlobHash>,
     needs_scan: bool,
-    /// Fingerprint of the project names.
+    /// Fingerprint of the projects' names and restrictions.
     projects: u64,
     /// Fingerprints of each original's hash and of the entries on disk. With them, only the first
     /// scan reads the label files.
@@ -201,7 +201,9 @@ impl Labeller {
 
 fn project_names(catalog: &Catalog) -> u64 {
     let projects = catalog.projects();
-    let names: Vec<_> = projects.map(|one| (one.id, &one.name)).collect();
+    let names: Vec<_> = projects
+        .map(|project| (project.id, &project.name, project.is_sealed))
+        .collect();
     fingerprint(&names)
 }
 

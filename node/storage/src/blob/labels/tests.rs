@@ -101,6 +101,7 @@ fn labelled(
         cluster: OLD,
         sequence: None,
         is_in_trash: false,
+        is_restricted: false,
     };
     let label = Label { files: vec![entry] };
     store.write_label(&hash, &label).unwrap();

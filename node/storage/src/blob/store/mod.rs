@@ -35,7 +35,6 @@ use super::file_hash::FileHasher;
 use super::frame_lists::FrameLists;
 use super::in_place::InPlace;
 use super::labels::Label;
-use super::labels::named_folder::{self, Method};
 use crate::archive::Archives;
 use crate::gate::Permit;
 use crate::mount::Mount;
@@ -218,11 +217,16 @@ impl Store {
             && matches!(Label::path(&self.path(hash)).try_exists(), Ok(false))
     }
 
-    /// Whether a video has used the blob, and it hasn't been added again since. Packs don't count,
-    /// because [`super::unmerge`] may be about to recover other packs from them.
+    /// Whether a video has used the blob, and it hasn't been added again since. Frame lists don't
+    /// count, because a job may be about to open a replaced one.
     pub(crate) fn is_labelled_and_idle(&self, hash: &BlobHash) -> bool {
         let label = self.label(hash).unwrap_or_default();
-        !self.unlabelled().contains(hash) && label.files.iter().any(|file| file.sequence.is_none())
+        !self.unlabelled().contains(hash)
+            && label.files.iter().any(|file| {
+                file.sequence
+                    .as_ref()
+                    .is_none_or(|part| part.pack.is_some())
+            })
     }
 
     fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
@@ -494,23 +498,6 @@ impl Store {
         // Updates the inode change time, which the garbage collector uses.
         fs::set_permissions(&path, Permissions::from_mode(0o444))
             .map_err(Error::io("cannot update the timestamp of", &path))
-    }
-
-    /// Moves the blob into `folder` under the names in its label, and returns the first new path.
-    ///
-    /// # Errors
-    /// The blob does not exist, or the disk fails.
-    pub(crate) fn put_aside(
-        &self,
-        hash: &BlobHash,
-        folder: &Path,
-        permit: Permit,
-    ) -> Result<PathBuf, Error> {
-        let from = self.path(hash);
-        let added = named_folder::add(&from, hash, folder, Method::Link);
-        let mut paths = added.map_err(Error::io("cannot move", &from))?;
-        self.remove(hash, permit)?;
-        Ok(paths.swap_remove(0))
     }
 
     /// Lists every blob in order of hash. Files whose name is not a hash are ignored.

@@ -39,6 +39,7 @@ pub(super) enum Broken {
     PurgedEarly,
     PurgedUnderLock,
     DeletedWithoutEntry,
+    DeletedWithoutTombstone,
     OriginalWithoutProject,
     FreedWithoutArchives,
     // A request takes effect completely and once, or not at all.
@@ -113,6 +114,7 @@ impl Step<'_> {
             if !matches!(self.command, Some(Command::Transaction(_))) {
                 self.check_guest(&mut rules);
                 self.check_trash(&mut rules);
+                self.check_tombstones(&mut rules);
                 self.check_archives(&mut rules);
                 self.check_access(&mut rules);
             }

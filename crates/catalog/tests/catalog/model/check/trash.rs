@@ -88,6 +88,24 @@ impl Step<'_> {
         rules.push((has_projects, Broken::OriginalWithoutProject));
     }
 
+    /// Nodes would set an original aside if the catalogue forgot it without a tombstone.
+    pub(super) fn check_tombstones(&self, rules: &mut Rules) {
+        if !self.before.level().records_deletions() {
+            return;
+        }
+
+        let are_recorded = self
+            .before
+            .originals_after(None)
+            .filter(|file| file.sequence.is_none() && !file.is_unread())
+            .filter_map(|file| file.blob)
+            .all(|hash| {
+                self.after.tombstone(&hash).is_some()
+                    || self.after.originals_of_blob(&hash).next().is_some()
+            });
+        rules.push((are_recorded, Broken::DeletedWithoutTombstone));
+    }
+
     /// Whether an item that has left the inventory still exists in another form.
     fn is_still_there(&self, key: &Key<'_>, old: &Item) -> bool {
         if let Key::Media(id) = *key {

@@ -4,6 +4,7 @@
 
 mod accounts;
 mod archive;
+mod deletions;
 mod library;
 mod nodes;
 mod policies;
@@ -165,6 +166,7 @@ impl<'a> Generator<'a> {
             Command::Archive(it) => self.archive(it)?,
             Command::Card(it) => self.card(it)?,
             Command::Cluster(it) => self.cluster(it)?,
+            Command::Deletion(it) => self.deletion(it)?,
             Command::Delivery(it) => self.delivery(it)?,
             Command::Ingest(it) => self.ingest(it)?,
             Command::InPlace(it) => self.in_place(it)?,

@@ -7,6 +7,7 @@ use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::JobResult;
+use catalog::deletion::DeletionCommand;
 use catalog::editing::audio_sync::AudioSyncCommand;
 use catalog::editing::proxy_rule::RuleCommand;
 use catalog::editing::stringout::StringoutCommand;
@@ -62,6 +63,14 @@ impl Source {
             | Command::ClipMetadata(_)
             | Command::Policy(PolicyCommand::Apply(..) | PolicyCommand::Used(_))
             | Command::RecordUsage(_)
+            | Command::Deletion(
+                DeletionCommand::Tick
+                | DeletionCommand::ConfirmGap(_)
+                | DeletionCommand::Hold(_)
+                | DeletionCommand::Confirm(..)
+                | DeletionCommand::Announced(..)
+                | DeletionCommand::Release,
+            )
             | Command::InPlace(_)
             | Command::RaiseLevel(_)
             | Command::AuditCommand(AuditCommand::Archived { .. })

@@ -6,6 +6,7 @@ use catalog::transcript::{Change, TranscriptCommand};
 use catalog::upload::OpenUpload;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
+use protocol::transcript::name::is_speech_model;
 use protocol::transcript::{Correction, TranscriptId};
 
 use super::Generator;
@@ -46,7 +47,8 @@ impl Generator<'_> {
                     .id;
             }
             RecognitionCommand::SetModel { file } => {
-                let found = self.file(|it| it.is_speech_model() && it.blob.is_some());
+                let found =
+                    self.file(|file| is_speech_model(&file.filename) && file.blob.is_some());
                 let Some(found) = found.filter(|_| !self.rng.one_in(4)) else {
                     return Some(self.upload_of("ggml"));
                 };

@@ -1,0 +1,291 @@
+//! The `found` folders, which hold the originals that the catalogue doesn't know.
+//!
+//! They are plain files under their own names, and administrators can move or delete them. A record
+//! keeps the label of each, so that an import knows its project, card and sequence.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use protocol::id::BlobHash;
+use serde::{Deserialize, Serialize};
+
+use super::Permit;
+use crate::blob::Store;
+use crate::blob::labels::named_folder::{self, Method};
+use crate::blob::labels::{Entry, Label};
+
+/// The subfolder with the records. The names of originals never start with a dot.
+const RECORDS: &str = ".labels";
+
+/// The folder inside `blobs`, for a store on a disk of its own. It is nested, because a hash
+/// directly in a subfolder of `blobs` would be listed as a stored original.
+const INSIDE_STORE: &str = "unknown/found";
+
+/// An original that was set aside.
+#[derive(Debug, Clone)]
+pub struct Original {
+    /// The `found` folder.
+    root: PathBuf,
+    /// Its names within `root`; never empty.
+    names: Vec<PathBuf>,
+    pub size_bytes: u64,
+    /// `None` if an earlier release set it aside.
+    pub hash: Option<BlobHash>,
+    /// The entries of its label.
+    pub uses: Vec<Entry>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Record {
+    hash: BlobHash,
+    names: Vec<PathBuf>,
+    files: Vec<Entry>,
+}
+
+impl Original {
+    /// Its path within the `found` folder.
+    pub fn name(&self) -> &Path {
+        &self.names[0]
+    }
+
+    pub fn path(&self) -> PathBuf {
+        self.root.join(self.name())
+    }
+
+    /// Reads the file under each of its names, and returns its hash. Blocks on the disk.
+    ///
+    /// # Errors
+    /// It can't be read, or has changed since it was stored.
+    pub fn verify(&self) -> io::Result<BlobHash> {
+        let Some(hash) = self.hash else {
+            return hash_of(&self.path());
+        };
+
+        for name in &self.names {
+            if hash_of(&self.root.join(name))? != hash {
+                let problem = "it is damaged: it does not match its hash";
+                return Err(io::Error::new(ErrorKind::InvalidData, problem));
+            }
+        }
+        Ok(hash)
+    }
+
+    /// Deletes the file, because an administrator has imported or purged it.
+    pub fn remove(&self) -> io::Result<()> {
+        for name in &self.names {
+            fs::remove_file(self.root.join(name))?;
+
+            for folder in name
+                .ancestors()
+                .skip(1)
+                .filter(|folder| *folder != Path::new(""))
+            {
+                // This fails while the folder has other files.
+                drop(fs::remove_dir(self.root.join(folder)));
+            }
+        }
+
+        self.hash.map_or(Ok(()), |hash| {
+            fs::remove_file(record_path(&self.root, &hash))
+        })
+    }
+}
+
+/// The number of files that were set aside from the store at `blobs`. Blocks on the disk.
+pub fn count(blobs: &Path) -> io::Result<usize> {
+    roots(blobs)
+        .iter()
+        .map(|root| files_in(root).map(|files| files.len()))
+        .sum()
+}
+
+/// Lists the originals that were set aside from the store at `blobs`. Blocks on the disk.
+pub fn list(blobs: &Path) -> io::Result<Vec<Original>> {
+    let mut originals = Vec::new();
+
+    for root in roots(blobs) {
+        let mut files = files_in(&root)?;
+        let mut add = |names: Vec<PathBuf>, hash, uses| -> io::Result<()> {
+            originals.push(Original {
+                size_bytes: root.join(&names[0]).metadata()?.len(),
+                root: root.clone(),
+                names,
+                hash,
+                uses,
+            });
+            Ok(())
+        };
+
+        for mut record in records_in(&root)? {
+            record.names.retain(|name| files.remove(name));
+            if !record.names.is_empty() {
+                add(record.names, Some(record.hash), record.files)?;
+            }
+        }
+        for name in files {
+            add(vec![name], None, Vec::new())?;
+        }
+    }
+
+    originals.sort_by_cached_key(Original::path);
+    Ok(originals)
+}
+
+/// Moves an original out of the store, and returns its new path. It goes to `folder`, unless that
+/// is on another disk, which may be too small for it.
+pub(super) fn set_aside(store: &Store, hash: &BlobHash, folder: &Path) -> io::Result<PathBuf> {
+    let blob = store.path(hash);
+    let root = if is_on_other_disk(&blob, folder) {
+        store.root().join(INSIDE_STORE)
+    } else {
+        folder.to_owned()
+    };
+
+    let mut paths = named_folder::add(&blob, hash, &root, Method::Link)?;
+    let names = paths
+        .iter()
+        .filter_map(|path| path.strip_prefix(&root).ok());
+    let record = Record {
+        hash: *hash,
+        names: names.map(Path::to_owned).collect(),
+        files: Label::read(&blob)?.files,
+    };
+    durable::create_dir_all(&root.join(RECORDS), 0o777)?;
+    durable::replace(
+        &record_path(&root, hash),
+        &serde_json::to_vec(&record)?,
+        0o666,
+    )?;
+
+    store.remove(hash, Permit(())).map_err(io::Error::other)?;
+    Ok(paths.swap_remove(0))
+}
+
+/// Tries a hard link, because device numbers don't tell two mounts of one disk apart.
+fn is_on_other_disk(blob: &Path, folder: &Path) -> bool {
+    let link = folder.join(".link");
+    // It exists only after a crash.
+    drop(fs::remove_file(&link));
+
+    durable::create_dir_all(folder, 0o777)
+        .and_then(|()| fs::hard_link(blob, &link))
+        .and_then(|()| fs::remove_file(&link))
+        .is_err_and(|error| error.kind() == ErrorKind::CrossesDevices)
+}
+
+fn roots(blobs: &Path) -> [PathBuf; 2] {
+    [blobs.with_file_name("found"), blobs.join(INSIDE_STORE)]
+}
+
+fn record_path(root: &Path, hash: &BlobHash) -> PathBuf {
+    root.join(RECORDS).join(format!("{hash}.json"))
+}
+
+/// Newest first, because the name of a file that was removed by hand can be used again.
+fn records_in(root: &Path) -> io::Result<Vec<Record>> {
+    let folder = root.join(RECORDS);
+    let mut records = Vec::new();
+
+    for name in files_in(&folder)? {
+        let path = folder.join(name);
+        // The file of a damaged or unfinished record is listed without its label.
+        if let Ok(record) = serde_json::from_slice::<Record>(&fs::read(&path)?)
+            && path == record_path(root, &record.hash)
+        {
+            records.push((path.metadata()?.modified()?, record));
+        }
+    }
+
+    records.sort_by_key(|(written_at, _)| *written_at);
+    Ok(records
+        .into_iter()
+        .rev()
+        .map(|(_, record)| record)
+        .collect())
+}
+
+/// The relative paths of the files below `root`, without hidden files and symbolic links.
+fn files_in(root: &Path) -> io::Result<BTreeSet<PathBuf>> {
+    let mut files = BTreeSet::new();
+    let mut folders = vec![PathBuf::new()];
+
+    while let Some(folder) = folders.pop() {
+        let entries = match fs::read_dir(root.join(&folder)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            entries => entries?,
+        };
+
+        for entry in entries {
+            let entry = entry?;
+            let name = entry.file_name();
+            if name.as_encoded_bytes().starts_with(b".") {
+                continue;
+            }
+
+            let kind = entry.file_type()?;
+            if kind.is_dir() {
+                folders.push(folder.join(name));
+            } else if kind.is_file() {
+                files.insert(folder.join(name));
+            }
+        }
+    }
+
+    Ok(files)
+}
+
+fn hash_of(path: &Path) -> io::Result<BlobHash> {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update_reader(fs::File::open(path)?)?;
+    Ok(hasher.finalize().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn store_with_file(dir: &Path) -> (Store, BlobHash) {
+        let store = Store::open(dir.join("blobs")).unwrap();
+        let hash = BlobHash::of(b"footage");
+        store.add_all(&[(hash, b"footage".as_slice())]).unwrap();
+        (store, hash)
+    }
+
+    #[test]
+    fn files_are_listed_with_and_without_a_record_until_they_are_removed() {
+        let dir = tempfile::tempdir().unwrap();
+        let (store, hash) = store_with_file(dir.path());
+        let folder = dir.path().join("found");
+        let path = set_aside(&store, &hash, &folder).unwrap();
+        fs::create_dir(folder.join("zoo")).unwrap();
+        fs::write(folder.join("zoo/old.mov"), b"old").unwrap();
+
+        let originals = list(store.root()).unwrap();
+        assert_eq!(count(store.root()).unwrap(), 2);
+        assert_eq!(originals[0].verify().unwrap(), hash);
+        assert_eq!(originals[1].verify().unwrap(), BlobHash::of(b"old"));
+
+        fs::remove_file(&path).unwrap();
+        fs::write(&path, b"damaged").unwrap();
+        originals[0].verify().unwrap_err();
+
+        for original in originals {
+            original.remove().unwrap();
+        }
+        assert_eq!(count(store.root()).unwrap(), 0);
+        assert!(!folder.join("zoo").exists());
+    }
+
+    #[test]
+    fn a_file_that_stays_on_the_disk_of_the_store_is_not_a_stored_original() {
+        let dir = tempfile::tempdir().unwrap();
+        let (store, hash) = store_with_file(dir.path());
+
+        set_aside(&store, &hash, &store.root().join(INSIDE_STORE)).unwrap();
+
+        assert!(store.list().unwrap().is_empty());
+        assert_eq!(list(store.root()).unwrap()[0].hash, Some(hash));
+    }
+}
