@@ -1,22 +1,26 @@
 //! Pure: the commands for archives, and the handlers of users' requests.
 
 use protocol::Record;
-use protocol::id::{CardId, JobId, NodeId, ProjectId, VideoId};
+use protocol::id::{CardId, JobId, ProjectId, VideoId};
 
 use super::import::ImportFiles;
 use super::index::ArchiveIndex;
-use super::{Archival, Archive, ArchiveCopy, Details, FolderId, Local, Report};
+use super::{
+    Archival, Archive, ArchiveCopy, Configured, Drain, FolderId, Local, Mount, Removal, Report,
+    Urgency,
+};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
-use crate::outcome::{Effect, Rejection, Reply};
+use crate::outcome::{Rejection, Reply};
+use crate::placement::Source;
 use crate::rejection::Reason;
 
 /// Maximum number of files in one command.
 pub const FILES_AT_ONCE: usize = 500;
-const ARCHIVES_MAX: usize = 1_000;
-const NAME_MAX_CHARS: usize = 200;
+pub(super) const ARCHIVES_MAX: usize = 1_000;
+pub(super) const NAME_MAX_CHARS: usize = 200;
 
 /// Changes to archives and to the copies in them. Append only.
 ///
@@ -45,15 +49,18 @@ pub enum ArchiveCommand {
     Unpark(Vec<JobId>) = 9,
     /// Adds files that an index in the archive lists to the library.
     Import(Box<ImportFiles>) = 10,
-}
-
-/// Reports whether a node can access an archive.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Mount {
-    pub archive: String,
-    pub node: NodeId,
-    /// `None` if it can't.
-    pub details: Option<Details>,
+    /// Like `Verify`, but downloads nothing from buckets, and skips tapes. Only nodes propose it.
+    #[since(5)]
+    Check(Vec<VideoId>, Option<String>) = 11,
+    #[since(5)]
+    Configure(Configured) = 12,
+    /// Like `Free`, for originals on a full node; see [`Urgency::DiskFull`].
+    #[since(5)]
+    FreeUrgently(Vec<VideoId>) = 13,
+    #[since(5)]
+    Drain(Drain) = 14,
+    #[since(5)]
+    Remove(Removal) = 15,
 }
 
 /// Copies originals to an archive.
@@ -104,7 +111,24 @@ impl Catalog {
             ArchiveCommand::Report(all) => self.for_each(all, |it, one| it.report(context, one)),
             ArchiveCommand::FolderTaken(id, number) => Ok(self.folder_taken(context, id, number)),
             ArchiveCommand::Deleted(folder, names) => Ok(self.deleted(folder, &names)),
-            ArchiveCommand::Free(ids) => self.for_each(ids, |it, id| it.free(context, id)),
+            ArchiveCommand::Free(ids) => self.for_each(ids, |catalog, id| {
+                catalog.free(context, id, Urgency::Normal)
+            }),
+            ArchiveCommand::FreeUrgently(ids) => self.for_each(ids, |catalog, id| {
+                catalog.free(context, id, Urgency::DiskFull)
+            }),
+            ArchiveCommand::Check(ids, name) => self.for_each(ids, |catalog, id| {
+                catalog.check_in_archives(context, id, name.as_deref())
+            }),
+            ArchiveCommand::Configure(configured) => self.configure_archives(context, &configured),
+            ArchiveCommand::Drain(drain) => {
+                self.archive_or_refuse(&drain.from)?;
+                let target = self.archive_or_refuse(&drain.to)?.clone();
+                self.for_each(drain.files, |catalog, id| {
+                    catalog.drain_file(context, id, &target)
+                })
+            }
+            ArchiveCommand::Remove(removal) => self.remove_archive(context, &removal),
             ArchiveCommand::Unpark(ids) => self.for_each(ids, |it, id| it.unpark(context, id)),
         }
     }
@@ -114,13 +138,6 @@ impl Catalog {
     pub fn archive_or_refuse(&self, name: &str) -> Result<&Archive, Rejection> {
         let missing = || Reason::NoArchive(name.chars().take(NAME_MAX_CHARS).collect()).into();
         self.archive(name).ok_or_else(missing)
-    }
-
-    /// Whether `node` can register other storage than before under an archive's name. That is
-    /// harmless while the archive has no files and no other node uses it.
-    pub fn can_replace_archive(&self, name: &str, node: NodeId) -> bool {
-        let archive = self.archive(name);
-        archive.is_none_or(|it| !it.is_used && it.nodes.iter().all(|other| *other == node))
     }
 
     /// Whether archiving `file` would change anything.
@@ -134,7 +151,7 @@ impl Catalog {
         archive: &Archive,
         frees: bool,
     ) -> Result<bool, Refusal> {
-        if file.in_place.is_some() || file.sequence.is_some() {
+        if self.stays_in_place(file) {
             return Err(Refusal::InPlace);
         }
         if file.blob.is_none() {
@@ -163,6 +180,18 @@ impl Catalog {
             .as_deref()
             .is_some_and(|it| it.local == Local::Free);
         Ok(lacks_copy || (frees && !is_freed && !places.is_empty()))
+    }
+
+    /// Whether `file` is in-place media that can't be archived. It can once its file is gone, if
+    /// the cluster has a copy.
+    pub fn stays_in_place(&self, file: &Video) -> bool {
+        let is_last_copy = file.source() == Source::InPlaceMissing
+            && !file.is_unread()
+            && !self.lacks_original(file);
+        let can_leave =
+            self.level().survives_lost_archives() && (is_last_copy || file.archival.is_some());
+
+        file.sequence.is_some() || (file.in_place.is_some() && !can_leave)
     }
 
     fn for_each<T>(
@@ -209,54 +238,6 @@ impl Catalog {
         &self.index.videos.holdings.archived
     }
 
-    fn mount_archive(&mut self, context: &mut Context, mount: Mount) -> Result<Reply, Rejection> {
-        let (name, node) = (mount.archive, mount.node);
-        let before = self.archive(&name).cloned();
-        let mut archive = before.clone().unwrap_or_default();
-        if let Some(details) = mount.details {
-            limits::check_line("the name of an archive", &name, NAME_MAX_CHARS)?;
-            self.permanent_member_or_refuse(node)?;
-            let known = self.archive.archives.len() + usize::from(before.is_none());
-            limits::at_most("the number of archives", count(known), count(ARCHIVES_MAX))?;
-            if archive.details.id != details.id {
-                if !self.can_replace_archive(&name, node) {
-                    return Err(Reason::OtherArchive(name).into());
-                }
-                self.renew_epochs(context, &name);
-            }
-            archive.details = details;
-            archive.nodes.insert(node);
-        } else if !archive.nodes.remove(&node) {
-            return Ok(Reply::Already);
-        }
-        archive.name.clone_from(&name);
-        if self.archive.archives.is_empty() {
-            self.archive.use_recorded_since = Some(context.at);
-        }
-        if before.as_ref() == Some(&archive) {
-            return Ok(Reply::Already);
-        }
-        let mut folders = self.archive.folders.values();
-        let has_policy = self.storage_policies().any(|it| it.archive == name);
-        if archive.nodes.is_empty() && !has_policy && !folders.any(|folder| folder.archive == name)
-        {
-            self.archive.archives.remove(&name);
-        } else {
-            self.archive.archives.insert(name, archive);
-        }
-        context.wake(Effect::NodeChanged(node));
-        Ok(Reply::Done)
-    }
-
-    /// Invalidates the work in progress on an archive, because it was done on other storage.
-    fn renew_epochs(&mut self, context: &mut Context, name: &str) {
-        for id in self.due_archive_folders() {
-            if self.archive_folder(id).is_some_and(|it| it.archive == name) {
-                self.restart_folder(context, id);
-            }
-        }
-    }
-
     fn archive_file(
         &mut self,
         context: &mut Context,
@@ -266,9 +247,23 @@ impl Catalog {
         frees: bool,
     ) -> bool {
         let is_needed = |it: &&Video| self.needs_archiving(it, card, archive, frees) == Ok(true);
-        let Some(mut file) = self.original(id).filter(is_needed).cloned() else {
+        let Some(file) = self.original(id).filter(is_needed).cloned() else {
             return false;
         };
+
+        self.add_archive_copies(context, file, card, archive, frees);
+        true
+    }
+
+    /// Requests the copies that `file` lacks in `archive`, and stores it.
+    pub(super) fn add_archive_copies(
+        &mut self,
+        context: &mut Context,
+        mut file: Video,
+        card: Option<CardId>,
+        archive: &Archive,
+        frees: bool,
+    ) {
         let mut archival = file.archival.take().unwrap_or_default();
         for place in self.places(&file, card) {
             let is_there = |it: &ArchiveCopy| it.archive == archive.name && self.is_at(it, &place);
@@ -295,7 +290,6 @@ impl Catalog {
         }
         file.archival = Some(archival);
         self.put_original(context, file);
-        true
     }
 
     fn cancel(&mut self, context: &mut Context, id: VideoId) -> bool {
@@ -309,7 +303,8 @@ impl Catalog {
             if is_on_nodes && archival.local == Local::Free {
                 archival.local = Local::Keep;
             } else if !is_on_nodes && archival.is_restoring {
-                (archival.local, archival.is_restoring) = (Local::Free, false);
+                archival.local = Local::Free;
+                archival.end_restore();
             }
             if *archival != before && !before.is_restoring {
                 archival.restored_at = Some(at);
@@ -359,7 +354,7 @@ impl Catalog {
         self.change_archival(context, id, |catalog, archival| {
             for copy in &mut archival.copies {
                 let is_selected = name.is_none_or(|name| name == copy.archive);
-                if is_selected && !copy.is_due && !copy.is_cancelled() {
+                if is_selected && (!copy.is_due || copy.is_check) && !copy.is_cancelled() {
                     catalog.make_due(copy);
                 }
             }

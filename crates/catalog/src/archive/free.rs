@@ -6,7 +6,7 @@ use std::ops::Bound;
 use protocol::id::VideoId;
 use protocol::time::{Span, Timestamp};
 
-use super::{Archival, ArchiveCopy, Local};
+use super::{Archival, ArchiveCopy, CopyState, Local};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -16,11 +16,31 @@ use crate::sequence::pack::PackState;
 /// A copy that was checked longer ago than this is checked again before the nodes' copies go.
 pub const FRESH_FOR: Span = Span::from_secs(24 * 3600);
 
+/// How much a node needs the space of an original.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Urgency {
+    Normal,
+    /// Queued jobs may be waiting for that very space, so they must read the original elsewhere.
+    DiskFull,
+}
+
+impl Urgency {
+    /// Whether a job in `phase` keeps its original on the node.
+    pub const fn waits_for(self, phase: Phase) -> bool {
+        matches!(
+            (self, phase),
+            (_, Phase::Running) | (Self::Normal, Phase::Waiting)
+        )
+    }
+}
+
 /// Why the nodes still store an original that is to be freed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Wait {
     #[error("it is being copied or verified")]
     Copying,
+    #[error("no node can read the archive {0}")]
+    Unavailable(String),
     #[error("`cluster.archive_copies` requires {required} archives, and it is in {found}")]
     Archives { found: usize, required: usize },
     #[error("its project excludes the site of the archive {0}, so that copy doesn't count")]
@@ -45,7 +65,10 @@ pub enum Wait {
 impl Wait {
     /// Whether it ends without a user doing anything.
     pub const fn is_temporary(&self) -> bool {
-        matches!(self, Self::Copying | Self::Jobs | Self::Renditions(_))
+        matches!(
+            self,
+            Self::Copying | Self::Unavailable(_) | Self::Jobs | Self::Renditions(_)
+        )
     }
 }
 
@@ -59,35 +82,32 @@ impl Catalog {
 
     /// Why the nodes' copies of `file` can't be removed now. This is the only such check.
     pub fn wait_before_freeing(&self, file: &Video) -> Option<Wait> {
+        self.wait_with_urgency(file, Urgency::Normal)
+    }
+
+    /// Like [`Self::wait_before_freeing`]. `urgency` counts only if an online archive has `file`.
+    pub fn wait_with_urgency(&self, file: &Video, urgency: Urgency) -> Option<Wait> {
         if file.stays_on_nodes() {
             return Some(Wait::Transcripts);
         }
-        if file.archive_copies().any(|copy| copy.is_due) {
+        if self.awaits_copies(file) {
             return Some(Wait::Copying);
         }
-        let (excluded, archives): (Vec<&str>, Vec<&str>) = file
-            .intact_archives()
-            .into_iter()
-            .partition(|name| self.excludes_archive(file.project, name));
-        let (found, required) = (archives.len(), self.archives_required());
-        if found < required {
-            return Some(match excluded.first() {
-                Some(name) => Wait::Excluded((*name).to_owned()),
-                None => Wait::Archives { found, required },
-            });
+        if let Some(wait) = self.lack_of_archives(file) {
+            let away = file
+                .archive_copies()
+                .find(|copy| !self.is_copy_settled(copy));
+            return Some(away.map_or(wait, |copy| Wait::Unavailable(copy.archive.clone())));
         }
-        let mut sites = self.site_rules(file.project).originals.iter();
-        if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site)))
-        {
-            return Some(Wait::Site(site.clone()));
-        }
-        let has_copy = |place| file.archive_copies().any(|copy| self.is_at(copy, place));
-        if file.is_sidecar() && !self.places(file, None).iter().all(has_copy) {
-            return Some(Wait::OtherCard);
-        }
+
+        let urgency = if self.is_in_online_archive(file) {
+            urgency
+        } else {
+            Urgency::Normal
+        };
         // Only a node with its own copy adds a pack to the frame list.
         let is_unlisted = file.is_pack_in(&PackState::Pending) || !file.merge_sources().is_empty();
-        if is_unlisted || self.has_unfinished_jobs(file) {
+        if is_unlisted || self.is_needed_by_jobs(file, urgency) {
             return Some(Wait::Jobs);
         }
         if own_readers(file).any(|id| self.is_lazy_in_trash(id)) {
@@ -102,29 +122,31 @@ impl Catalog {
         let lazy = self.videos_reading(file).find(is_lazy)?;
         Some(match (&lazy.failure, lazy.building) {
             (Some(_), _) => Wait::RenditionsFailed,
+            (None, Some(_)) if urgency == Urgency::DiskFull => return None,
             (None, Some(_)) => Wait::Jobs,
             (None, None) => Wait::Renditions(lazy.id),
         })
     }
 
     /// Whether [`super::ArchiveCommand::Free`] would change `file` at `now`.
-    pub fn is_ready_to_free(&self, file: &Video, now: Timestamp) -> bool {
+    pub fn is_ready_to_free(&self, file: &Video, now: Timestamp, urgency: Urgency) -> bool {
         match file.archival.as_deref().map(|archival| archival.local) {
             Some(Local::Free) => {
-                !file.copies.is_empty() && self.wait_before_freeing(file).is_none()
+                !file.copies.is_empty() && self.wait_with_urgency(file, urgency).is_none()
             }
-            Some(Local::Until(until)) => until <= now && !self.has_unfinished_jobs(file),
+            Some(Local::Until(until)) => {
+                let is_source = self.level().survives_lost_archives() && self.awaits_copies(file);
+                until <= now && !is_source && !self.is_needed_by_jobs(file, Urgency::Normal)
+            }
             Some(Local::Keep) | None => false,
         }
     }
 
-    /// Whether a job of a video that is rendered from `file` is queued or running.
-    pub fn has_unfinished_jobs(&self, file: &Video) -> bool {
+    /// Whether a job of a video that is rendered from `file` keeps it on a node.
+    pub fn is_needed_by_jobs(&self, file: &Video, urgency: Urgency) -> bool {
         let videos = self.videos_reading(file);
         let mut jobs = videos.flat_map(|video| self.jobs_of_video(video.id));
-        jobs.any(|job| {
-            matches!(job.state.phase(), Phase::Waiting | Phase::Running) && self.reads_original(job)
-        })
+        jobs.any(|job| urgency.waits_for(job.state.phase()) && self.reads_original(job))
     }
 
     pub fn is_at_site(&self, archive: &str, site: &str) -> bool {
@@ -135,7 +157,8 @@ impl Catalog {
     /// Marks an original for freeing. Its copies may have been lost since they were verified, so
     /// they are checked again, and reads that have already begun don't count.
     pub(super) fn begin_freeing(&mut self, archival: &mut Archival) {
-        (archival.local, archival.is_restoring) = (Local::Free, false);
+        archival.local = Local::Free;
+        archival.end_restore();
         for copy in archival
             .copies
             .iter_mut()
@@ -145,10 +168,10 @@ impl Catalog {
         }
     }
 
-    pub(super) fn free(&mut self, context: &mut Context, id: VideoId) -> bool {
+    pub(super) fn free(&mut self, context: &mut Context, id: VideoId, urgency: Urgency) -> bool {
         let file = self.original(id);
         let Some(mut file) = file
-            .filter(|it| self.is_ready_to_free(it, context.at))
+            .filter(|it| self.is_ready_to_free(it, context.at, urgency))
             .cloned()
         else {
             return false;
@@ -160,15 +183,18 @@ impl Catalog {
         {
             return self.change_archival(context, id, Self::begin_freeing);
         }
+
         let now = context.at;
-        let is_stale = |copy: &ArchiveCopy| {
-            copy.is_intact() && copy.checked_at.is_none_or(|at| now.since(at) > FRESH_FOR)
-        };
-        if file.archive_copies().any(is_stale) {
+        if file
+            .archive_copies()
+            .any(|copy| self.is_copy_stale(copy, now))
+        {
             // Reading the recent copies too could take so long that the others are stale again.
             return self.change_archival(context, id, |catalog, archival| {
-                for copy in archival.copies.iter_mut().filter(|copy| is_stale(copy)) {
-                    catalog.make_due(copy);
+                for copy in &mut archival.copies {
+                    if catalog.is_copy_stale(copy, now) {
+                        catalog.make_due(copy);
+                    }
                 }
             });
         }
@@ -176,6 +202,77 @@ impl Catalog {
         file.damaged_copies.clear();
         self.put_original(context, file);
         true
+    }
+
+    /// Whether `copy` counts for freeing, but must be verified again first.
+    fn is_copy_stale(&self, copy: &ArchiveCopy, now: Timestamp) -> bool {
+        // A bucket's metadata is enough only for a copy that can't be read.
+        let confirmed_at = match copy.state {
+            CopyState::Online => copy.verified_at,
+            CopyState::Cold => copy.checked_at,
+            CopyState::Unwritten | CopyState::Damaged => return false,
+        };
+        let is_old = confirmed_at.is_none_or(|at| now.since(at) > FRESH_FOR);
+
+        self.is_copy_settled(copy) && (is_old || self.is_copy_in_doubt(copy))
+    }
+
+    /// Whether `copy` needs no work, and its archive is in service.
+    fn is_copy_settled(&self, copy: &ArchiveCopy) -> bool {
+        !copy.is_due && self.is_archive_in_service(&copy.archive)
+    }
+
+    fn is_in_online_archive(&self, file: &Video) -> bool {
+        file.archive_copies()
+            .any(|copy| copy.state == CopyState::Online && self.is_copy_settled(copy))
+    }
+
+    /// Whether `file` has a due copy that is worth waiting for. One in a dead archive isn't, unless
+    /// the archive may come back, and the copy could then be written only from the nodes.
+    fn awaits_copies(&self, file: &Video) -> bool {
+        file.archive_copies()
+            .filter(|copy| copy.is_due)
+            .any(|copy| {
+                let archive = self.archive(&copy.archive);
+                let may_return = archive.is_some_and(|archive| self.is_archive_configured(archive));
+
+                self.is_archive_in_service(&copy.archive)
+                    || (may_return && !copy.is_intact() && !self.is_in_online_archive(file))
+            })
+    }
+
+    /// Why the settled copies of `file` can't replace those on the nodes.
+    fn lack_of_archives(&self, file: &Video) -> Option<Wait> {
+        let settled = || {
+            file.archive_copies()
+                .filter(|copy| self.is_copy_settled(copy))
+        };
+        let intact: BTreeSet<&str> = settled()
+            .filter(|copy| copy.is_intact())
+            .map(|copy| copy.archive.as_str())
+            .collect();
+
+        let (excluded, archives): (Vec<&str>, Vec<&str>) = intact
+            .into_iter()
+            .partition(|name| self.excludes_archive(file.project, name));
+        let (found, required) = (archives.len(), self.archives_required());
+        if found < required {
+            return Some(match excluded.first() {
+                Some(name) => Wait::Excluded((*name).to_owned()),
+                None => Wait::Archives { found, required },
+            });
+        }
+        let mut sites = self.site_rules(file.project).originals.iter();
+        if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site)))
+        {
+            return Some(Wait::Site(site.clone()));
+        }
+        let has_copy = |place| settled().any(|copy| self.is_at(copy, place));
+        if file.is_sidecar() && !self.places(file, None).iter().all(has_copy) {
+            return Some(Wait::OtherCard);
+        }
+
+        None
     }
 
     /// The videos in the library that are rendered from `file`.

@@ -4,15 +4,18 @@
 //! as *due*. A node then writes it if it is missing, reads it back and reports what it found. Only
 //! `free` removes the nodes' copies, and only after such a report.
 
+mod check;
 mod command;
 mod deletion;
 mod folder;
 mod free;
 pub mod import;
 pub(crate) mod index;
+mod mount;
 pub mod policy;
 mod report;
 mod restore;
+mod retire;
 mod selection;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,13 +26,16 @@ use protocol::Record;
 use protocol::id::PolicyId;
 use protocol::id::{NodeId, ProjectId};
 use protocol::name::numbered;
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 
-pub use command::{ArchiveCommand, ArchiveFiles, FILES_AT_ONCE, Mount, Refusal};
+pub use check::StoreTag;
+pub use command::{ArchiveCommand, ArchiveFiles, FILES_AT_ONCE, Refusal};
 pub use deletion::{Deletion, DeletionStage, NOTICE_PERIOD};
 pub use folder::{Folder, FolderId, Owner};
-pub use free::{FRESH_FOR, Wait};
+pub use free::{FRESH_FOR, Urgency, Wait};
+pub use mount::{Configured, Mount};
 pub use report::{Finding, Report};
+pub use retire::{Drain, Removal};
 pub use selection::{Scope, Selection};
 
 use crate::Catalog;
@@ -46,6 +52,16 @@ pub struct Archive {
     pub is_used: bool,
     /// The start of the current 24 hours of automatic restores, and their size so far.
     pub recalled: (Timestamp, u64),
+    /// The nodes whose configuration has it, even if they can't read it now.
+    #[since(5)]
+    pub configured_on: BTreeSet<NodeId>,
+    /// The catalogue's time and last epoch when it was last restored or rolled back.
+    #[since(5)]
+    pub doubted: Option<(Timestamp, u64)>,
+    /// Whether an administrator has removed it. The record stays while a node has it configured, or
+    /// that node would start a new archive in the empty mount point.
+    #[since(5)]
+    pub is_removed: bool,
 }
 
 /// An archive's identity and settings.
@@ -61,6 +77,14 @@ pub struct Details {
     pub is_retained: bool,
     /// The bytes that jobs can have restored in 24 hours without a user's request.
     pub auto_restore_bytes: u64,
+    /// A hash of its configured address.
+    #[since(5)]
+    pub address: Option<u32>,
+    #[since(5)]
+    pub is_bucket: bool,
+    /// The interval between two checks of each copy; `None` if there is no schedule.
+    #[since(5)]
+    pub check_every: Option<Span>,
 }
 
 /// An original's copies in archives, and whether the nodes keep theirs.
@@ -73,6 +97,9 @@ pub struct Archival {
     pub is_restoring: bool,
     /// When a user last restored it, or cancelled archiving it. Storage policies respect that.
     pub restored_at: Option<Timestamp>,
+    /// Whether the restore can read a cold copy even if an online one is recorded.
+    #[since(5)]
+    pub reads_cold: bool,
 }
 
 /// Whether the nodes store an original that is in an archive. Append only.
@@ -104,8 +131,13 @@ pub struct ArchiveCopy {
     pub epoch: u64,
     /// When it was last read completely and matched its hash.
     pub verified_at: Option<Timestamp>,
-    /// Like `verified_at`, but includes checks of only the size, which is all that Glacier allows.
+    /// Like `verified_at`, but includes checks of only a bucket's metadata.
     pub checked_at: Option<Timestamp>,
+    /// Whether it is due only for a routine check, which must not download it from a bucket.
+    #[since(5)]
+    pub is_check: bool,
+    #[since(5)]
+    pub tag: Option<StoreTag>,
 }
 
 /// Append only.
@@ -204,6 +236,13 @@ impl ArchiveTables {
     }
 }
 
+impl Archival {
+    const fn end_restore(&mut self) {
+        self.is_restoring = false;
+        self.reads_cold = false;
+    }
+}
+
 impl ArchiveCopy {
     /// Its path in its folder.
     pub fn name(&self) -> String {
@@ -265,18 +304,24 @@ impl Video {
     /// because reading them costs money or loads a tape.
     pub fn readable_archive_copies(&self) -> impl Iterator<Item = &ArchiveCopy> {
         let with = |state| self.archive_copies().filter(move |it| it.state == state);
-        let is_restoring = self.tier() == Tier::Restoring && self.is_cold();
+        let is_restoring = self.is_restoring_from_cold();
         with(CopyState::Online).chain(with(CopyState::Cold).filter(move |_| is_restoring))
     }
 }
 
 impl Catalog {
     pub fn archives(&self) -> impl Iterator<Item = &Archive> {
-        self.archive.archives.values()
+        self.archive
+            .archives
+            .values()
+            .filter(|archive| !archive.is_removed)
     }
 
     pub fn archive(&self, name: &str) -> Option<&Archive> {
-        self.archive.archives.get(name)
+        self.archive
+            .archives
+            .get(name)
+            .filter(|archive| !archive.is_removed)
     }
 
     /// The number of archives that must have an original before the nodes' copies are removed.
@@ -351,18 +396,10 @@ impl Catalog {
         }
     }
 
-    /// Removes a node that has left the cluster from all archives.
-    pub(crate) fn unmount_archives(&mut self, node: NodeId) {
-        if self.archives().any(|archive| archive.nodes.contains(&node)) {
-            for archive in self.archive.archives.values_mut() {
-                archive.nodes.remove(&node);
-            }
-        }
-    }
-
     /// Has a node write or verify `copy`, and invalidates the work in progress on it.
     fn make_due(&mut self, copy: &mut ArchiveCopy) {
         copy.is_due = true;
+        copy.is_check = false;
         copy.epoch = self.archive.next_number();
     }
 }

@@ -9,7 +9,7 @@ use std::ops::Bound;
 use protocol::id::{JobId, VideoId};
 use protocol::time::{Span, Timestamp};
 
-use super::{Archive, CopyState, Local, Tier};
+use super::{Archive, ArchiveCopy, CopyState, Local, Tier};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -35,6 +35,14 @@ impl Video {
         self.leaves_nodes() || (self.is_cold() && self.tier() != Tier::Restoring)
     }
 
+    /// Whether a restore is in progress that can read its cold copies.
+    pub(super) fn is_restoring_from_cold(&self) -> bool {
+        let archival = self.archival.as_deref();
+        archival.is_some_and(|archival| {
+            archival.is_restoring && (archival.reads_cold || self.is_cold())
+        })
+    }
+
     /// The archive from which a cold original is restored.
     fn cold_archive(&self) -> Option<&str> {
         let mut copies = self.archive_copies().filter(|_| self.is_cold());
@@ -43,6 +51,24 @@ impl Video {
 }
 
 impl Catalog {
+    /// Like [`Video::is_cold`], but also true while no node can read the online copies of `file`.
+    /// Jobs wait for those, and only a user's request falls back to the cold one.
+    pub fn restores_from_cold(&self, file: &Video) -> bool {
+        let is_readable = |copy: &ArchiveCopy| {
+            copy.state == CopyState::Online && self.is_archive_in_service(&copy.archive)
+        };
+
+        file.archive_copies()
+            .any(|copy| copy.state == CopyState::Cold)
+            && !file.archive_copies().any(is_readable)
+            && file.intact_copies().next().is_none()
+    }
+
+    /// Whether a request to restore `file` would begin to read a cold archive.
+    pub fn would_start_cold_restore(&self, file: &Video) -> bool {
+        self.restores_from_cold(file) && !file.is_restoring_from_cold()
+    }
+
     /// The parked jobs after `after`, in ID order.
     pub fn parked_jobs(&self, after: Option<JobId>) -> impl Iterator<Item = &Job> {
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
@@ -95,12 +121,17 @@ impl Catalog {
     }
 
     pub(super) fn restore(&mut self, context: &mut Context, id: VideoId) -> bool {
-        let Some(file) = self.original(id).filter(|file| file.needs_restoring()) else {
+        let is_needed =
+            |file: &&Video| file.needs_restoring() || self.would_start_cold_restore(file);
+        let Some(file) = self.original(id).filter(is_needed) else {
             return false;
         };
+
+        let reads_cold = self.restores_from_cold(file) && !file.is_cold();
         let (is_away, at) = (file.intact_copies().next().is_none(), context.at);
         self.change_archival(context, id, |_, archival| {
             (archival.local, archival.is_restoring) = (Local::Keep, is_away);
+            archival.reads_cold = reads_cold;
             archival.restored_at = Some(at);
         })
     }

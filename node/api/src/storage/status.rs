@@ -144,11 +144,21 @@ impl<'a> Tally<'a> {
         let done = done.map(|bytes| file.size_bytes.min(*bytes));
         let status = &mut self.status;
         let total = match view::state(file, archive) {
-            None if file.in_place.is_some() || file.sequence().is_some() => &mut status.in_place,
+            None if catalog.stays_in_place(file) => &mut status.in_place,
             None => &mut status.not_archived,
-            Some(ArchiveState::Copied) => &mut status.copied,
+            Some(ArchiveState::Copied) => {
+                if file.stays_on_nodes() {
+                    status.always_on_nodes.add_file(file.size_bytes);
+                }
+                &mut status.copied
+            }
             Some(ArchiveState::Archived) => &mut status.archived,
-            Some(ArchiveState::Damaged) => &mut status.damaged,
+            Some(ArchiveState::Damaged) => {
+                if view::is_never_written(file) {
+                    status.damaged_on_nodes.add_file(file.size_bytes);
+                }
+                &mut status.damaged
+            }
             Some(ArchiveState::Waiting) => {
                 let reason = catalog.wait_before_freeing(file);
                 count_wait(&mut status.waiting_because, reason.as_ref());

@@ -67,7 +67,7 @@ impl Runs {
 ///
 /// Reads the selected copies, and repairs damaged ones from another copy. Poll the same node for
 /// the results. A selection needs the manager role, but editors can verify the nodes' copies of
-/// `videos`. A whole node or archive needs an administrator.
+/// `videos`, and check those in archives. A whole node or archive needs an administrator.
 #[utoipa::path(post, path = "/api/v1/originals/verify", tag = "videos", operation_id = "verify_originals",
     request_body = VerifyOriginals,
     responses((status = 202, body = Verification), (status = 400, body = Problem), (status = 404, body = Problem)))]
@@ -145,6 +145,7 @@ fn prepare(
         node: node.map(|name| membership::find(api, name)).transpose()?,
         archive: request.archive.clone(),
         reads_archives: request.include_archives || request.archive.is_some(),
+        checks_archives: request.check_archives,
     };
     // An upload verifies the files that it finds in the cluster, so editors can name videos.
     let needed = request.selection.as_ref().map(|it| {
@@ -166,7 +167,7 @@ fn prepare(
                 if let Some(act) = needed.filter(lacks) {
                     return Err(Error::lacks(act));
                 }
-                count(&target, file, &mut state);
+                count(catalog, &target, file, &mut state);
             }
             Ok(())
         })?;
@@ -181,13 +182,23 @@ fn prepare(
     }))
 }
 
-fn count(target: &Target, file: &Video, state: &mut Verification) {
+fn count(catalog: &Catalog, target: &Target, file: &Video, state: &mut Verification) {
+    let has_frames_in_place = file
+        .sequence()
+        .is_some_and(|frames| frames.storage().is_some());
+    if target.is_everywhere() && (file.state_in_place().is_some() || has_frames_in_place) {
+        state.in_place_files += 1;
+    }
+
     for _ in target.nodes(file) {
         state.total.add_file(file.size_bytes);
     }
-    for _ in target.archive_copies(file) {
+    for copy in target.archive_copies(file) {
         state.total.add_file(file.size_bytes);
-        if target.reads_archives {
+        let is_folder = catalog
+            .archive(&copy.archive)
+            .is_some_and(|archive| !archive.details.is_bucket);
+        if target.reads_archives || (is_folder && target.inspects(catalog, file, copy)) {
             state.archive_bytes = state.archive_bytes.saturating_add(file.size_bytes);
         }
     }

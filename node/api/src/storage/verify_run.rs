@@ -1,6 +1,6 @@
 //! Runs one verification: has the nodes and the archives read their copies, and collects the results.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +29,10 @@ const POLL_EVERY: Duration = Duration::from_secs(1);
 pub(super) struct Target {
     pub(super) node: Option<NodeId>,
     pub(super) archive: Option<String>,
-    /// Otherwise, the copies in archives are only listed.
+    /// Whether the copies in archives are read, whatever that costs.
     pub(super) reads_archives: bool,
+    /// Whether they get a routine check even if a node has the original too.
+    pub(super) checks_archives: bool,
 }
 
 pub(super) struct Run {
@@ -47,6 +49,10 @@ struct Pending {
     video: VideoId,
     before: ArchiveCopy,
     was_damaged: bool,
+    /// Otherwise, it is only listed.
+    is_inspected: bool,
+    /// Whether no node has its original.
+    is_only_in_archives: bool,
     row: VerifiedCopy,
 }
 
@@ -65,7 +71,13 @@ impl Target {
             .collect()
     }
 
-    const fn is_everywhere(&self) -> bool {
+    /// Whether `copy` is read or checked.
+    pub(super) fn inspects(&self, catalog: &Catalog, file: &Video, copy: &ArchiveCopy) -> bool {
+        let needs_check = self.checks_archives || file.copies.is_empty();
+        self.reads_archives || (needs_check && catalog.can_check(copy))
+    }
+
+    pub(super) const fn is_everywhere(&self) -> bool {
         self.node.is_none() && self.archive.is_none()
     }
 }
@@ -79,7 +91,7 @@ impl Run {
             // The nodes go first, because a damaged copy in an archive is written again from them.
             let checks = on_nodes.into_iter();
             join_all(checks.map(|(node, copies)| self.check_node(node, copies, reads))).await;
-            if !reads || !self.target.reads_archives {
+            if !reads {
                 for copy in in_archives {
                     self.add(copy.row);
                 }
@@ -129,6 +141,8 @@ impl Run {
                     video: file.id,
                     before: copy.clone(),
                     was_damaged: !copy.is_intact(),
+                    is_inspected: self.target.inspects(catalog, file, copy),
+                    is_only_in_archives: file.copies.is_empty(),
                     row: VerifiedCopy {
                         archive: Some(copy.archive.clone()),
                         verified_at: copy.verified_at,
@@ -162,11 +176,17 @@ impl Run {
         }
     }
 
-    /// Marks copies in archives as due, and waits until the nodes have reported on them.
-    async fn check_archives(&self, mut pending: Vec<Pending>) -> Result<(), raft::Error> {
+    /// Marks copies in archives as due.
+    async fn request(&self, pending: &[Pending]) -> Result<(), raft::Error> {
         let catalog = &self.api.catalog;
         let mut ids: Vec<VideoId> = pending.iter().map(|copy| copy.video).collect();
         ids.dedup();
+
+        if !self.target.reads_archives && !ids.is_empty() {
+            let check = Command::Archive(ArchiveCommand::Check(ids, None));
+            return catalog.propose(Caller::Node, check).await.map(drop);
+        }
+
         // A whole archive can have files of sealed projects, in which the caller has no role.
         let (own, sealed): (Vec<VideoId>, Vec<VideoId>) = catalog.read(|all| {
             let manages =
@@ -181,6 +201,26 @@ impl Run {
                 catalog.propose(caller, Command::Archive(verify)).await?;
             }
         }
+        Ok(())
+    }
+
+    /// Has copies in archives read or checked, and waits until the nodes have reported on them.
+    async fn check_archives(&self, mut pending: Vec<Pending>) -> Result<(), raft::Error> {
+        let catalog = &self.api.catalog;
+        let is_requested = self.target.reads_archives || self.target.checks_archives;
+        let mut unchecked: BTreeSet<VideoId> = pending
+            .iter()
+            .filter(|copy| copy.is_only_in_archives && !self.target.reads_archives)
+            .map(|copy| copy.video)
+            .collect();
+
+        // A node without a majority can still verify the nodes' copies.
+        let can_check = is_requested || catalog.has_majority();
+        for copy in pending.extract_if(.., |copy| !copy.is_inspected || !can_check) {
+            self.add(copy.row);
+        }
+        self.request(&pending).await?;
+
         let size_bytes = pending.iter().map(|copy| copy.row.size_bytes).sum();
         let deadline = Instant::now() + time_limit(size_bytes);
         let mut changes = catalog.changes();
@@ -199,13 +239,22 @@ impl Run {
                     .extract_if(.., |copy| copy.update(all, &can_read))
                     .collect()
             });
-            for copy in done {
+            for mut copy in done {
+                if copy.row.result != CopyResult::Offline {
+                    unchecked.remove(&copy.video);
+                } else if !is_requested {
+                    // An upload sends such a file again, whereas it fails for an offline copy.
+                    copy.row.result = CopyResult::NotRead;
+                }
                 self.add(copy.row);
             }
             if !pending.is_empty() {
                 drop(tokio::time::timeout(POLL_EVERY, changes.changed()).await);
             }
         }
+
+        self.state
+            .send_modify(|state| state.unchecked_originals += unchecked.len() as u64);
         Ok(())
     }
 }

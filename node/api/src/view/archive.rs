@@ -17,6 +17,12 @@ pub(crate) fn is_to_free(file: &Video) -> bool {
     archival.is_some_and(|it| it.local == Local::Free) && !file.copies.is_empty()
 }
 
+/// Whether no archive has received `file` yet, so that any damage is on the nodes.
+pub(crate) fn is_never_written(file: &Video) -> bool {
+    file.archive_copies()
+        .all(|copy| copy.state == CopyState::Unwritten)
+}
+
 /// The state of `file` in one archive or in all; `None` if it has no copy there.
 ///
 /// It is `Waiting` as soon as the copying is done; [`wait`] says whether anything is in the way.
@@ -99,6 +105,9 @@ fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
         }
         ArchiveState::Archiving => format!("Being copied to {place} and verified."),
         ArchiveState::Restoring => format!("Being restored from {place}."),
+        ArchiveState::Damaged if is_never_written(worst) => {
+            format!("It can't be copied to {place}, because no node has an intact copy.")
+        }
         ArchiveState::Damaged => format!("A copy in {place} is damaged or missing."),
     }];
     if is_cold && state != ArchiveState::Restoring {

@@ -40,7 +40,7 @@ pub(crate) enum Action {
         #[arg(long, value_name = "NAME")]
         archive: Option<String>,
     },
-    /// List the archives.
+    /// List the archives, like `reelmesh archives ls`.
     #[command(after_help = examples!("originals archives"))]
     Archives,
     /// Read the copies of originals now, and repair damaged ones.
@@ -106,7 +106,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             let query = OriginalsStatusQuery { selection, archive };
             progress::show(shared, client, &query).await
         }
-        Action::Archives => list(shared, client).await,
+        Action::Archives => super::archives::list(shared, client).await,
         Action::Verify(args) => Box::pin(verify::run(shared, args)).await,
         Action::Import(args) => Box::pin(import::run(shared, args)).await,
     }
@@ -284,39 +284,6 @@ fn check_skipped(change: &OriginalsChange, is_named: bool) -> Result<(), Error> 
     }
     let message = format!("skipped {}", table::count(files, "file"));
     Err(Error::new(Kind::Failed, message))
-}
-
-async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let page: Page<ArchiveInfo> = client.fetch("/originals/archives", &[]).await?;
-    let head = ["NAME", "TYPE", "STATE", "SITE", "FILES", "SIZE", "NODES"];
-    let empty = "No archives to show. Only managers and administrators can list archives, which are configured in cluster.toml.";
-    table::print_list(shared, &page.items, empty, head, |archive| {
-        let details = archive.details.as_ref();
-        let kind = if archive.is_cold { "cold" } else { "online" };
-        let retained = details
-            .filter(|it| it.is_retained)
-            .map_or("", |_| ", retained");
-        let state = match details {
-            _ if !archive.is_available => "unreachable",
-            Some(details) if !details.problems.is_empty() => "failing",
-            _ => "available",
-        };
-        let cells = [
-            Some(archive.name.clone()),
-            Some(format!("{kind}{retained}")),
-            Some(state.to_owned()),
-            details.and_then(|it| it.site.clone()),
-            details.map(|it| it.stored.files.to_string()),
-            details.map(|it| table::bytes(it.stored.bytes)),
-            details.map(|it| it.nodes.join(", ")),
-        ];
-        cells.map(|cell| table::printable(cell.as_deref().unwrap_or("-")))
-    });
-    let details = page.items.iter().filter_map(|it| it.details.as_ref());
-    for problem in details.flat_map(|it| &it.problems).filter(|_| !shared.json) {
-        print_notice(&table::printable(problem));
-    }
-    Ok(())
 }
 
 /// The labelled lines about archives in `reelmesh show` and `reelmesh cards show`.

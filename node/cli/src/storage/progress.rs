@@ -34,7 +34,10 @@ impl Goal {
             bytes: totals.iter().map(|total| total.bytes).sum(),
         };
         match self {
-            Self::Archive => (it.archived, sum(&[it.queued, it.copying, it.waiting])),
+            Self::Archive => (
+                sum(&[it.archived, it.always_on_nodes]),
+                sum(&[it.queued, it.copying, it.waiting]),
+            ),
             Self::Copy => (
                 sum(&[it.copied, it.waiting, it.archived, it.restoring]),
                 sum(&[it.queued, it.copying]),
@@ -60,7 +63,10 @@ impl Goal {
             return None;
         }
         let files = |count| table::count(count, "file");
-        let message = if status.damaged.files > 0 {
+        let message = if status.damaged_on_nodes.files > 0 {
+            let damaged = files(status.damaged_on_nodes.files);
+            format!("no node has an intact copy of {damaged}; upload the originals again")
+        } else if status.damaged.files > 0 {
             let damaged = files(status.damaged.files);
             format!("the archive's copy of {damaged} is damaged or missing")
         } else if blocked > 0 {
@@ -212,6 +218,33 @@ async fn poll(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_subtitle_file_that_stays_on_the_nodes_is_not_cancelled() {
+        let one = FileTotal { files: 1, bytes: 9 };
+        let mut status = OriginalsStatus {
+            archived: one,
+            copied: one,
+            ..OriginalsStatus::default()
+        };
+        assert!(Goal::Archive.outcome(&status, 2).unwrap().is_err());
+
+        status.always_on_nodes = one;
+        assert!(Goal::Archive.outcome(&status, 2).unwrap().is_ok());
+    }
+
+    #[test]
+    fn damage_on_the_nodes_is_not_blamed_on_the_archive() {
+        let one = FileTotal { files: 1, bytes: 9 };
+        let status = OriginalsStatus {
+            damaged: one,
+            damaged_on_nodes: one,
+            ..OriginalsStatus::default()
+        };
+
+        let error = Goal::Archive.outcome(&status, 1).unwrap().unwrap_err();
+        assert!(error.to_string().contains("no node has an intact copy"));
+    }
 
     #[test]
     fn waiting_ends_when_only_a_user_can_continue() {

@@ -73,6 +73,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         println!("{}", crate::json!(state));
     } else {
         print(&state);
+        print_omissions(&state);
     }
     outcome(&state)
 }
@@ -83,6 +84,7 @@ async fn request(args: &Args, client: &Client) -> Result<VerifyOriginals, Error>
         node: args.node.clone(),
         archive: args.archive.clone(),
         include_archives: args.include_archives,
+        check_archives: false,
         dry_run: args.dry_run,
     };
     if !args.selection.is_empty() {
@@ -159,6 +161,21 @@ fn print(state: &Verification) {
     }
 }
 
+fn print_omissions(state: &Verification) {
+    let is_unread =
+        |copy: &VerifiedCopy| copy.archive.is_some() && copy.result == CopyResult::NotRead;
+    if !state.dry_run && state.copies.iter().any(is_unread) {
+        print_notice("To read all copies in archives too, add --include-archives.");
+    }
+
+    if state.in_place_files > 0 {
+        let files = table::count(state.in_place_files, "file");
+        print_notice(&format!(
+            "In-place media isn't verified on its own storage: {files}."
+        ));
+    }
+}
+
 fn row(copy: &VerifiedCopy) -> [String; 5] {
     let place = match &copy.archive {
         Some(archive) => format!("archive {archive}"),
@@ -197,8 +214,27 @@ fn outcome(state: &Verification) -> Result<(), Error> {
         let error = failed(
             "some copies couldn't be verified, because their node is offline, or their archive is unreachable or read-only",
         );
-        Err(error.hint("check `reelmesh status` and `reelmesh originals archives`"))
+        Err(error.hint("check `reelmesh status` and `reelmesh archives`"))
+    } else if state.unchecked_originals > 0 {
+        let files = table::count(state.unchecked_originals, "archived file");
+        let error = failed(&format!("no copy of {files} was verified"));
+        Err(error.hint("add --include-archives, which can load tapes and cost money"))
     } else {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_fails_if_no_copy_of_an_original_was_checked() {
+        let mut state = Verification::default();
+        state.add(VerifiedCopy::default());
+        assert!(outcome(&state).is_ok());
+
+        state.unchecked_originals = 1;
+        assert!(outcome(&state).is_err());
     }
 }

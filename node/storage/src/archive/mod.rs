@@ -10,6 +10,8 @@ mod leader;
 pub mod manifest;
 pub mod marker;
 pub(crate) mod read_back;
+mod salvage;
+mod scrub;
 mod service;
 #[cfg(test)]
 mod simulation;
@@ -19,9 +21,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub(crate) use batch::{Batch, Task};
 use bytes::Bytes;
-use catalog::archive::{CopyState, Tier};
+use catalog::Catalog;
+use catalog::archive::{ArchiveCopy, CopyState, Tier};
+use catalog::library::video::Video;
 use coordinator::raft::Handle;
 pub(crate) use copy::Cluster;
+pub(crate) use leader::urgency;
 use node_base::config;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::cluster::node_status::ArchiveReport;
@@ -58,6 +63,8 @@ pub struct Target {
 struct State {
     /// The ID in its marker, while this node can read it and the catalogue agrees.
     id: Option<String>,
+    /// Whether an administrator has removed it from the catalogue.
+    is_removed: bool,
     /// Why this node can't read it, or must not change it.
     obstacle: Option<String>,
     /// Why the last work on each folder failed. Restores use folder 0.
@@ -106,56 +113,94 @@ impl Archives {
 
     /// For this node's status report.
     pub fn reports(&self) -> Vec<ArchiveReport> {
-        let reports = self.targets.iter().map(|(name, target)| {
-            let state = target.state();
-            ArchiveReport {
-                name: name.clone(),
-                problem: state
-                    .obstacle
-                    .iter()
-                    .chain(state.failures.values())
-                    .next()
-                    .cloned(),
-                is_blocked: state.obstacle.is_some(),
-                transfers: state.transfers.clone().into_iter().collect(),
-            }
-        });
+        let reports = self
+            .targets
+            .iter()
+            .filter(|(_, target)| !target.state().is_removed)
+            .map(|(name, target)| {
+                let state = target.state();
+                ArchiveReport {
+                    name: name.clone(),
+                    problem: state
+                        .obstacle
+                        .iter()
+                        .chain(state.failures.values())
+                        .next()
+                        .cloned(),
+                    is_blocked: state.obstacle.is_some(),
+                    transfers: state.transfers.clone().into_iter().collect(),
+                }
+            });
         reports.collect()
     }
 
     /// The file in an archive from which this node can read an original now.
     pub(crate) fn object(&self, hash: &BlobHash) -> Option<Object> {
-        self.object_except(hash, &[])
-    }
-
-    /// Like [`Self::object`], after the archives in `tried` have failed. A cold archive is no
-    /// fallback, because a second restore costs money.
-    pub(crate) fn object_except(&self, hash: &BlobHash, tried: &[String]) -> Option<Object> {
         if self.targets.is_empty() {
             return None;
         }
+
         self.catalog.read(|catalog| {
             catalog.originals_of_blob(hash).find_map(|video| {
-                video.readable_archive_copies().find_map(|copy| {
-                    let is_allowed = tried.is_empty()
-                        || (copy.state == CopyState::Online && !tried.contains(&copy.archive));
-                    let target = self.mounted(&copy.archive).filter(|_| is_allowed)?;
-                    Some(Object {
-                        bucket: target.store.clone(),
-                        key: catalog.archive_key(copy)?,
-                        state: FileState {
-                            size_bytes: video.size_bytes,
-                            modified_ns: 0,
-                        },
-                        archived: Some(Archived {
-                            target: Arc::clone(target),
-                            video: video.id,
-                            blob: *hash,
-                            is_restoring: video.tier() == Tier::Restoring,
-                        }),
-                    })
-                })
+                video
+                    .readable_archive_copies()
+                    .find_map(|copy| self.object_of(catalog, video, copy))
             })
+        })
+    }
+
+    /// The intact files to read after `failed` has failed. A cold archive is no fallback, because a
+    /// second restore costs money.
+    pub(crate) fn fallbacks(&self, hash: &BlobHash, failed: &Object) -> Vec<Object> {
+        let archive = failed.archived.as_ref().map(Archived::archive);
+
+        let mut objects = self.online_objects(hash, CopyState::Online);
+        objects.retain(|object| {
+            object.key != failed.key || object.archived.as_ref().map(Archived::archive) != archive
+        });
+        objects
+    }
+
+    /// The files of an original in online archives, with the damaged ones last.
+    pub(crate) fn written_objects(&self, hash: &BlobHash) -> Vec<Object> {
+        let mut objects = self.online_objects(hash, CopyState::Online);
+        objects.extend(self.online_objects(hash, CopyState::Damaged));
+        objects
+    }
+
+    fn online_objects(&self, hash: &BlobHash, state: CopyState) -> Vec<Object> {
+        let mut objects = Vec::new();
+
+        self.catalog.read(|catalog| {
+            for video in catalog.originals_of_blob(hash) {
+                for copy in video.archive_copies().filter(|copy| copy.state == state) {
+                    let target = self.targets.get(&copy.archive);
+                    if target.is_some_and(|target| !target.section.is_cold()) {
+                        objects.extend(self.object_of(catalog, video, copy));
+                    }
+                }
+            }
+        });
+
+        objects
+    }
+
+    fn object_of(&self, catalog: &Catalog, video: &Video, copy: &ArchiveCopy) -> Option<Object> {
+        let target = self.mounted(&copy.archive)?;
+
+        Some(Object {
+            bucket: target.store.clone(),
+            key: catalog.archive_key(copy)?,
+            state: FileState {
+                size_bytes: video.size_bytes,
+                modified_ns: 0,
+            },
+            archived: Some(Archived {
+                target: Arc::clone(target),
+                video: video.id,
+                blob: video.blob?,
+                is_restoring: video.tier() == Tier::Restoring,
+            }),
         })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
-use catalog::archive::{ArchiveCommand, Details, FILES_AT_ONCE, FolderId, Mount};
+use catalog::archive::{ArchiveCommand, Configured, Details, FILES_AT_ONCE, FolderId, Mount};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use futures::future::{BoxFuture, join_all};
@@ -61,20 +61,25 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
     let options = &options;
     let targets = options.archives.targets.values();
     let each = targets.map(|it| async move {
-        tokio::join!(options.monitor(it), options.guard(it), options.work(it))
+        tokio::join!(
+            options.monitor(it),
+            options.guard(it),
+            options.work(it),
+            options.scrub(it)
+        )
     });
     let all = async {
         tokio::join!(
             join_all(each),
-            options.withdraw(),
-            leader::run(options.catalog())
+            options.report_configuration(),
+            leader::run(options.catalog(), &options.statuses)
         )
     };
     shutdown.run_until_cancelled(all).await;
 }
 
 impl Options {
-    fn catalog(&self) -> &Handle {
+    pub(super) fn catalog(&self) -> &Handle {
         &self.archives.catalog
     }
 
@@ -88,9 +93,14 @@ impl Options {
         .await
     }
 
-    /// Unregisters this node from the archives that its configuration no longer has.
-    async fn withdraw(&self) {
+    /// Records which archives this node's configuration has, and unregisters it from the others.
+    async fn report_configuration(&self) {
         let me = self.catalog().node();
+        let configured = Configured {
+            node: me,
+            archives: self.archives.targets.keys().cloned().collect(),
+        };
+
         loop {
             tokio::time::sleep(RETRY_EVERY).await;
             let name = self.catalog().read(|catalog| {
@@ -102,6 +112,16 @@ impl Options {
                 && let Err(error) = self.mount(&name, None).await
             {
                 debug!(archive = name, %error, "cannot unregister from an archive yet");
+            }
+
+            if self
+                .catalog()
+                .read(|catalog| catalog.needs_configuring(&configured))
+            {
+                let command = ArchiveCommand::Configure(configured.clone());
+                if let Err(error) = self.propose(Command::Archive(command)).await {
+                    debug!(%error, "cannot report the configured archives yet");
+                }
             }
         }
     }
@@ -135,9 +155,15 @@ impl Options {
     /// Reads the markers, and updates the catalogue. Returns whether the archive can be read.
     async fn check(&self, target: &Target, is_announced: bool) -> anyhow::Result<bool> {
         let (section, me) = (&target.section, self.catalog().node());
+        if self.is_removed(target) {
+            return Ok(false);
+        }
+
+        let details = self.details(target);
         let (known, listed_id) = self.catalog().read(|catalog| {
             let archive = catalog.archive(&section.name);
-            let fixed = archive.filter(|_| !catalog.can_replace_archive(&section.name, me));
+            let fixed = archive
+                .filter(|_| !catalog.can_replace_archive(&section.name, me, details.address));
             let id = archive
                 .filter(|it| it.nodes.contains(&me))
                 .map(|it| it.details.id.clone());
@@ -159,17 +185,56 @@ impl Options {
             warn!(archive = section.name, problem, "cannot use an archive");
         }
         target.state().id.clone_from(&id);
-        if id != listed_id || (id.is_some() && !is_announced) {
-            let details = id.clone().map(|id| Details {
-                id,
-                site: section.site.clone(),
-                is_cold: section.is_cold(),
-                is_retained: section.retain,
-                auto_restore_bytes: section.auto_restore.as_bytes(),
-            });
+
+        // A new format level adds details.
+        let lacks_details = self.catalog().read(|catalog| {
+            let archive = catalog.archive(&section.name);
+            details.address.is_some()
+                && archive.is_some_and(|archive| archive.details.address.is_none())
+        });
+        if id != listed_id || (id.is_some() && (!is_announced || lacks_details)) {
+            let details = id.clone().map(|id| Details { id, ..details });
             self.mount(&section.name, details).await?;
         }
         Ok(id.is_some())
+    }
+
+    /// Whether an administrator has removed the archive. This node then stops using it.
+    fn is_removed(&self, target: &Target) -> bool {
+        let name = &target.section.name;
+        let is_removed = self
+            .catalog()
+            .read(|catalog| catalog.is_archive_removed(name));
+
+        let mut state = target.state();
+        if is_removed && !state.is_removed {
+            warn!(
+                archive = name,
+                "an archive was removed, but is still in cluster.toml"
+            );
+            state.id = None;
+        }
+        state.is_removed = is_removed;
+        is_removed
+    }
+
+    /// The archive's settings for the catalogue, without its ID.
+    fn details(&self, target: &Target) -> Details {
+        let section = &target.section;
+        let mut details = Details {
+            site: section.site.clone(),
+            is_cold: section.is_cold(),
+            is_retained: section.retain,
+            auto_restore_bytes: section.auto_restore.as_bytes(),
+            ..Details::default()
+        };
+
+        if self.catalog().level().survives_lost_archives() {
+            details.address = Some(target.address());
+            details.is_bucket = !target.store.is_folder();
+            details.check_every = section.check_interval().map(Into::into);
+        }
+        details
     }
 
     /// Watches the archive for signs of another copy of this cluster.
@@ -239,10 +304,23 @@ impl Options {
             for batch in batches {
                 busy.insert(batch.folder.id);
                 running.push(Box::pin(async move {
-                    (batch.folder.id, copy::run(self, target, &batch).await)
+                    (batch.folder.id, self.run_batch(target, &batch).await)
                 }));
             }
         }
+    }
+
+    async fn run_batch(&self, target: &Arc<Target>, batch: &Batch) -> anyhow::Result<Failures> {
+        if self.salvage(batch).await? {
+            return Ok(Failures::default());
+        }
+
+        let failures = Box::pin(copy::run(self, target, batch)).await?;
+        if let Err(error) = self.record_tags(target, batch).await {
+            // The first check of each file then records its tag.
+            debug!(archive = target.section.name, %error, "cannot record the tags of archived files");
+        }
+        Ok(failures)
     }
 
     fn next_batches(

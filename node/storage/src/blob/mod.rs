@@ -20,6 +20,7 @@ mod ranges;
 pub mod reading;
 pub mod register;
 pub mod replicate;
+mod salvage;
 pub mod scrub;
 mod server;
 pub mod store;

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
@@ -25,7 +26,7 @@ use tokio::sync::watch;
 use tracing::{debug, info, warn};
 use transport::{DialError, Pool, stream as frames};
 
-use super::bucket::Hashed;
+use super::bucket::{Hashed, Object};
 use super::file_hash::hash_file;
 use super::link_speed::LinkSpeeds;
 use super::partial::{self, Partials};
@@ -391,8 +392,8 @@ impl Fetcher {
     /// Fetches the damaged chunks of an original.
     async fn repair(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
         let (size_bytes, _) = self.holders(hash)?;
-        // Check that another node can help before reading the whole original, which may take long.
-        self.read(hash, 0, 1).await?;
+        // Check that another copy can help before reading the whole original, which may take long.
+        Box::pin(self.probe_other_copies(hash)).await?;
         let store = self.inner.store.clone();
         let found = blocking(move || {
             let Some(hashes) = store.chunk_hashes(&hash, size_bytes) else {
@@ -407,18 +408,61 @@ impl Fetcher {
         };
         let layout = hashes.layout();
         for &index in &lost {
-            let hashes = Arc::clone(&hashes);
-            let verify_chunk = move |bytes: &[u8]| hashes.verify_chunk(index, bytes).then_some(());
-            let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
-            let (bytes, ()) = self
-                .read_verified(hash, offset, length, verify_chunk)
-                .await?;
+            let bytes = Box::pin(self.salvage_chunk(hash, &hashes, index)).await?;
             let store = self.inner.store.clone();
             blocking(move || store.overwrite_chunk(&hash, layout, index, &bytes)).await?;
         }
         self.inner.store.forget_damage(&hash);
         info!(blob = %hash, chunks = lost.len(), "repaired a damaged original");
         Ok(())
+    }
+
+    /// Like [`Self::keep`], for an original of which every copy is damaged: takes each chunk from a
+    /// copy in which it is intact.
+    pub(crate) async fn salvage(&self, hash: BlobHash) -> Result<(), Error> {
+        let transfer = self.transfer(hash, Class::Original);
+        let _guard = transfer.lock().await;
+
+        let store = self.inner.store.clone();
+        let verified = blocking(move || store.stores(&hash).then(|| store.verify(&hash))).await;
+        match verified.transpose()? {
+            Some(true) => {
+                self.inner.store.forget_damage(&hash);
+                return Ok(());
+            }
+            Some(false) => return Box::pin(self.repair(hash, &transfer)).await,
+            None => {}
+        }
+
+        let hashes = self.salvage_hashes(hash).await?;
+        let size_bytes = hashes.layout().size_bytes();
+        self.check_space(size_bytes)?;
+
+        let path = self.incoming(hash);
+        let create = {
+            let path = path.clone();
+            move || {
+                // An interrupted attempt may have left a read-only file.
+                drop(fs::remove_file(&path));
+                File::create(&path)
+            }
+        };
+        let mut file = blocking(create).await.map_err(io("cannot create", &path))?;
+        for index in 0..hashes.layout().chunks() {
+            // Without a chunk, the file has the wrong hash, and `adopt` removes it.
+            let Ok(bytes) = Box::pin(self.salvage_chunk(hash, &hashes, index)).await else {
+                break;
+            };
+            let write = blocking(move || file.write_all(&bytes).map(|()| file));
+            file = write.await.map_err(io("cannot write", &path))?;
+        }
+
+        if self.adopt(hash, size_bytes, path, None).await? {
+            return Ok(());
+        }
+        Err(Error::NoHolder(
+            "a chunk is damaged in every copy".to_owned(),
+        ))
     }
 
     /// Reads a whole original to compute its chunk hashes; returns whether it is undamaged.
@@ -445,8 +489,8 @@ impl Fetcher {
     /// Fetches the whole original from the first node that supplies it.
     async fn fetch(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
         let (size_bytes, holders) = self.holders(hash)?;
-        let mut next = self.inner.store.object(&hash);
-        if holders.is_empty() && next.is_none() {
+        let objects = self.objects(hash);
+        if holders.is_empty() && objects.is_empty() {
             return Err(Error::Alone);
         }
         self.check_space(size_bytes)?;
@@ -467,8 +511,7 @@ impl Fetcher {
                 }
             }
         }
-        let mut tried = Vec::new();
-        while let Some(object) = next {
+        for object in objects {
             let path = self.incoming(hash);
             match Box::pin(object.download(&path)).await {
                 Err(error) => failed.push(error.to_string()),
@@ -479,15 +522,22 @@ impl Fetcher {
                     failed.push(object.report_mismatch());
                 }
             }
-            // An archive can fail to read a file for a long time without it counting as damaged.
-            let Some(archived) = &object.archived else {
-                break;
-            };
-            tried.push(archived.archive().to_owned());
-            let archives = self.inner.store.configured_archives();
-            next = archives.and_then(|it| it.object_except(&hash, &tried));
         }
         Err(Error::NoHolder(failed.join("; ")))
+    }
+
+    /// The files in buckets and archives to try in turn. An archive can fail to read a file for a
+    /// long time without it counting as damaged.
+    fn objects(&self, hash: BlobHash) -> Vec<Object> {
+        let Some(first) = self.inner.store.object(&hash) else {
+            return Vec::new();
+        };
+
+        let archives = self.inner.store.configured_archives();
+        let mut objects =
+            archives.map_or_else(Vec::new, |archives| archives.fallbacks(&hash, &first));
+        objects.insert(0, first);
+        objects
     }
 
     /// Path of the temporary file into which an original is fetched.
@@ -652,8 +702,8 @@ impl Fetcher {
         verify_chunk: impl Fn(&[u8]) -> Option<T> + Clone + Send + 'static,
     ) -> Result<(Bytes, T), Error> {
         let (size_bytes, holders) = self.holders(hash)?;
-        let object = self.inner.store.object(&hash);
-        if holders.is_empty() && object.is_none() {
+        let objects = self.objects(hash);
+        if holders.is_empty() && objects.is_empty() {
             return Err(Error::Alone);
         }
         let end = size_bytes.min(offset.saturating_add(length.min(PART_BYTES)));
@@ -678,7 +728,7 @@ impl Fetcher {
                 Err(error) => failed.push(format!("node {node}: {error}")),
             }
         }
-        if let Some(object) = object {
+        for object in objects {
             match object.read(offset..end).await {
                 Ok(bytes) => {
                     let read = bytes.clone();

@@ -7,9 +7,8 @@
 )]
 
 use catalog::Catalog;
-use catalog::archive::{FRESH_FOR, Tier};
+use catalog::archive::{FRESH_FOR, Tier, Urgency};
 use catalog::library::video::{Status, Video};
-use catalog::render::job::Phase;
 use protocol::id::{BlobHash, NodeId};
 
 /// Status of a local original in the catalogue.
@@ -30,6 +29,7 @@ pub(super) fn local_status(
     catalog: &Catalog,
     hash: &BlobHash,
     me: NodeId,
+    urgency: Urgency,
     is_intact_on: &impl Fn(NodeId) -> bool,
 ) -> LocalStatus {
     let mut videos = catalog.originals_of_blob(hash).peekable();
@@ -44,7 +44,7 @@ pub(super) fn local_status(
 
     let is_needed = videos.any(|video| {
         if is_freed(video) {
-            return catalog.has_unfinished_jobs(video) || is_in_doubt(catalog, video);
+            return catalog.is_needed_by_jobs(video, urgency) || is_in_doubt(catalog, video);
         }
         // An archive doesn't replace a file that the nodes are meant to keep.
         let is_own = |node: &NodeId| video.in_place.is_some() || video.copies.contains(node);
@@ -53,10 +53,11 @@ pub(super) fn local_status(
             || video.copies.contains(&me)
             // Every speech job would otherwise fetch the model again.
             || catalog.speech_model().is_some_and(|it| it.id == video.id)
-            || !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)
+            || (urgency == Urgency::Normal && !matches!(video.status, Status::Ready | Status::Failed | Status::Kept))
+            || catalog.is_needed_by_jobs(video, Urgency::DiskFull)
             || catalog
                 .jobs_of_video(video.id)
-                .any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+                .any(|job| urgency.waits_for(job.state.phase()))
     });
     if is_needed {
         LocalStatus::Keep
@@ -73,6 +74,10 @@ pub(super) fn is_freed(video: &Video) -> bool {
 /// changes that the catalogue has lost, because its archive was failing.
 fn is_in_doubt(catalog: &Catalog, video: &Video) -> bool {
     let intact = video.archive_copies().filter(|copy| copy.is_intact());
+    if intact.clone().all(|copy| catalog.is_copy_in_doubt(copy)) {
+        return true;
+    }
+
     let checked_at = intact
         .filter_map(|copy| copy.checked_at)
         .max()
@@ -107,9 +112,23 @@ mod tests {
             .apply(at_ms(0), Command::CancelJob { job })
             .reply
             .unwrap();
-        let status = |is_up: bool| local_status(&world.catalog, &blob(1), me, &|_| is_up);
+        let status =
+            |is_up: bool| local_status(&world.catalog, &blob(1), me, Urgency::Normal, &|_| is_up);
         assert_eq!(status(true), LocalStatus::Remove);
         assert_eq!(status(false), LocalStatus::Keep);
+    }
+
+    #[test]
+    fn a_queued_job_does_not_keep_a_surplus_copy_on_a_full_node() {
+        let mut world = World::default();
+        for command in fixture::upload(1, blob(1), 1, NodeId(1)).1 {
+            world.apply(at_ms(0), command).reply.unwrap();
+        }
+
+        let status =
+            |urgency| local_status(&world.catalog, &blob(1), NodeId(2), urgency, &|_| true);
+        assert_eq!(status(Urgency::Normal), LocalStatus::Keep);
+        assert_eq!(status(Urgency::DiskFull), LocalStatus::Remove);
     }
 
     #[test]
@@ -117,7 +136,13 @@ mod tests {
         let mut world = World::at_level(FormatLevel::NEWEST);
         let mut after = |command| {
             world.apply(at_ms(0), command).reply.unwrap();
-            local_status(&world.catalog, &blob(1), NodeId(1), &|_| true)
+            local_status(
+                &world.catalog,
+                &blob(1),
+                NodeId(1),
+                Urgency::Normal,
+                &|_| true,
+            )
         };
         let (video, [open, complete]) = fixture::upload(1, blob(1), 1, NodeId(1));
         let hold = Command::Deletion(DeletionCommand::Hold(Doubt::Restored));

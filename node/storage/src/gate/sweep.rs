@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
-use catalog::archive::FILES_AT_ONCE;
+use catalog::archive::{FILES_AT_ONCE, Urgency};
 use catalog::deletion::DeletionCommand;
 use catalog::{Catalog, Effect};
 use coordinator::raft::Handle;
@@ -21,6 +21,7 @@ use super::gc::{self, UnknownOriginals};
 use super::leader::propose;
 use super::status::{LocalStatus, is_freed, local_status};
 use super::{Permit, revision};
+use crate::archive;
 use crate::blob::Store;
 use crate::blob::replicate::verify;
 
@@ -70,7 +71,7 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
         tokio::join!(
             revision.keep_updated(),
             options.sweep_regularly(started_at),
-            free_archived(&options.catalog, &options.blobs)
+            free_archived(&options)
         )
     };
     shutdown.run_until_cancelled(work).await;
@@ -187,7 +188,11 @@ impl Options {
                     .is_some_and(|report| is_online(report, at))
         };
 
-        status_with_pending(&self.catalog, hash, &counts)
+        status_with_pending(&self.catalog, hash, self.urgency(), &counts)
+    }
+
+    fn urgency(&self) -> Urgency {
+        archive::urgency(&self.statuses.borrow(), self.catalog.node())
     }
 
     /// The nodes with a recorded, intact copy, each with the size of the original.
@@ -209,7 +214,14 @@ impl Options {
             }
         }
 
-        remove_now(&self.catalog, &self.blobs, [hash].into(), keepers).await;
+        remove_now(
+            &self.catalog,
+            &self.blobs,
+            [hash].into(),
+            keepers,
+            self.urgency(),
+        )
+        .await;
     }
 
     /// Reports the deleted originals that this node doesn't have.
@@ -237,7 +249,8 @@ impl Options {
 }
 
 /// Deletes the files of archived originals as soon as the catalogue has freed them.
-async fn free_archived(catalog: &Handle, blobs: &Store) {
+async fn free_archived(options: &Options) {
+    let catalog = &options.catalog;
     let mut effects = catalog.effects();
     loop {
         let mut changed = BTreeSet::new();
@@ -250,7 +263,14 @@ async fn free_archived(catalog: &Handle, blobs: &Store) {
                 Err(RecvError::Closed) => std::future::pending().await,
             }
         }
-        remove_now(catalog, blobs, changed, BTreeSet::new()).await;
+        remove_now(
+            catalog,
+            &options.blobs,
+            changed,
+            BTreeSet::new(),
+            options.urgency(),
+        )
+        .await;
     }
 }
 
@@ -261,28 +281,38 @@ pub(crate) async fn remove_now(
     blobs: &Store,
     hashes: BTreeSet<BlobHash>,
     keepers: BTreeSet<NodeId>,
+    urgency: Urgency,
 ) {
     if catalog.linearize().await.is_ok() {
         let (catalog, blobs) = (catalog.clone(), blobs.clone());
-        let remove = move |hash: &BlobHash| remove_if_unused(&catalog, &blobs, hash, &keepers);
+        let remove =
+            move |hash: &BlobHash| remove_if_unused(&catalog, &blobs, hash, &keepers, urgency);
         blocking(move || hashes.iter().for_each(remove)).await;
     }
 }
 
-fn remove_if_unused(catalog: &Handle, blobs: &Store, hash: &BlobHash, keepers: &BTreeSet<NodeId>) {
+fn remove_if_unused(
+    catalog: &Handle,
+    blobs: &Store,
+    hash: &BlobHash,
+    keepers: &BTreeSet<NodeId>,
+    urgency: Urgency,
+) {
     let _closed = blobs.entrance();
     // An upload stores its file before it records the hash, so any upload of the same size may be
     // this file. Check that first: an upload that completes meanwhile then has its video.
     let is_busy = |all: &Catalog| {
         all.originals_of_blob(hash).any(|video| {
             let mut uploads = all.uploads().filter_map(|upload| all.video(upload.video));
-            all.has_unfinished_jobs(video) || uploads.any(|it| it.size_bytes == video.size_bytes)
+            all.is_needed_by_jobs(video, urgency)
+                || uploads.any(|it| it.size_bytes == video.size_bytes)
         })
     };
     if blobs.stores(hash)
         && !blobs.frame_lists().is_in_use(hash)
         && !catalog.read(is_busy)
-        && status_with_pending(catalog, hash, &|it| keepers.contains(&it)) == LocalStatus::Remove
+        && status_with_pending(catalog, hash, urgency, &|it| keepers.contains(&it))
+            == LocalStatus::Remove
         && let Err(error) = blobs.remove(hash, Permit(()))
     {
         warn!(blob = %hash, %error, "cannot delete an original that this node no longer needs");
@@ -293,6 +323,7 @@ fn remove_if_unused(catalog: &Handle, blobs: &Store, hash: &BlobHash, keepers: &
 fn status_with_pending(
     catalog: &Handle,
     hash: &BlobHash,
+    urgency: Urgency,
     is_intact_on: &impl Fn(NodeId) -> bool,
 ) -> LocalStatus {
     // The order matters. An import adds the video before it removes the pending item, so one of
@@ -301,7 +332,7 @@ fn status_with_pending(
         return LocalStatus::Keep;
     }
     let me = catalog.node();
-    match catalog.read(|catalog| local_status(catalog, hash, me, is_intact_on)) {
+    match catalog.read(|catalog| local_status(catalog, hash, me, urgency, is_intact_on)) {
         // A node without a replica gets no tombstones, and only has files that it fetched.
         LocalStatus::Unknown if catalog.has_no_replica() => LocalStatus::Unreferenced,
         status => status,
@@ -320,7 +351,8 @@ mod tests {
     #[tokio::test]
     async fn an_original_that_is_waiting_to_sync_stays() {
         let catalog = Handle::in_memory(NodeId(2));
-        let status = |number| status_with_pending(&catalog, &blob(number), &|_| true);
+        let status =
+            |number| status_with_pending(&catalog, &blob(number), Urgency::Normal, &|_| true);
         let item = Item::File(offline_file(1));
         let id = item.id();
         catalog.pending().store_copy(item).await.unwrap();
@@ -352,7 +384,14 @@ mod tests {
             }
             std::fs::write(&from, b"a").unwrap();
             blobs.adopt(&from, &hash).unwrap();
-            remove_now(&catalog, &blobs, [hash].into(), [keeper].into()).await;
+            remove_now(
+                &catalog,
+                &blobs,
+                [hash].into(),
+                [keeper].into(),
+                Urgency::Normal,
+            )
+            .await;
             assert_eq!(blobs.stores(&hash), is_kept);
         }
     }

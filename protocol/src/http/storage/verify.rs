@@ -23,6 +23,12 @@ pub struct VerifyOriginals {
     pub archive: Option<String>,
     /// Also reads the copies in archives, which a provider may charge for. `archive` implies it.
     pub include_archives: bool,
+    /// Also checks the copies in archives at no cost: it reads those in folders, compares the
+    /// metadata of those in buckets, and skips tapes. Originals that no node has always get this
+    /// check. It is ignored below format level 5.
+    // Older nodes refuse a request that has the field.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub check_archives: bool,
     /// Reads nothing, and only reports when each copy was last verified.
     pub dry_run: bool,
 }
@@ -43,6 +49,12 @@ pub struct Verification {
     /// The most that it reads from archives, or would read without `dry_run`.
     pub archive_bytes: u64,
     pub results: ResultCounts,
+    /// Number of originals that are only in archives, and of which no copy was read or checked.
+    #[serde(default)]
+    pub unchecked_originals: u64,
+    /// Number of selected files on in-place storage, which a verification doesn't read.
+    #[serde(default)]
+    pub in_place_files: u64,
     /// Number of copies on online nodes and in archives without a known time of verification.
     pub never_verified: u64,
     pub oldest_verified_at: Option<Timestamp>,
@@ -95,7 +107,7 @@ pub enum CopyResult {
     Damaged = 3,
     /// Its node or archive didn't respond.
     Offline = 4,
-    /// It has the right size. Its storage class, such as Glacier, doesn't allow reading it.
+    /// It has the right size, but wasn't read: it is in Glacier, or only a check was requested.
     SizeChecked = 5,
 }
 

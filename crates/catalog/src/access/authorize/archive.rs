@@ -27,9 +27,10 @@ impl Catalog {
             }
             ArchiveCommand::Restore(ids) => {
                 // A restore from cold storage costs money.
-                let is_cold = ids
-                    .iter()
-                    .any(|id| self.original(*id).is_some_and(Video::is_cold));
+                let is_cold = ids.iter().any(|id| {
+                    self.original(*id)
+                        .is_some_and(|file| self.restores_from_cold(file))
+                });
                 let act = if is_cold { Manage } else { Edit };
                 self.on_originals(ids, act, Action::OriginalRestore)
             }
@@ -40,7 +41,22 @@ impl Catalog {
             ArchiveCommand::Import(request) => {
                 Authorization::admin(Action::OriginalImport, request.archive.clone())
             }
+            ArchiveCommand::Drain(drain) => {
+                let subject = format!("{} to {}", drain.from, drain.to);
+                Authorization::admin(Action::ArchiveDrain, subject)
+            }
+            ArchiveCommand::Remove(removal) => {
+                let action = if removal.is_lost {
+                    Action::ArchiveLose
+                } else {
+                    Action::ArchiveRemove
+                };
+                Authorization::admin(action, removal.archive.clone())
+            }
             ArchiveCommand::Mount(_)
+            | ArchiveCommand::Configure(_)
+            | ArchiveCommand::Check(..)
+            | ArchiveCommand::FreeUrgently(_)
             | ArchiveCommand::Report(_)
             | ArchiveCommand::FolderTaken(..)
             | ArchiveCommand::Deleted(..)

@@ -1,6 +1,7 @@
 //! Archives, with a cluster of one node that can read `nas`, which is online, and `tape`, which is
 //! cold.
 
+mod failures;
 mod files;
 mod freeing;
 mod restoring;
@@ -76,8 +77,12 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
+        Self::at_level(FormatLevel::FOURTH)
+    }
+
+    fn at_level(level: FormatLevel) -> Self {
         let mut cluster = Self {
-            world: World::at_level(FormatLevel::FOURTH),
+            world: World::at_level(level),
             now: at_ms(0),
             frames: 100,
         };

@@ -1,11 +1,18 @@
 //! Samples of the commands, records and fields for archives.
 
 use catalog::archive::{
-    Archival, Archive, ArchiveCommand, ArchiveCopy, ArchiveFiles, ArchiveRecord, CopyState,
-    Deletion, Details, Finding, Folder, Local, Mount, Owner, Report,
+    Archival, Archive, ArchiveCommand, ArchiveCopy, ArchiveFiles, ArchiveRecord, Configured,
+    CopyState, Deletion, DeletionStage, Details, Drain, Finding, Folder, Local, Mount, Owner,
+    Removal, Report, StoreTag,
 };
+use protocol::time::Span;
 
 use super::*;
+
+const TAG: Option<StoreTag> = Some(StoreTag {
+    bucket: 7,
+    version: 1 << 31,
+});
 
 pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
     match command {
@@ -14,12 +21,18 @@ pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
         ArchiveCommand::Restore(_) => "archive_restore",
         ArchiveCommand::Cancel(_) => "archive_cancel",
         ArchiveCommand::Verify(..) => "archive_verify",
+        ArchiveCommand::Report(reports) if reports.len() == 1 => "archive_report_present",
         ArchiveCommand::Report(_) => "archive_report",
         ArchiveCommand::FolderTaken(..) => "archive_folder_taken",
         ArchiveCommand::Deleted(..) => "archive_deleted",
         ArchiveCommand::Free(_) => "archive_free",
         ArchiveCommand::Unpark(_) => "archive_unpark",
         ArchiveCommand::Import(_) => "archive_import",
+        ArchiveCommand::Check(..) => "archive_check",
+        ArchiveCommand::Configure(_) => "archive_configure",
+        ArchiveCommand::FreeUrgently(_) => "archive_free_urgently",
+        ArchiveCommand::Drain(_) => "archive_drain",
+        ArchiveCommand::Remove(_) => "archive_remove",
     }
 }
 
@@ -30,6 +43,7 @@ fn details() -> Details {
         is_cold: true,
         is_retained: true,
         auto_restore_bytes: 1 << 33,
+        ..Default::default()
     }
 }
 
@@ -67,6 +81,26 @@ pub(super) fn commands() -> Vec<Command> {
         ArchiveCommand::Free(vec![video]),
         ArchiveCommand::Unpark(vec![job_id()]),
         ArchiveCommand::Import(Box::new(crate::archive_import::card())),
+        ArchiveCommand::Report(vec![Report {
+            video,
+            epoch: 300,
+            finding: Finding::Present(TAG),
+        }]),
+        ArchiveCommand::Check(vec![video], Some(name())),
+        ArchiveCommand::Configure(Configured {
+            node: NodeId(2),
+            archives: vec![name()],
+        }),
+        ArchiveCommand::FreeUrgently(vec![video]),
+        ArchiveCommand::Drain(Drain {
+            from: name(),
+            to: "nas".to_owned(),
+            files: vec![video],
+        }),
+        ArchiveCommand::Remove(Removal {
+            archive: name(),
+            is_lost: true,
+        }),
     ];
     commands.map(Command::Archive).into()
 }
@@ -101,6 +135,7 @@ fn archived_video(local: Local) -> Record {
         epoch: 301,
         verified_at: Some(at_ms(1)),
         checked_at: Some(at_ms(2)),
+        ..Default::default()
     });
     Record::Video(Video {
         archival: Some(Box::new(Archival {
@@ -108,6 +143,7 @@ fn archived_video(local: Local) -> Record {
             local,
             is_restoring: true,
             restored_at: Some(at_ms(3)),
+            ..Default::default()
         })),
         ..video()
     })
@@ -120,6 +156,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         nodes: [NodeId(2)].into(),
         is_used: true,
         recalled: (at_ms(1), 1 << 32),
+        ..Default::default()
     });
     let deletion = ArchiveRecord::Deletion(Deletion {
         folder: 300,
@@ -128,6 +165,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         size_bytes: 1 << 33,
         is_written: true,
         is_done: false,
+        stage: DeletionStage::Immediate,
     });
     let parked = Job {
         id: job_id(),
@@ -138,6 +176,30 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let settings = Settings {
         archive_copies: Some(2),
         ..Settings::default()
+    };
+    let removed = ArchiveRecord::Archive(Archive {
+        details: Details {
+            address: Some(7),
+            is_bucket: true,
+            check_every: Some(Span::from_secs(60)),
+            ..details()
+        },
+        configured_on: [NodeId(2)].into(),
+        doubted: Some((at_ms(1), 300)),
+        is_removed: true,
+        ..Default::default()
+    });
+    let checked = Video {
+        archival: Some(Box::new(Archival {
+            copies: vec![ArchiveCopy {
+                is_check: true,
+                tag: TAG,
+                ..Default::default()
+            }],
+            reads_cold: true,
+            ..Default::default()
+        })),
+        ..video()
     };
     let at = at_ms(0);
     vec![
@@ -161,5 +223,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ("video_recalled", archived_video(Local::Until(at_ms(4)))),
         ("job_parked", Record::Job(parked)),
         ("head_archive_copies", Record::Head { settings, at }),
+        ("archive_removed", Record::Archive(removed)),
+        ("video_checked", Record::Video(checked)),
     ]
 }

@@ -163,6 +163,8 @@ async fn the_status_follows_a_file_into_the_archive_and_back() {
         .await;
     studio.report(Finding::Damaged).await;
     studio.check_state("damaged", false).await;
+    let alerts = studio.get("admin", "/alerts").await.to_string();
+    assert!(alerts.contains("ReelmeshArchiveDamaged"), "{alerts}");
     let change = studio.succeed("editor", "restore", json!({})).await;
     assert_eq!(change["skipped"], the_file());
 }
@@ -233,6 +235,45 @@ async fn an_unmounted_archive_is_not_blamed_on_the_nodes() {
     let alerts = studio.get("admin", "/alerts").await.to_string();
     assert!(alerts.contains("until the archive vault"), "{alerts}");
     assert!(!alerts.contains("--lost"), "{alerts}");
+}
+
+#[tokio::test]
+async fn an_archive_is_drained_or_declared_lost() {
+    let studio = Studio::new(true).await;
+    studio.archive_and_free().await;
+    let mount = |name: &str, details| {
+        ArchiveCommand::Mount(Mount {
+            archive: name.to_owned(),
+            node: NodeId(1),
+            details,
+        })
+    };
+    let post = async |role: &str, action: &str, body: &Value| {
+        let path = format!("/api/v1/originals/archives/{action}");
+        studio.node.by(role, "POST", &path, &body.to_string()).await
+    };
+    studio.propose(mount("new", Some(Details::default()))).await;
+
+    let mut drain = json!({ "archive": "vault", "to": "new" });
+    post("manager", "drain", &drain)
+        .await
+        .check_problem(403, "forbidden");
+    post("admin", "drain", &drain)
+        .await
+        .check_problem(409, "cold_restore_unconfirmed");
+    drain["max_cold_bytes"] = json!(10);
+    for state in ["queued", "copying"] {
+        let found: Value = post("admin", "drain", &drain).await.json();
+        assert_eq!(found[state], the_file());
+    }
+
+    let lost = json!({ "archive": "vault", "lost": true });
+    post("admin", "remove", &lost)
+        .await
+        .check_problem(409, "archive_not_lost");
+    studio.propose(mount("vault", None)).await;
+    let removal: Value = post("admin", "remove", &lost).await.json();
+    assert_eq!(removal["lost"], the_file());
 }
 
 #[tokio::test]

@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use catalog::Catalog;
+use catalog::archive::Urgency;
 use catalog::cluster::node::Role;
 use catalog::library::video::Video;
 use catalog::placement::{Holding, Policy};
@@ -244,7 +245,7 @@ fn moves<'a>(
     is_useful: &impl Fn(NodeId, NodeId, u64) -> bool,
 ) -> Option<Vec<&'a Video>> {
     let donor_of = |video: &Video| {
-        let is_busy = video.leaves_nodes() || catalog.has_unfinished_jobs(video);
+        let is_busy = video.leaves_nodes() || catalog.is_needed_by_jobs(video, Urgency::DiskFull);
         // A frame list is small, and can change at any time.
         let can_move = !is_busy && video.damaged_copies.is_empty() && video.sequence().is_none();
         let holding = Holding::of(video).filter(|_| can_move)?;

@@ -11,7 +11,7 @@ impl Step<'_> {
         for old in self.before.originals_after(None) {
             let new = self.after.original(old.id);
             // Other checks cover deletions, such as that of an abandoned sequence.
-            if new.is_none_or(|new| new.copies == old.copies) {
+            if new.is_none_or(|new| old.copies.iter().all(|node| new.copies.contains(node))) {
                 continue;
             }
             let copies = old.archival.iter().flat_map(|it| &it.copies);

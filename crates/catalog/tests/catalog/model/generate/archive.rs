@@ -24,7 +24,7 @@ impl<'a> Generator<'a> {
             ArchiveCommand::Restore(ids) | ArchiveCommand::Cancel(ids) => {
                 *ids = vec![self.archived()?.id];
             }
-            ArchiveCommand::Verify(ids, archive) => {
+            ArchiveCommand::Verify(ids, archive) | ArchiveCommand::Check(ids, archive) => {
                 (*ids, *archive) = (
                     vec![self.archived()?.id],
                     self.rng.maybe(2, |_| name.to_owned()),
@@ -38,6 +38,7 @@ impl<'a> Generator<'a> {
                     1 => Finding::Frozen,
                     2 => Finding::Damaged,
                     3 => Finding::Taken,
+                    4 | 5 if copy.is_check => Finding::Present(None),
                     _ => Finding::Intact,
                 };
                 *reports = vec![Report {
@@ -58,7 +59,7 @@ impl<'a> Generator<'a> {
                     .collect();
             }
             // These include the files and jobs that aren't ready.
-            ArchiveCommand::Free(ids) => {
+            ArchiveCommand::Free(ids) | ArchiveCommand::FreeUrgently(ids) => {
                 let files = catalog
                     .originals_after(None)
                     .filter(|it| it.archival.is_some());
@@ -70,6 +71,22 @@ impl<'a> Generator<'a> {
                 file.card_path = None;
                 (it.archive, it.files) = (name.to_owned(), vec![file]);
                 it.folder.project = ProjectId::LIBRARY;
+            }
+            ArchiveCommand::Configure(configured) => {
+                configured.node = self.member()?;
+                configured.archives = vec![name.to_owned()];
+            }
+            ArchiveCommand::Drain(drain) => {
+                let other = if name == "nas" { "tape" } else { "nas" };
+                name.clone_into(&mut drain.from);
+                other.clone_into(&mut drain.to);
+                drain.files = vec![self.archived()?.id];
+            }
+            ArchiveCommand::Remove(removal) => {
+                // Frequent removals would leave the other commands without archives.
+                self.rng.one_in(4).then_some(())?;
+                name.clone_into(&mut removal.archive);
+                removal.is_lost = self.rng.one_in(2);
             }
             ArchiveCommand::Unpark(ids) => {
                 *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
