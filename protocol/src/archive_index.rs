@@ -13,7 +13,8 @@ use crate::name::numbered;
 use crate::sequence::{NumberRange, Settings};
 use crate::time::Timestamp;
 
-/// The files that one batch added to a folder. It never changes.
+/// The files that one batch added to a folder. It never changes, but a later index can list
+/// a file or a name again, which then overrides it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {
     /// The version of Reelmesh that wrote it.
@@ -89,6 +90,7 @@ pub struct FileInfo {
     pub number: u64,
     pub size_bytes: u64,
     pub blake3: BlobHash,
+    /// Empty in a rebuilt index, if the checksum files were lost too.
     pub xxh64: String,
     pub video: VideoId,
     /// Its name in the library.
@@ -108,6 +110,10 @@ pub struct FileInfo {
     /// The folders that it was uploaded from, newest first.
     #[serde(default)]
     pub source_folders: Vec<String>,
+    /// Whether another file has taken its path on the card.
+    #[since(5)]
+    #[serde(default)]
+    pub is_replaced: bool,
 }
 
 impl FileInfo {

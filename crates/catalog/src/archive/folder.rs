@@ -1,15 +1,18 @@
 //! Pure: the folders and file names in archives.
 //!
-//! A name is never given out twice in a folder, so a late write or delete can't affect another file.
+//! A new copy gets a name that no file in its folder has had, so a late write or delete can't affect
+//! it. Only [`super::rename`] uses a name again.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::Record;
 use protocol::id::{CardId, ProjectId, VideoId};
-use protocol::name::{fitted, folded, numbered, portable, portable_name};
+use protocol::name::{fitted, folded, numbered, portable_name};
 
+use super::import::stored_path;
 use super::index::name_hash;
+use super::naming::stands_for;
 use super::{ArchiveCopy, ArchiveTables};
 use crate::Catalog;
 use crate::context::Context;
@@ -102,9 +105,10 @@ impl Catalog {
         Some(format!("{}/{}", folder.path(), copy.name()))
     }
 
-    /// The folders with due copies or deletions, oldest first.
+    /// The folders that are outdated, or have due copies or deletions, oldest first.
     pub fn due_archive_folders(&self) -> BTreeSet<FolderId> {
         let mut folders: BTreeSet<FolderId> = self.archive_index().due.keys().copied().collect();
+        folders.extend(self.archive.outdated.keys().copied());
         if self.are_deletions_held() {
             return folders;
         }
@@ -129,7 +133,7 @@ impl Catalog {
     }
 
     /// The folder and path of each copy that `file` needs. `card` limits a sidecar file, which many
-    /// cards can share, to one of them.
+    /// cards can share, to one of them. A card's path is not yet valid in an archive.
     pub(super) fn places(&self, file: &Video, card: Option<CardId>) -> Vec<(Owner, String)> {
         if let Some(pack) = file.pack() {
             let pattern = self.original(pack.sequence).map_or("", |it| &it.filename);
@@ -144,7 +148,7 @@ impl Catalog {
             .slots
             .iter()
             .filter(|slot| card.is_none_or(|card| card == slot.card));
-        let places = slots.map(|slot| (Owner::Card(slot.card), storable(portable(&slot.path))));
+        let places = slots.map(|slot| (Owner::Card(slot.card), slot.path.clone()));
         places.collect()
     }
 
@@ -152,8 +156,16 @@ impl Catalog {
     /// archive, even if it was renamed.
     pub(super) fn is_at(&self, copy: &ArchiveCopy, (owner, path): &(Owner, String)) -> bool {
         let folder = self.archive_folder(copy.folder);
+        let has_path = || {
+            if self.level().reconciles_archives() {
+                stands_for(&copy.path, path)
+            } else {
+                copy.path == stored_path(path)
+            }
+        };
+
         !matches!(owner, Owner::Card(_))
-            || (copy.path == *path && folder.is_some_and(|folder| folder.owner == *owner))
+            || (folder.is_some_and(|folder| folder.owner == *owner) && has_path())
     }
 
     /// Returns the folder for new files of `owner`, and creates it if needed.
@@ -175,7 +187,9 @@ impl Catalog {
         };
         let project_name = self.project(project).map_or("Library", |it| &it.name);
         // A leading dot would hide the folder, and `.reelmesh` is reserved.
-        let visible = |name: &str| portable_name(name.trim().trim_start_matches('.'));
+        let trims_spaces = self.level().reconciles_archives();
+        let is_trimmed = |first: char| first == '.' || (trims_spaces && first.is_whitespace());
+        let visible = |name: &str| portable_name(name.trim().trim_start_matches(is_trimmed));
         let base = format!("{}/{}", visible(project_name), visible(name));
         let id = self.archive.next_number();
         self.archive.number_folder(Folder {
@@ -192,22 +206,22 @@ impl Catalog {
     }
 
     /// Gives `copy` the next number that no file in its folder has or had. `others` are the copies
-    /// of the same original, which the index may not have yet.
+    /// of the same original, which the index may not have yet. A new copy has number 0 and the path
+    /// of its place, and also gets its path in the folder.
     pub(super) fn number_copy(&self, copy: &mut ArchiveCopy, others: &[ArchiveCopy]) {
-        let names = self.archive_index().names.get(&copy.folder);
+        if copy.number == 0
+            && let Some(folder) = self.archive_folder(copy.folder)
+            && matches!(folder.owner, Owner::Card(_))
+        {
+            copy.path = self.path_in_folder(folder, &copy.path);
+        }
+
         let others = others.iter().filter(|other| other.folder == copy.folder);
         let others: Vec<u128> = others.map(|other| name_hash(&other.name())).collect();
         loop {
             copy.number += 1;
             let name = numbered(&copy.path, copy.number);
-            let hash = name_hash(&name);
-            let is_taken = others.contains(&hash)
-                || names.is_some_and(|names| names.contains(&hash))
-                || self
-                    .archive
-                    .deletions
-                    .contains_key(&(copy.folder, folded(&name)));
-            if !is_taken {
+            if !others.contains(&name_hash(&name)) && self.is_name_unused(copy.folder, &name) {
                 return;
             }
         }

@@ -1,6 +1,7 @@
 //! Pure: adds the files that an archive's indexes list to the library, as archived originals.
 //!
-//! An index is untrusted. An import only adds records, and never replaces a file or a card's path.
+//! An index is untrusted. An import removes no record: a file that a newer upload replaces on its card
+//! stays in the library or goes to the trash.
 
 use protocol::Record;
 use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, OwnerInfo, SequenceInfo};
@@ -21,6 +22,7 @@ use crate::access::caller::{Actor, Principal};
 use crate::access::users::{ChangeProject, CreateProject, UserCommand};
 use crate::context::Context;
 use crate::editing::grade::SetGrade;
+use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
@@ -59,6 +61,12 @@ pub enum Skip {
     Invalid,
     #[error("another file has its ID, its folder, its path on the card or its sequence's name")]
     Conflict,
+    #[error("the catalogue has another file with its name")]
+    NameTaken,
+    #[error(
+        "it was deleted permanently; to keep it, run `reelmesh deletions resume --keep-files` and import again"
+    )]
+    Deleted,
 }
 
 /// The path in an archive's folder for a path on a card.
@@ -171,6 +179,13 @@ impl Catalog {
                 {
                     continue;
                 }
+                if self.has_missed_move(request, folder, file) {
+                    self.repeat_move(context, file.video, project);
+                    if self.recorded_copy(folder, file).is_some() {
+                        continue;
+                    }
+                }
+
                 let copy = ArchiveCopy {
                     archive: request.archive.clone(),
                     folder,
@@ -218,7 +233,7 @@ impl Catalog {
     }
 
     /// The ID of the folder of `request`; `None` if it has no record yet.
-    fn folder_to_import(
+    pub fn folder_to_import(
         &self,
         by: Option<Actor>,
         request: &ImportFiles,
@@ -270,7 +285,13 @@ impl Catalog {
             return Err(Skip::Hidden);
         }
         let name = file.name();
-        if let Some(id) = folder {
+        let reconciles = self.level().reconciles_archives();
+        if let Some(id) = folder.filter(|_| reconciles) {
+            if self.recorded_copy(id, file).is_some() && self.has_missed_move(request, id, file) {
+                return Ok(());
+            }
+            self.check_name_to_import(id, file)?;
+        } else if let Some(id) = folder {
             // Two records of one file would delete each other's copy.
             let names = self.archive_index().names.get(&id);
             let is_deleted = self.archive.due_deletions.contains(&(id, folded(&name)));
@@ -279,7 +300,11 @@ impl Catalog {
             }
         }
         let is_trashed = |id: VideoId| self.trashed(id).is_some();
-        if is_trashed(file.video) || request.sequence().is_some_and(|it| is_trashed(it.id)) {
+        let is_in_trash =
+            is_trashed(file.video) || request.sequence().is_some_and(|it| is_trashed(it.id));
+        // The archive can have the only copy of a file that is in the trash of a restored catalogue.
+        let gets_copy = reconciles && known.is_some();
+        if is_in_trash && !gets_copy {
             return Err(Skip::Known);
         }
         let is_free = if let Some(known) = known {
@@ -305,8 +330,8 @@ impl Catalog {
             if other.is_some_and(|it| it.blob == Some(file.blake3)) {
                 return Err(Skip::Known);
             }
-            // A video can do without its card, but a sidecar file can't.
-            other.is_none() || file.is_media
+            // A video can do without its card, but a replaced sidecar file has to go to the trash.
+            other.is_none() || file.is_media || reconciles
         };
         is_free.then_some(()).ok_or(Skip::Conflict)
     }
@@ -415,10 +440,15 @@ impl Catalog {
         file: &FileInfo,
         copy: ArchiveCopy,
     ) {
-        let (id, card_path) = (file.video, file.card_path.as_ref());
-        if let Ok(mut known) = self.video_or_refuse(id) {
+        let id = file.video;
+        let card_path = file.card_path.as_ref().filter(|_| !file.is_replaced);
+        let slot = request.slot(card_path);
+        if let Some(mut known) = self.original(id).cloned() {
             known.archival.get_or_insert_default().copies.push(copy);
-            self.put_video(context, known);
+            self.put_original(context, known);
+            if let Some(slot) = &slot {
+                self.restore_shared_sidecar(context, id, slot);
+            }
             self.import_card_path(context, request, Some(id), card_path);
             return;
         }
@@ -435,6 +465,7 @@ impl Catalog {
             let Ok(project) = self.project_for_pack(info.id) else {
                 return;
             };
+            self.make_room_for_pack(context, info.id, number, request.recorded_at);
             // Only a node that has a pack can add its frames to the frame list.
             (archival.local, archival.is_restoring) = (Local::Until(context.at + KEPT_FOR), true);
             (video.project, video.blob, video.is_stored_only) = (project, Some(file.blake3), true);
@@ -455,9 +486,20 @@ impl Catalog {
         self.put_video(context, video);
         self.import_card_path(context, request, Some(id), card_path);
         self.detect_document(context, id);
+
+        let current = slot.and_then(|slot| self.file_at(&slot));
+        let is_replaced = file.is_replaced || current.is_some_and(|current| current != id);
         if let Ok(mut video) = self.video_or_refuse(id) {
+            let goes_to_trash = is_replaced && !file.is_media && video.is_media();
+            video.is_stored_only |= goes_to_trash;
             video.archival = Some(Box::new(archival));
             self.store_original(context, video, file.blake3, Vec::new());
+
+            if goes_to_trash {
+                // This can't fail for a new sidecar file.
+                drop(self.change_trash(context, TrashCommand::Put { video: id }));
+                return;
+            }
         }
         self.import_grade(context, id, file.grade);
         for folder in file.source_folders.iter().rev().cloned() {
@@ -465,7 +507,7 @@ impl Catalog {
         }
     }
 
-    /// Adds a file or an empty file to the folder's card, if no file has its path.
+    /// Adds a file or an empty file to the folder's card, unless a newer upload has its path.
     fn import_card_path(
         &mut self,
         context: &mut Context,
@@ -475,7 +517,7 @@ impl Catalog {
     ) -> bool {
         let slot = request
             .slot(path)
-            .filter(|slot| self.file_at(slot).is_none());
+            .filter(|slot| self.can_take_slot(slot, video));
         let Some((card, slot)) = request.card().zip(slot) else {
             return false;
         };

@@ -14,6 +14,10 @@ use crate::library::video::Video;
 pub(crate) struct ArchiveIndex {
     /// Hashes of the names in each folder. A collision would only add a number to a name.
     pub(super) names: BTreeMap<FolderId, BTreeSet<u128>>,
+    /// The originals that have a copy in each folder.
+    pub(super) files: BTreeMap<FolderId, BTreeSet<VideoId>>,
+    /// The number of copies below each subfolder, by the hash of its path.
+    pub(super) subfolders: BTreeMap<(FolderId, u128), u32>,
     /// The originals that have a due copy in each folder.
     pub(super) due: BTreeMap<FolderId, BTreeSet<VideoId>>,
     /// The originals whose copies on nodes may be removed, now or later.
@@ -26,12 +30,24 @@ impl ArchiveIndex {
             for copy in &archival.copies {
                 unlink(&mut self.names, &copy.folder, &name_hash(&copy.name()));
                 unlink(&mut self.due, &copy.folder, &video.id);
+                unlink(&mut self.files, &copy.folder, &video.id);
+                for parent in parents(&copy.path) {
+                    let key = (copy.folder, name_hash(parent));
+                    if let Some(count) = self.subfolders.remove(&key).filter(|count| *count > 1) {
+                        self.subfolders.insert(key, count - 1);
+                    }
+                }
             }
             self.to_free.remove(&video.id);
         }
         if let Some((video, archival)) = new.and_then(|it| Some((it, it.archival.as_deref()?))) {
             for copy in &archival.copies {
                 link(&mut self.names, copy.folder, name_hash(&copy.name()));
+                link(&mut self.files, copy.folder, video.id);
+                for parent in parents(&copy.path) {
+                    let key = (copy.folder, name_hash(parent));
+                    *self.subfolders.entry(key).or_default() += 1;
+                }
                 if copy.is_due {
                     link(&mut self.due, copy.folder, video.id);
                 }
@@ -54,4 +70,9 @@ pub(super) fn name_hash(name: &str) -> u128 {
     hash.as_bytes()
         .first_chunk()
         .map_or(0, |bytes| u128::from_be_bytes(*bytes))
+}
+
+/// The paths of the folders that contain `path`.
+pub(super) fn parents(path: &str) -> impl Iterator<Item = &str> {
+    path.match_indices('/').map(|(slash, _)| &path[..slash])
 }

@@ -4,23 +4,28 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use axum::Extension;
 use axum::extract::State;
 use catalog::access::caller::Caller;
-use catalog::archive::ArchiveCommand;
 use catalog::archive::import::{IMPORTED_AT_ONCE, ImportFiles, Skip};
+use catalog::archive::rename::Rename;
+use catalog::archive::{ArchiveCommand, DeletionStage, FolderId};
 use catalog::{Catalog, Command};
 use futures::future::try_join_all;
-use node_storage::archive::manifest;
+use node_storage::archive::Announcements;
+use node_storage::archive::manifest::{self, Indexes};
 use node_storage::origin::{self, Origin};
-use protocol::archive_index::{FileInfo, Index};
+use protocol::archive_index::{FileInfo, FolderInfo, Index};
 use protocol::http::problem::Problem;
 use protocol::http::storage::import::{ArchiveImport, ImportArchive};
 use protocol::id::BlobHash;
 use protocol::name::is_same;
 use tokio::time::Instant;
 
+use super::take_over::check_owner;
 use crate::error::Error;
 use crate::server::extract::Json;
+use crate::server::local_client::Local;
 use crate::state::Api;
 
 /// A request starts no further index after this time. Each request lists the indexes again, so it
@@ -29,15 +34,19 @@ const WORK_FOR: Duration = Duration::from_secs(5);
 const WORK_PER_LISTING: u32 = 4;
 /// Number of reasons in a response.
 const ERRORS_LISTED: usize = 20;
-/// Number of missing files among them.
+/// Number of missing files among them, and of deleted ones.
 const MISSING_LISTED: u64 = 5;
+/// The catalogue requires an XXH64, but doesn't store it.
+pub(super) const UNKNOWN_XXH64: &str = "0000000000000000";
 
 /// The state of one request.
-struct Import<'a> {
-    api: &'a Api,
+pub(super) struct Import<'a> {
+    pub(super) api: &'a Api,
     caller: Caller,
-    request: &'a ImportArchive,
-    store: &'a Origin,
+    pub(super) request: &'a ImportArchive,
+    pub(super) store: &'a Origin,
+    pub(super) announcements: Announcements,
+    until: Instant,
     result: ArchiveImport,
 }
 
@@ -52,6 +61,7 @@ struct Import<'a> {
 pub(crate) async fn import_archive(
     State(api): State<Api>,
     caller: Caller,
+    local: Option<Extension<Local>>,
     Json(request): Json<ImportArchive>,
 ) -> Result<Json<ArchiveImport>, Error> {
     let name = request.archive.as_str();
@@ -62,53 +72,114 @@ pub(crate) async fn import_archive(
     let Some((archives, target)) = archives.and_then(|it| Some((it, it.mounted(name)?))) else {
         return Err(api.catalog.read(|all| not_mounted(all, name)));
     };
+    check_owner(&api, &target.store, local.is_some()).await?;
+
+    let began = Instant::now();
+    let listings = tokio::try_join!(
+        manifest::all_folders(&target.store),
+        Announcements::read(&target.store)
+    );
+    let (folders, announcements) = listings.map_err(|error| unreadable(&error))?;
     let report = archives.reports().into_iter().find(|it| it.name == name);
     let mut import = Import {
         api: &api,
         caller,
         request: &request,
         store: &target.store,
+        announcements,
+        until: Instant::now() + WORK_FOR.max(began.elapsed() * WORK_PER_LISTING),
         result: ArchiveImport {
             is_cold,
             archive_problem: report.and_then(|it| it.problem),
             ..Default::default()
         },
     };
-    let began = Instant::now();
-    let indexes = manifest::all_indexes(import.store)
-        .await
-        .map_err(|it| unreadable(&it))?;
-    let until = Instant::now() + WORK_FOR.max(began.elapsed() * WORK_PER_LISTING);
-    // The newest index of a folder comes first, so that the newest file gets a card's path. A hash
-    // keeps the names of sealed projects out of the cursor.
-    let indexes = indexes.into_iter().map(|(folder, number, key)| {
-        let folder = BlobHash::of(folder.as_bytes());
-        (format!("{folder}.{:010}", u32::MAX - number), key)
-    });
-    let mut indexes: BTreeMap<String, String> = indexes.collect();
-    let indexes = indexes.split_off(request.cursor.as_deref().unwrap_or_default());
-    for (cursor, key) in indexes {
-        if Instant::now() > until {
-            import.result.next_cursor = Some(cursor);
+
+    // Files without an index come last, when their projects are known. A hash keeps the names of
+    // restricted projects out of the cursor.
+    let mut steps = BTreeMap::new();
+    for path in &folders {
+        let hash = BlobHash::of(path.as_bytes());
+        steps.insert(format!("indexed-{hash}"), (path, true));
+        steps.insert(format!("unindexed-{hash}"), (path, false));
+    }
+
+    let cursor = request.cursor.as_deref().unwrap_or_default();
+    let first = cursor.split('.').next().unwrap_or_default();
+    for (step, (path, is_indexed)) in steps.split_off(first) {
+        let is_new = import.begins(step.clone());
+        if import.result.next_cursor.is_some() {
             break;
         }
-        match manifest::read_index(import.store, &key)
+
+        let indexes = Indexes::read(import.store, path)
             .await
-            .map_err(|it| unreadable(&it))?
-        {
-            Some(index) => import.index(index).await?,
-            None => import.fail(&key, &"it is not a valid index"),
+            .map_err(|error| unreadable(&error))?;
+        if is_indexed {
+            if is_new {
+                import.report_unreadable(&indexes);
+            }
+            Box::pin(import.indexed_files(&step, &indexes)).await?;
+        } else {
+            Box::pin(import.unindexed_files(&step, path, &indexes)).await?;
         }
     }
     Ok(Json(import.result))
 }
 
 impl Import<'_> {
-    async fn index(&mut self, mut index: Index) -> Result<(), Error> {
-        let project = self.request.project.as_deref();
-        if project.is_some_and(|name| !is_same(name, &index.folder.project_name)) {
-            return Ok(());
+    /// Whether this request does the step at `cursor`. Call it in the order of the cursors.
+    pub(super) fn begins(&mut self, cursor: String) -> bool {
+        let first = self.request.cursor.as_deref().unwrap_or_default();
+        if self.result.next_cursor.is_some() || cursor.as_str() < first {
+            return false;
         }
+
+        // Each request does at least one step.
+        if cursor != first && Instant::now() > self.until {
+            self.result.next_cursor = Some(cursor);
+        }
+        self.result.next_cursor.is_none()
+    }
+
+    pub(super) fn selects(&self, folder: &FolderInfo) -> bool {
+        let project = self.request.project.as_deref();
+        project.is_none_or(|name| is_same(name, &folder.project_name))
+    }
+
+    fn report_unreadable(&mut self, indexes: &Indexes) {
+        for key in &indexes.damaged {
+            self.explain(
+                key,
+                &"it is not a valid index, so its files are imported by their names and contents",
+            );
+        }
+        for key in &indexes.cold {
+            self.fail(key, &"this index is in cold storage; restore it with the provider's tools, and import again");
+        }
+    }
+
+    /// The newest index comes first, so that the newest file gets a card's path.
+    async fn indexed_files(&mut self, step: &str, indexes: &Indexes) -> Result<(), Error> {
+        for (&number, index) in indexes.valid.iter().rev() {
+            if !self.selects(&index.folder)
+                || !self.begins(format!("{step}.{:010}", u32::MAX - number))
+            {
+                continue;
+            }
+
+            let mut index = index.clone();
+            index.files.retain(|file| {
+                indexes
+                    .get(&file.name())
+                    .is_some_and(|listed| listed.is_current && listed.number == number)
+            });
+            self.index(index, indexes).await?;
+        }
+        Ok(())
+    }
+
+    async fn index(&mut self, mut index: Index, indexes: &Indexes) -> Result<(), Error> {
         let none = ImportFiles {
             archive: self.request.archive.clone(),
             folder: index.folder,
@@ -120,6 +191,9 @@ impl Import<'_> {
         for files in index.files.chunks(IMPORTED_AT_ONCE) {
             let mut part = none.clone();
             part.files = files.to_vec();
+            if !self.request.dry_run {
+                Box::pin(self.correct_names(&part, indexes)).await?;
+            }
             self.files(part).await?;
         }
         let empty: Vec<String> = index
@@ -141,13 +215,88 @@ impl Import<'_> {
         Ok(())
     }
 
-    async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
+    /// Follows the renames that a newer catalogue has made.
+    async fn correct_names(&self, part: &ImportFiles, indexes: &Indexes) -> Result<(), Error> {
+        let catalog = &self.api.catalog;
+        let folder = self.folder_id(part).ok().flatten();
+        let Some(folder) = folder.filter(|_| catalog.level().reconciles_archives()) else {
+            return Ok(());
+        };
+
+        for file in &part.files {
+            let name = file.name();
+            let key = format!("{}/{name}", part.folder_path());
+
+            let eviction = catalog
+                .read(|all| all.eviction_for(folder, file, &|name| indexes.get(name).is_some()));
+            if let Some((rename, is_written)) = eviction {
+                // The index can be the one that is wrong, so only a hash takes a name from a written copy.
+                if !is_written || self.has_contents(&key, file).await {
+                    self.rename(rename).await?;
+                }
+            }
+
+            if let Some(rename) = catalog.read(|all| all.correction_for(folder, file)) {
+                let size_bytes = self
+                    .store
+                    .size(&key)
+                    .await
+                    .map_err(|error| unreadable(&error))?;
+                if size_bytes == Some(file.size_bytes) {
+                    self.rename(rename).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// False too if it can't be read. The file is then reported, because its name stays taken.
+    async fn has_contents(&self, key: &str, file: &FileInfo) -> bool {
+        let found = manifest::checksums(self.store, key, file.size_bytes).await;
+        matches!(found, Ok(Some((hash, _))) if hash == file.blake3)
+    }
+
+    async fn rename(&self, rename: Rename) -> Result<(), Error> {
+        let command = Command::Archive(ArchiveCommand::Rename(Box::new(rename)));
+        self.api.catalog.propose(Caller::Node, command).await?;
+        Ok(())
+    }
+
+    /// The BLAKE3 and XXH64 of a file. Reports it as failed if it can't be read.
+    pub(super) async fn checksums(
+        &mut self,
+        key: &str,
+        size_bytes: u64,
+    ) -> Option<(BlobHash, String)> {
+        match manifest::checksums(self.store, key, size_bytes).await {
+Ok(Some(checksums)) => return Some(checksums),
+Ok(None) => self.fail(key, &"it has no index, and is in cold storage; restore it with the provider's tools, and import again"),
+Err(error) => self.fail(key, &error),
+}
+        None
+    }
+
+    pub(super) async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
+        let reconciles = self.api.catalog.level().reconciles_archives();
+        for file in &mut part.files {
+            file.is_replaced &= reconciles;
+            if file.xxh64.is_empty() {
+                UNKNOWN_XXH64.clone_into(&mut file.xxh64);
+            }
+        }
+
         let (checks, folder) = (self.check(&part), part.folder_path());
         let mut new = Vec::new();
         for (file, check) in std::mem::take(&mut part.files).into_iter().zip(checks) {
             let key = format!("{folder}/{}", file.name());
             match check {
+                Ok(()) | Err(Skip::NameTaken) if self.is_deleted_elsewhere(&part, &key, &file) => {
+                    self.count_deleted(&key, &"another catalogue has deleted it permanently; to keep it, run `reelmesh originals import --include-deleted`");
+                }
                 Ok(()) => new.push((key, file)),
+                // A real import corrects the names first.
+                Err(Skip::NameTaken) if self.request.dry_run => new.push((key, file)),
+                Err(Skip::Deleted) => self.count_deleted(&key, &Skip::Deleted),
                 Err(Skip::Known) => self.result.known += 1,
                 Err(Skip::Hidden) => {}
                 Err(reason) => self.fail(&key, &reason),
@@ -159,7 +308,15 @@ impl Import<'_> {
         for ((key, file), size_bytes) in new.into_iter().zip(sizes) {
             match size_bytes {
                 None => self.count_missing(&key),
-                Some(size_bytes) if size_bytes == file.size_bytes => part.files.push(file),
+                Some(size_bytes) if size_bytes == file.size_bytes => {
+                    let cancels = self.request.include_deleted && !self.request.dry_run;
+                    if cancels && self.announcements.contains(&key, &file.blake3) {
+                        Announcements::cancel(store, &key, &file.blake3)
+                            .await
+                            .map_err(|error| unreadable(&error))?;
+                    }
+                    part.files.push(file);
+                }
                 Some(_) => self.fail(&key, &"its size differs from that in the index"),
             }
         }
@@ -176,6 +333,26 @@ impl Import<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Whether importing `file` would bring back a video that another catalogue has deleted.
+    fn is_deleted_elsewhere(&self, part: &ImportFiles, key: &str, file: &FileInfo) -> bool {
+        if self.request.include_deleted || !self.announcements.contains(key, &file.blake3) {
+            return false;
+        }
+
+        let folder = self.folder_id(part).ok().flatten();
+        self.api.catalog.read(|all| {
+            let own = folder.and_then(|id| all.last_deletion(id, &file.name()));
+            all.original(file.video).is_none()
+                && own.is_none_or(|deletion| deletion.stage != DeletionStage::Withdrawn)
+        })
+    }
+
+    pub(super) fn folder_id(&self, part: &ImportFiles) -> Result<Option<FolderId>, Skip> {
+        self.api
+            .catalog
+            .read(|all| all.folder_to_import(self.caller.by(), part))
     }
 
     fn check(&self, part: &ImportFiles) -> Vec<Result<(), Skip>> {
@@ -200,7 +377,7 @@ impl Import<'_> {
         }
     }
 
-    fn fail(&mut self, key: &str, reason: &dyn std::fmt::Display) {
+    pub(super) fn fail(&mut self, key: &str, reason: &dyn std::fmt::Display) {
         self.result.failed += 1;
         self.explain(key, reason);
     }
@@ -213,6 +390,13 @@ impl Import<'_> {
         }
     }
 
+    fn count_deleted(&mut self, key: &str, reason: &dyn std::fmt::Display) {
+        self.result.deleted += 1;
+        if self.result.deleted <= MISSING_LISTED {
+            self.explain(key, reason);
+        }
+    }
+
     fn explain(&mut self, key: &str, reason: &dyn std::fmt::Display) {
         if self.result.errors.len() < ERRORS_LISTED {
             self.result.errors.push(format!("{key:.2000}: {reason}"));
@@ -220,7 +404,7 @@ impl Import<'_> {
     }
 }
 
-fn not_mounted(catalog: &Catalog, name: &str) -> Error {
+pub(super) fn not_mounted(catalog: &Catalog, name: &str) -> Error {
     let nodes = catalog.archive(name).into_iter().flat_map(|it| &it.nodes);
     let nodes: Vec<&str> = nodes
         .filter_map(|id| Some(catalog.node(*id)?.name.as_str()))
@@ -234,7 +418,7 @@ fn not_mounted(catalog: &Catalog, name: &str) -> Error {
     Error::conflict("archive_not_readable", detail)
 }
 
-fn unreadable(error: &origin::Error) -> Error {
+pub(super) fn unreadable(error: &origin::Error) -> Error {
     let detail = format!("The archive can't be read: {}.", error.reason());
     Error::conflict("archive_not_readable", detail)
 }

@@ -17,6 +17,9 @@ pub(crate) struct Args {
     /// Import only the project that had this name when its files were archived.
     #[arg(long, value_name = "NAME")]
     project: Option<String>,
+    /// Also import the files that another cluster has deleted permanently, but not removed yet.
+    #[arg(long)]
+    include_deleted: bool,
     /// Show how much would be imported, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -30,6 +33,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut request = ImportArchive {
         archive: args.archive,
         project: args.project,
+        include_deleted: args.include_deleted,
         dry_run: true,
         cursor: None,
     };
@@ -41,37 +45,47 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         request.dry_run = false;
         total = all_parts(shared, &client, request).await?;
     }
-    let unless_zero = |number: u64, text: String| if number == 0 { String::new() } else { text };
-    let files = |number: u64| unless_zero(number, table::count(number, "file"));
-    let restored = format!("{} of image sequences", table::bytes(total.restore_bytes));
-    let fields = [
-        (
-            if args.dry_run {
-                "To import"
-            } else {
-                "Imported"
-            },
-            amount(&total),
-        ),
-        ("To restore", unless_zero(total.restore_bytes, restored)),
-        ("Projects", table::printable(&total.projects.join(", "))),
-        ("Known", files(total.known)),
-        ("Missing", files(total.missing)),
-    ];
-    table::details(shared, &total, &fields);
+
+    table::details(shared, &total, &fields(&total, args.dry_run));
     if !shared.json {
-        for error in &total.errors {
-            print_notice(&table::printable(error));
-        }
-        if total.files > 0 {
-            print_notice(NOT_IMPORTED);
-        }
+        print_notices(&total);
         if let Some(problem) = &total.archive_problem {
             print_notice(&table::printable(&format!(
                 "The archive needs attention: {problem}."
             )));
         }
     }
+    outcome(&total)
+}
+
+pub(super) fn fields(total: &ArchiveImport, dry_run: bool) -> [(&'static str, String); 6] {
+    let unless_zero = |number: u64, text: String| if number == 0 { String::new() } else { text };
+    let files = |number: u64| unless_zero(number, table::count(number, "file"));
+    let restored = format!("{} of image sequences", table::bytes(total.restore_bytes));
+
+    [
+        (
+            if dry_run { "To import" } else { "Imported" },
+            amount(total),
+        ),
+        ("To restore", unless_zero(total.restore_bytes, restored)),
+        ("Projects", table::printable(&total.projects.join(", "))),
+        ("Known", files(total.known)),
+        ("Missing", files(total.missing)),
+        ("Deleted", files(total.deleted)),
+    ]
+}
+
+pub(super) fn print_notices(total: &ArchiveImport) {
+    for error in &total.errors {
+        print_notice(&table::printable(error));
+    }
+    if total.files > 0 {
+        print_notice(NOT_IMPORTED);
+    }
+}
+
+pub(super) fn outcome(total: &ArchiveImport) -> Result<(), Error> {
     if total.failed > 0 {
         let message = format!("{} can't be imported", table::count(total.failed, "file"));
         return Err(Error::new(Kind::Failed, message));
@@ -98,7 +112,7 @@ fn confirm(total: &ArchiveImport) -> Result<(), Error> {
 }
 
 /// Requests the parts of the archive one by one, and adds up their results.
-async fn all_parts(
+pub(super) async fn all_parts(
     shared: &Shared,
     client: &Client,
     mut request: ImportArchive,
@@ -111,6 +125,7 @@ async fn all_parts(
         total.restore_bytes += part.restore_bytes;
         total.known += part.known;
         total.missing += part.missing;
+        total.deleted += part.deleted;
         total.failed += part.failed;
         total.errors.extend(part.errors);
         total.errors.truncate(ERRORS_LISTED);

@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 
 use catalog::Catalog;
+use catalog::archive::rename::{Outdated, Promotion};
 use catalog::archive::{ArchiveCopy, Deletion, Folder, FolderId};
 use protocol::cluster::rendezvous;
 use protocol::id::{BlobHash, NodeId, VideoId};
@@ -34,6 +35,22 @@ pub(crate) struct Batch {
     pub(crate) deletions: Vec<Deletion>,
     /// Whether the folder has no files after the deletions.
     pub(crate) empties_folder: bool,
+    /// Set if the batch refreshes the folder, which it does only without tasks.
+    pub(crate) outdated: Option<Outdated>,
+    pub(crate) promotions: Vec<Promotion>,
+    /// All written copies in the folder, if the batch verifies its indexes.
+    pub(crate) recorded: Vec<manifest::File>,
+    /// The copies in the folder that have the contents of a deletion, which may be their spare.
+    pub(crate) survivors: Vec<Survivor>,
+    /// Whether the format level allows changing a copy's name.
+    pub(crate) can_rename: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Survivor {
+    pub(crate) video: VideoId,
+    pub(crate) blob: BlobHash,
+    pub(crate) name: String,
 }
 
 /// One due copy.
@@ -82,11 +99,25 @@ impl Batch {
             name_bytes <= NAME_BYTES_MAX
         });
         let deletions: Vec<Deletion> = deletions.cloned().collect();
-        if tasks.is_empty() && deletions.is_empty() {
+        let outdated = catalog.outdated_folder(id).filter(|_| tasks.is_empty());
+        if tasks.is_empty() && deletions.is_empty() && outdated.is_none() {
             return None;
         }
         let is_last = catalog.due_deletions(id).nth(deletions.len()).is_none();
+        let verifies_indexes =
+            outdated.is_some() || tasks.iter().any(|task| task.copy.verified_at.is_some());
+        let recorded = catalog
+            .copies_in_folder(id)
+            .take_while(|_| verifies_indexes)
+            .filter(|(_, copy)| copy.verified_at.is_some())
+            .map(|(file, copy)| manifest::File::of(catalog, file, copy));
+
         Some(Self {
+            outdated,
+            promotions: outdated.map_or_else(Vec::new, |_| catalog.promotions(id).collect()),
+            recorded: recorded.collect(),
+            survivors: survivors(catalog, folder, &deletions),
+            can_rename: catalog.level().reconciles_archives(),
             archive_id: catalog.archive(&folder.archive)?.details.id.clone(),
             description: manifest::Folder::of(catalog, folder),
             revision: catalog.revision(),
@@ -96,6 +127,36 @@ impl Batch {
             deletions,
         })
     }
+
+    /// The path in the archive of the folder's file `name`.
+    pub(crate) fn key(&self, name: &str) -> String {
+        format!("{}/{name}", self.folder.path())
+    }
+}
+
+fn survivors(catalog: &Catalog, folder: &Folder, deletions: &[Deletion]) -> Vec<Survivor> {
+    if !catalog.renames_in(&folder.archive) {
+        return Vec::new();
+    }
+
+    let mut found = Vec::new();
+    for blob in deletions
+        .iter()
+        .map(|deletion| deletion.blob)
+        .collect::<BTreeSet<_>>()
+    {
+        for file in catalog.originals_of_blob(&blob) {
+            let copies = file
+                .archive_copies()
+                .filter(|copy| copy.folder == folder.id && copy.verified_at.is_some());
+            found.extend(copies.map(|copy| Survivor {
+                video: file.id,
+                blob,
+                name: copy.name(),
+            }));
+        }
+    }
+    found
 }
 
 /// The node that works on a folder, preferably one at a site that has its next file.

@@ -19,6 +19,7 @@ use protocol::time::Timestamp;
 
 use super::batch::{Batch, Task};
 use super::read_back::{Contents, Hashes, read_back};
+use super::rename::{Renamer, refresh};
 use super::{Target, chunk_hashes_key, manifest, marker};
 use crate::{gate, origin};
 
@@ -53,6 +54,8 @@ enum Outcome {
     Found(Finding),
     /// It was written, and the archive returned other contents.
     Corrupted,
+    /// It has another name now, and is due again.
+    Renamed,
 }
 
 pub(super) async fn run(
@@ -71,6 +74,9 @@ pub(super) async fn run(
         // A store that refuses deletions must not hold up the folder's other files.
         failures.reason = Some(describe(&error));
     }
+    if let Some(outdated) = batch.outdated {
+        Box::pin(refresh(cluster, target, batch, outdated)).await?;
+    }
     if batch.tasks.is_empty() {
         return Ok(failures);
     }
@@ -84,6 +90,7 @@ pub(super) async fn run(
         return Ok(failures);
     }
     manifest::make_way(store, &batch.description).await?;
+    let mut update = manifest::Update::begin(store, &batch.description, cluster.now()).await?;
     let outcomes = join_all(
         batch
             .tasks
@@ -91,11 +98,13 @@ pub(super) async fn run(
             .map(|task| process(cluster, target, batch, task)),
     )
     .await;
-    let (mut findings, mut verified) = (Vec::new(), Vec::new());
+    let mut findings = Vec::new();
+    let mut has_new_files = false;
     for (task, outcome) in batch.tasks.iter().zip(outcomes) {
         match outcome {
             Ok(Outcome::Verified(xxh64)) => {
-                verified.push((task.description.clone(), xxh64));
+                update.add(task.description.clone(), xxh64);
+                has_new_files |= task.copy.verified_at.is_none();
                 let finding = if store.freezes() {
                     Finding::ReadyToFreeze
                 } else {
@@ -104,6 +113,7 @@ pub(super) async fn run(
                 findings.push((task, finding));
             }
             Ok(Outcome::Found(finding)) => findings.push((task, finding)),
+            Ok(Outcome::Renamed) => {}
             Ok(Outcome::Corrupted) => {
                 failures.add(
                     task,
@@ -114,8 +124,17 @@ pub(super) async fn run(
             Err(error) => failures.add(task, &describe(&error)),
         }
     }
-    if !verified.is_empty() {
-        manifest::record(store, &batch.description, verified, cluster.now()).await?;
+    if has_new_files {
+        manifest::record(store, &batch.description, &update).await?;
+    }
+    if !batch.recorded.is_empty() {
+        // In an empty mount point, all indexes would seem lost.
+        check_marker().await?;
+        // A full archive can still be verified.
+        let repair = manifest::repair(store, &batch.description, &batch.recorded, &update);
+        if let Err(error) = Box::pin(repair).await {
+            failures.reason = Some(error.reason());
+        }
     }
     check_marker().await?;
     report(cluster, &findings).await?;
@@ -177,6 +196,20 @@ async fn process(
         None
     };
     let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
+    let renamer = Renamer {
+        cluster,
+        store,
+        batch,
+    };
+    let is_wrong = matches!(found, Contents::Missing | Contents::Different);
+    if is_wrong
+        && batch.can_rename
+        && task.copy.verified_at.is_some()
+        && Box::pin(renamer.follow(task)).await?
+    {
+        return Ok(Outcome::Renamed);
+    }
+
     let replaces = match (found, task.copy.state) {
         (Contents::Intact(hashes), _) => return accept(target, task, hashes).await,
         (Contents::Missing, state) if is_repair || state == CopyState::Unwritten => None,
@@ -187,6 +220,17 @@ async fn process(
         _ if is_repair => standing,
         _ => return Ok(Outcome::Found(Finding::Damaged)),
     };
+    let replaces = if let Some(standing) = replaces {
+        let vacated = Box::pin(gate::archive::vacate_damaged(store, batch, task, standing)).await?;
+        if vacated.is_none() {
+            renamer.give_way(task).await?;
+            return Ok(Outcome::Renamed);
+        }
+        vacated
+    } else {
+        None
+    };
+
     let mut written = 0;
     let source = cluster.open(task).await?.inspect_ok(|bytes| {
         written += bytes.len() as u64;
@@ -202,12 +246,7 @@ async fn process(
         marker.map(|()| Bytes::new()).map_err(io::Error::other)
     };
     let source = source.chain(stream::once(last_check)).boxed();
-    if !store
-        .put_stream(&task.key, task.size_bytes, source, replaces.as_ref())
-        .await?
-    {
-        bail!("another node has just written it");
-    }
+    gate::archive::write(store, &task.key, task.size_bytes, source, replaces).await?;
     gate::archive::undo_late_write(cluster, target, task).await?;
 
     let half = |done: u64| progress.set(u64::midpoint(task.size_bytes, done));

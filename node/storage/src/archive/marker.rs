@@ -40,7 +40,7 @@ pub enum Error {
     #[error("the storage at its URL is another archive with the same name")]
     OtherStorage,
     #[error(
-        "it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, delete the file {OWN_FOLDER}/cluster in the archive"
+        "it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, run `reelmesh originals take-over`"
     )]
     OtherCluster(String),
 }
@@ -94,6 +94,23 @@ pub(super) async fn claim_archive(store: &Origin, cluster: ClusterId) -> Result<
     Ok(())
 }
 
+/// Makes `cluster` the owner of the archive with this name and ID, whichever cluster owned it.
+///
+/// # Errors
+/// The store fails, or is another archive.
+pub async fn take_over(
+    store: &Origin,
+    name: &str,
+    id: &str,
+    cluster: ClusterId,
+) -> Result<(), Error> {
+    identify(store, name, Some(id)).await?;
+    store
+        .put(&format!("{OWN_FOLDER}/cluster"), cluster.to_string().into())
+        .await?;
+    claim_archive(store, cluster).await
+}
+
 /// The cluster that owns the archive, if any does.
 ///
 /// # Errors
@@ -128,6 +145,25 @@ pub(super) async fn claim_folder(store: &Origin, folder: &Folder) -> Result<bool
 /// The key of the file that says whose files a folder has.
 pub(crate) fn owner_key(folder: &Folder) -> String {
     format!("{OWN_FOLDER}/folders/{}/owner", folder.path())
+}
+
+/// Whose files the folder at `path` has; `None` if its marker is missing or not valid.
+///
+/// # Errors
+/// The store fails.
+pub async fn folder_owner(store: &Origin, path: &str) -> Result<Option<Owner>, origin::Error> {
+    let bytes = get(store, &format!("{OWN_FOLDER}/folders/{path}/owner"))
+        .await?
+        .unwrap_or_default();
+
+    Ok(
+        match String::from_utf8_lossy(&bytes).trim().split_once(' ') {
+            Some(("card", id)) => id.parse().ok().map(Owner::Card),
+            Some(("sequence", id)) => id.parse().ok().map(Owner::Sequence),
+            Some(("day", date)) => Some(Owner::Day(date.to_owned())),
+            _ => None,
+        },
+    )
 }
 
 fn owner_text(owner: &Owner) -> String {

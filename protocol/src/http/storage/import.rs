@@ -1,6 +1,8 @@
-//! Pure: HTTP bodies for importing an archive.
+//! Pure: HTTP bodies for importing and taking over an archive.
 
 use serde::{Deserialize, Serialize};
+
+use super::originals::FileTotal;
 
 /// Imports the next part of an archive.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -11,6 +13,9 @@ pub struct ImportArchive {
     /// Imports only the project that had this name when its files were archived.
     #[serde(default)]
     pub project: Option<String>,
+    /// Also imports the files whose deletion another catalogue has announced, and cancels it.
+    #[serde(default)]
+    pub include_deleted: bool,
     /// Only counts the files.
     #[serde(default)]
     pub dry_run: bool,
@@ -34,6 +39,9 @@ pub struct ArchiveImport {
     pub known: u64,
     /// The files that an index lists, but that are no longer in the archive.
     pub missing: u64,
+    /// The files that were deleted permanently, but are still in the archive. They are skipped.
+    #[serde(default)]
+    pub deleted: u64,
     /// The files and indexes that can't be imported.
     pub failed: u64,
     /// The reasons for the first of those.
@@ -44,4 +52,29 @@ pub struct ArchiveImport {
     pub archive_problem: Option<String>,
     /// Send the request again with this cursor; `null` when the import is complete.
     pub next_cursor: Option<String>,
+}
+
+/// Makes this cluster the owner of an archive.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TakeOverArchive {
+    /// The name of an `[[archive]]` section.
+    pub archive: String,
+    /// Only reports the archive's state.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+/// The state of an archive before a takeover.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ArchiveTakeover {
+    /// The ID of the cluster that owned it; `null` if that was this one, or none.
+    pub other_owner: Option<String>,
+    /// The files that this cluster has yet to delete from it.
+    pub pending_deletions: FileTotal,
+    /// Whether those wait until an administrator resumes deletions.
+    pub deletions_held: bool,
+    /// The number of files whose deletion any cluster has announced in it.
+    pub announced_deletions: u64,
 }

@@ -1,7 +1,9 @@
 //! Importing the files of an archive into a new catalogue.
 
+use catalog::access::users::{MoveVideos, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::archive::{ArchiveCommand, Details, Mount, Tier};
+use catalog::deletion::{DeletionCommand, Resume};
 use catalog::library::trash::TrashCommand;
 use catalog::{Command, Reply};
 use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, OwnerInfo, SequenceInfo};
@@ -66,7 +68,11 @@ fn import(world: &mut World, request: &ImportFiles) -> Reply {
 }
 
 fn cluster() -> World {
-    let mut world = World::at_level(FormatLevel::NEWEST);
+    cluster_at(FormatLevel::NEWEST)
+}
+
+fn cluster_at(level: FormatLevel) -> World {
+    let mut world = World::at_level(level);
     apply(&mut world, commands::announce(node(1)));
     let mount = ArchiveCommand::Mount(Mount {
         archive: "nas".to_owned(),
@@ -122,7 +128,7 @@ fn a_sealed_project_is_not_merged_with_another_of_its_name() {
 
 #[test]
 fn invalid_and_conflicting_entries_are_skipped() {
-    let (mut world, mut request) = (cluster(), card());
+    let (mut world, mut request) = (cluster_at(FormatLevel::FOURTH), card());
     import(&mut world, &request);
     let mut replaced = file(4, "a.txt");
     replaced.number = 2;
@@ -198,4 +204,147 @@ fn a_subtitle_file_is_attached_and_restored() {
     assert_eq!(world.catalog.transcripts(video_id(1)).len(), 1);
     let subtitles = world.catalog.video(video_id(2)).unwrap();
     assert_eq!(subtitles.tier(), Tier::Restoring);
+}
+
+fn import_file(world: &mut World, file: FileInfo) {
+    import(
+        world,
+        &ImportFiles {
+            files: vec![file],
+            ..card()
+        },
+    );
+}
+
+fn add_user(world: &mut World) {
+    let user = UserId::from_uuid(*project().as_uuid());
+    apply(
+        world,
+        Command::Users(commands::create_user(user, "ana", true)),
+    );
+}
+
+#[test]
+fn the_newest_upload_gets_a_cards_path_in_any_order() {
+    let old = file(1, "STATUS.BIN");
+    let new = FileInfo {
+        number: 2,
+        uploaded_at: at_ms(2),
+        ..file(2, "STATUS.BIN")
+    };
+
+    for files in [[old.clone(), new.clone()], [new, old]] {
+        let mut world = cluster();
+        for file in files {
+            import_file(&mut world, file);
+        }
+
+        let current: Vec<_> = world
+            .catalog
+            .files_of_card(card_id(1))
+            .map(|(_, file)| file.id)
+            .collect();
+        assert_eq!(current, [video_id(2)]);
+        assert!(world.catalog.trashed(video_id(1)).is_some());
+    }
+}
+
+#[test]
+fn a_pack_with_a_reused_number_stays_the_newest() {
+    let mut world = cluster();
+    let mut request = card();
+    request.folder.owner = OwnerInfo::Sequence(SequenceInfo {
+        id: video_id(9),
+        prefix: "sh010.".to_owned(),
+        padding: 4,
+        suffix: ".exr".to_owned(),
+        ..Default::default()
+    });
+
+    // Pack 4 was uploaded after a restore that had lost packs 2 and 3.
+    for (id, number, time) in [(1, 1, 10), (4, 2, 40), (3, 3, 30), (2, 2, 20)] {
+        request.recorded_at = at_ms(time + 1);
+        request.files = vec![FileInfo {
+            pack: Some(number),
+            uploaded_at: at_ms(time),
+            ..file(id, &format!("{id}.tar"))
+        }];
+        import(&mut world, &request);
+    }
+
+    let order: Vec<_> = world
+        .catalog
+        .packs_of(video_id(9))
+        .map(|pack| pack.id)
+        .collect();
+    assert_eq!(order, [1, 2, 3, 4].map(video_id));
+}
+
+#[test]
+fn a_pending_deletion_is_imported_only_after_it_is_withdrawn() {
+    let mut world = cluster();
+    let video = video_id(1);
+    import(&mut world, &card());
+    apply(&mut world, Command::Trash(TrashCommand::Put { video }));
+    apply(&mut world, Command::Trash(TrashCommand::Delete { video }));
+    let folder = world.catalog.pending_deletions().next().unwrap().folder;
+    apply(
+        &mut world,
+        Command::Deletion(DeletionCommand::Announced(folder, vec!["a.mov".to_owned()])),
+    );
+    assert_eq!(
+        world.catalog.check_import(None, &card())[0],
+        Err(Skip::Deleted)
+    );
+
+    let resume = Resume {
+        keeps_files: true,
+        ..Default::default()
+    };
+    apply(
+        &mut world,
+        Command::Deletion(DeletionCommand::Resume(resume)),
+    );
+    import(&mut world, &card());
+    assert!(world.catalog.video(video).is_some());
+}
+
+#[test]
+fn a_restored_catalogue_repeats_a_move_to_a_restricted_project() {
+    let mut world = cluster();
+    add_user(&mut world);
+    let mut before = card();
+    before.folder.project = ProjectId::LIBRARY;
+    before.folder.is_sealed = false;
+    import(&mut world, &before);
+
+    import(&mut world, &card());
+
+    let video = world.catalog.video(video_id(1)).unwrap();
+    assert_eq!(
+        (video.project, video.archive_copies().count()),
+        (project(), 1)
+    );
+}
+
+#[test]
+fn no_project_gets_the_reserved_folder() {
+    let mut world = cluster();
+    let video = video_id(1);
+    add_user(&mut world);
+    for command in [
+        Command::Users(commands::create_project(project(), ". .reelmesh")),
+        commands::open(1, "a.mov", 10, NodeId(1)),
+        commands::complete(1, NodeId(1)),
+        Command::Users(UserCommand::MoveVideos(MoveVideos {
+            videos: vec![video],
+            to: project(),
+        })),
+        crate::archive::request(video, "nas", false),
+    ] {
+        apply(&mut world, command);
+    }
+
+    let folder = world.catalog.folders_in_archive("nas").next().unwrap();
+    assert!(folder.path().starts_with("reelmesh/"));
 }

@@ -10,17 +10,22 @@ use std::collections::BTreeSet;
 
 use catalog::Catalog;
 use catalog::archive::import::stored_path;
+use catalog::archive::naming::{HISTORY, exact_path, stands_for};
+use catalog::archive::rename::{Cause, Rename};
 use catalog::archive::{self, ArchiveCopy, Owner};
 use catalog::library::video::Video;
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, Index, OwnerInfo, SequenceInfo};
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::name::fitted;
+use protocol::time::Timestamp;
 use protocol::upload::card::PATH_BYTES_MAX;
 
-/// The folder of an ASC MHL history.
-pub(super) const HISTORY: &str = "ascmhl";
+use super::{Indexes, Listed};
+
+/// The host in checksum files. Every node must produce the same bytes.
+const HOST: &str = "reelmesh";
 
 /// A folder in an archive, as the catalogue describes it.
 #[derive(Debug, Clone)]
@@ -36,9 +41,31 @@ pub struct Folder {
 /// A copy in an archive, as the catalogue describes it.
 #[derive(Debug, Clone)]
 pub struct File {
-    pub(super) info: FileInfo,
+    pub(crate) info: FileInfo,
+    pub(super) project: Project,
+    pub(super) is_intact: bool,
     /// Whether it was verified before, which means that an index has it.
     pub(super) is_recorded: bool,
+}
+
+/// The project of a file, which differs from its folder's after a move.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Project {
+    pub(super) id: ProjectId,
+    name: String,
+    pub(super) is_sealed: bool,
+    locked_until: Option<Timestamp>,
+}
+
+impl Project {
+    pub(super) fn of(info: &FolderInfo) -> Self {
+        Self {
+            id: info.project,
+            name: info.project_name.clone(),
+            is_sealed: info.is_sealed,
+            locked_until: info.locked_until,
+        }
+    }
 }
 
 impl Folder {
@@ -50,7 +77,9 @@ impl Folder {
             Owner::Card(id) => {
                 let card = catalog.card(*id);
                 empty.extend(card.into_iter().flat_map(|card| &card.empty).cloned());
-                has_own_history = catalog.files_of_card(*id).any(|(it, _)| is_in_history(it));
+                has_own_history = catalog
+                    .files_of_card(*id)
+                    .any(|(path, _)| path.contains('/') && is_in_history(path));
                 OwnerInfo::Card(CardInfo {
                     id: *id,
                     name: card.map_or(name, |card| card.name.as_str()).to_owned(),
@@ -80,6 +109,25 @@ impl Folder {
         }
     }
 
+    pub fn into_info(self) -> FolderInfo {
+        self.info
+    }
+
+    /// Its description in an index of the files of `project`.
+    pub(super) fn info_for(&self, project: Project) -> FolderInfo {
+        FolderInfo {
+            project: project.id,
+            project_name: project.name,
+            is_sealed: project.is_sealed,
+            locked_until: project.locked_until,
+            ..self.info.clone()
+        }
+    }
+
+    pub(super) fn keeps_own_history(&self, indexes: &Indexes) -> bool {
+        self.has_own_history || indexes.newest().is_some_and(|index| index.has_own_history)
+    }
+
     pub(super) fn chain_key(&self) -> String {
         format!("{}/{HISTORY}/ascmhl_chain.xml", self.path)
     }
@@ -89,7 +137,12 @@ impl Folder {
     }
 
     pub(super) fn empty_file_key(&self, path: &str) -> String {
-        format!("{}/{}", self.path, stored_path(path))
+        let name = if self.has_own_history {
+            exact_path(path)
+        } else {
+            stored_path(path)
+        };
+        format!("{}/{name}", self.path)
     }
 
     /// The name of the checksum file for an index, such as `0001_A001_2027-01-31_120000Z.mhl`.
@@ -107,7 +160,12 @@ impl File {
         let slot = video
             .slots
             .iter()
-            .find(|it| owner == Some(&Owner::Card(it.card)) && stored_path(&it.path) == copy.path);
+            .find(|it| owner == Some(&Owner::Card(it.card)) && stands_for(&copy.path, &it.path));
+        let has_lost_path = match slot {
+            Some(slot) => catalog.file_at(slot).is_some_and(|id| id != video.id),
+            None => video.is_media() && matches!(owner, Some(Owner::Card(_))),
+        };
+
         let info = FileInfo {
             path: copy.path.clone(),
             number: copy.number,
@@ -123,9 +181,40 @@ impl File {
             first_frame_number: video.annotation.first_frame_number,
             grade: video.grade(),
             source_folders: newest_folders(video),
+            is_replaced: has_lost_path && copy.number > 1 && catalog.renames_in(&copy.archive),
         };
-        let is_recorded = copy.verified_at.is_some();
-        Self { info, is_recorded }
+
+        let project = catalog.project(video.project);
+        let project = Project {
+            id: video.project,
+            name: project
+                .map_or("Library", |project| project.name.as_str())
+                .to_owned(),
+            is_sealed: project.is_some_and(|project| project.is_sealed),
+            locked_until: project.and_then(|project| project.locked_until),
+        };
+        Self {
+            info,
+            project,
+            is_intact: copy.is_intact(),
+            is_recorded: copy.verified_at.is_some(),
+        }
+    }
+
+    /// An indexed file under its new name.
+    pub(crate) fn renamed(listed: Listed<'_>, rename: &Rename) -> Self {
+        let info = FileInfo {
+            path: rename.path.clone(),
+            number: rename.number,
+            is_replaced: rename.cause == Cause::Displaced && listed.file.pack.is_none(),
+            ..listed.file.clone()
+        };
+        Self {
+            info,
+            project: Project::of(&listed.index.folder),
+            is_intact: true,
+            is_recorded: false,
+        }
     }
 }
 
@@ -140,10 +229,15 @@ fn newest_folders(video: &Video) -> Vec<String> {
 }
 
 /// Whether a path in a folder collides with the folder's history.
-pub(super) fn is_in_history(path: &str) -> bool {
+pub fn is_in_history(path: &str) -> bool {
     path.split('/')
         .next()
         .is_some_and(|first| first.eq_ignore_ascii_case(HISTORY))
+}
+
+/// Whether Reelmesh has written this checksum file for an archive.
+pub(super) fn is_generated(checksum_file: &[u8]) -> bool {
+    String::from_utf8_lossy(checksum_file).contains(&format!("<hostname>{HOST}</hostname>"))
 }
 
 /// The text of the checksum file for an index.
@@ -156,6 +250,7 @@ pub(super) fn generation(number: u32, index: &Index) -> String {
     let files = index
         .files
         .iter()
+        .filter(|file| !file.xxh64.is_empty())
         .map(|it| entry(it.name(), it.size_bytes, it.xxh64.clone()));
     let empty = index.empty.iter().filter(|(_, added)| **added == number);
     let nothing = Hasher::new(Algorithm::Xxh64).text();
@@ -164,8 +259,7 @@ pub(super) fn generation(number: u32, index: &Index) -> String {
         files: &files.chain(empty).collect::<Vec<_>>(),
         known: &[],
         hashed_at: &index.recorded_at.to_string(),
-        // Every node must produce the same bytes.
-        host: "reelmesh",
+        host: HOST,
         version: &index.version,
     })
 }

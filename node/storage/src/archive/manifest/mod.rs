@@ -3,32 +3,41 @@
 //! A batch first creates the folder's next index, which fails if another node was faster. The
 //! checksum files and the chain are derived from the indexes, so any later call completes them.
 
+mod contents;
 mod describe;
+mod repair;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-pub use describe::{File, Folder};
-use describe::{generation, is_in_history};
+use catalog::archive::naming::exact_path;
+pub use contents::{Indexes, Listed};
+pub use describe::{File, Folder, is_in_history};
+use describe::{Project, generation};
 use futures::TryStreamExt as _;
 use media::checksum::{Algorithm, Hasher, mhl};
 use protocol::archive_index::{FileInfo, Index};
 use protocol::id::BlobHash;
 use protocol::time::Timestamp;
+pub use repair::{has_foreign_history, repair};
 
 use super::OWN_FOLDER;
-use crate::gate::archive::delete_generated;
+use super::read_back::hash_stored;
+use crate::blob::bucket;
+use crate::gate::archive::{delete_generated, write_checksum_file};
 use crate::origin::{Entry, Error, Headers, Origin};
 
 /// Limit for an index or a chain. It has room for a card with only empty files and long paths.
 const BYTES_MAX: u64 = 16 << 20;
 /// The indexes that are searched for files that were recorded, but not reported, before a crash.
 /// A file that is only in an older one is listed twice, which does no harm.
-const RECENT: usize = 4;
-/// A call needs two rounds, and one more each time that another node is faster.
-const ROUNDS: usize = 8;
+const RECENT: u32 = 4;
+/// Limit for the files in one index, which keeps it below `BYTES_MAX`.
+const FILES_PER_INDEX: usize = 200;
+/// A call needs three rounds, and one more each time that another node is faster.
+const ROUNDS: usize = 10;
 const HEADERS: Headers = Headers {
     content_type: "text/plain; charset=utf-8",
     cache_control: "no-cache",
@@ -40,75 +49,182 @@ Each of those folders has ASC MHL checksums, which `ascmhl-debug verify FOLDER` 
 Don't rename or change any files while a cluster uses the archive.
 ";
 
-/// Adds verified files, each with its XXH64, to the folder's indexes and checksum files.
+/// The changes that a batch makes to a folder's indexes.
+#[derive(Debug)]
+pub struct Update {
+    verified: Vec<File>,
+    /// The newest index before those files were read. A stalled node must not override later ones.
+    since: u32,
+    /// Whether a file's project can change to an open one. Otherwise the catalogue may be the one
+    /// that is out of date.
+    pub has_moves: bool,
+    now: Timestamp,
+}
+
+impl Update {
+    /// Call it before reading the files.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn begin(store: &Origin, folder: &Folder, now: Timestamp) -> Result<Self, Error> {
+        let keys = index_keys(store, &folder.path).await?;
+
+        Ok(Self {
+            verified: Vec::new(),
+            since: keys.keys().next_back().copied().unwrap_or(0),
+            has_moves: false,
+            now,
+        })
+    }
+
+    /// Adds a file that was read completely, and matched its hash.
+    pub fn add(&mut self, mut file: File, xxh64: String) {
+        file.info.xxh64 = xxh64;
+        self.verified.push(file);
+    }
+
+    /// The entry that the indexes lack for `file`. Only a verified file overrides another one's.
+    fn entry_for(&self, indexes: &Indexes, file: &File, is_verified: bool) -> Option<File> {
+        let mut new = file.clone();
+        let Some(listed) = indexes.get(&file.info.name()) else {
+            return Some(new);
+        };
+        if listed.changed_in > self.since {
+            return None;
+        }
+
+        let old = listed.file;
+        if !listed.is_current || (old.video, old.blake3) != (new.info.video, new.info.blake3) {
+            return is_verified.then_some(new);
+        }
+
+        let project = Project::of(&listed.index.folder);
+        if !self.has_moves && !new.project.is_sealed {
+            new.project = project.clone();
+        }
+        if !is_verified {
+            new.info.xxh64.clone_from(&old.xxh64);
+        }
+
+        let essence = |file: &FileInfo, project: &Project| {
+            (
+                file.size_bytes,
+                file.pack,
+                file.is_replaced,
+                project.id,
+                project.is_sealed,
+            )
+        };
+        let differs = essence(old, &project) != essence(&new.info, &new.project)
+            || old.xxh64 != new.info.xxh64;
+        differs.then_some(new)
+    }
+}
+
+/// Adds the newly written files of `update` to the folder's indexes and checksum files. Reads only
+/// the newest indexes.
 ///
 /// # Errors
 /// The store fails, or doesn't keep what was written.
-pub async fn record(
-    store: &Origin,
-    folder: &Folder,
-    files: Vec<(File, String)>,
-    now: Timestamp,
-) -> Result<(), Error> {
+pub async fn record(store: &Origin, folder: &Folder, update: &Update) -> Result<(), Error> {
     // The last round reads what the others wrote, and finds nothing to do.
     for _ in 0..ROUNDS {
-        let mut keys = index_keys(store, folder).await?;
-        let mut recent = Vec::new();
-        for key in keys.values().rev().take(RECENT) {
-            recent.extend(read_index(store, key).await?);
-        }
-        let listed: BTreeSet<String> = recent
+        let keys = index_keys(store, &folder.path).await?;
+        let recent =
+            Indexes::read_from(store, &keys, update.since.saturating_sub(RECENT - 1)).await?;
+        let new: Vec<File> = update
+            .verified
             .iter()
-            .flat_map(|it| &it.files)
-            .map(FileInfo::name)
+            .filter(|file| !file.is_recorded)
+            .filter_map(|file| update.entry_for(&recent, file, true))
             .collect();
-        let new: Vec<FileInfo> = files
-            .iter()
-            .filter(|(it, _)| !it.is_recorded || keys.is_empty())
-            .filter(|(it, _)| !listed.contains(&it.info.name()))
-            .map(|(it, xxh64)| FileInfo {
-                xxh64: xxh64.clone(),
-                ..it.info.clone()
-            })
-            .collect();
-        let last = recent.first();
-        let number = keys
-            .last_key_value()
-            .map_or(1, |(it, _)| it.saturating_add(1));
-        let mut index = Index {
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            recorded_at: now,
-            folder: folder.info.clone(),
-            has_own_history: folder.has_own_history
-                || last.is_some_and(|it| it.has_own_history)
-                || new.iter().any(|it| is_in_history(&it.path)),
-            files: new,
-            empty: last.map(|it| it.empty.clone()).unwrap_or_default(),
-        };
-        let has_new_empty = write_empty_files(store, folder, number, &mut index.empty).await?;
-        let is_needed = has_new_empty || !index.files.is_empty();
-        if is_needed {
-            let key = format!("{}/{number:04}.json", index_folder(folder));
-            let json = serde_json::to_vec_pretty(&index).expect("its maps have strings as keys");
-            if !store.create(&key, json.into(), HEADERS).await? {
-                continue;
-            }
-            if keys.is_empty() {
-                let readme = format!("{OWN_FOLDER}/README.txt");
-                store.create(&readme, README.into(), HEADERS).await?;
-            }
-            keys.insert(number, key);
+
+        if append(store, folder, &recent, new, 0, update.now).await? {
+            continue;
         }
-        let has_written = !index.has_own_history && write_history(store, folder, &keys).await?;
-        if !is_needed && !has_written {
+        if folder.keeps_own_history(&recent) || !write_history(store, folder, &keys).await? {
             return Ok(());
         }
     }
+
+    Err(not_kept(folder))
+}
+
+/// Writes the next indexes, one for each project, after skipping `gap` numbers. Returns whether any
+/// was needed.
+async fn append(
+    store: &Origin,
+    folder: &Folder,
+    indexes: &Indexes,
+    files: Vec<File>,
+    gap: u32,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    let mut number = indexes.last.saturating_add(1 + gap);
+    let mut empty = indexes
+        .newest()
+        .map(|index| index.empty.clone())
+        .unwrap_or_default();
+    let has_new_empty = write_empty_files(store, folder, number, &mut empty).await?;
+    let has_own_history = folder.keeps_own_history(indexes)
+        || files.iter().any(|file| is_in_history(&file.info.name()));
+
+    let mut by_project = BTreeMap::<Project, Vec<FileInfo>>::new();
+    for file in files {
+        by_project.entry(file.project).or_default().push(file.info);
+    }
+    let mut parts = Vec::new();
+    for (project, files) in by_project {
+        let info = folder.info_for(project);
+        parts.extend(
+            files
+                .chunks(FILES_PER_INDEX)
+                .map(|files| (info.clone(), files.to_vec())),
+        );
+    }
+    // A damaged index must leave a gap when it is removed, so it can't be the last.
+    let ends_damaged = indexes
+        .damaged
+        .last()
+        .and_then(|key| split_key(key))
+        .is_some_and(|(_, last)| last == indexes.last);
+    if parts.is_empty() && (has_new_empty || ends_damaged) {
+        parts.push((folder.info.clone(), Vec::new()));
+    }
+
+    let is_needed = !parts.is_empty();
+    for (info, files) in parts {
+        let index = Index {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            recorded_at: now,
+            folder: info,
+            has_own_history,
+            files,
+            empty: empty.clone(),
+        };
+        let key = format!("{}/{number:04}.json", index_folder(&folder.path));
+        if !store
+            .create(&key, contents::encode(&index).into(), HEADERS)
+            .await?
+        {
+            break;
+        }
+        number = number.saturating_add(1);
+    }
+
+    if is_needed && indexes.last == 0 {
+        let readme = format!("{OWN_FOLDER}/README.txt");
+        store.create(&readme, README.into(), HEADERS).await?;
+    }
+    Ok(is_needed)
+}
+
+fn not_kept(folder: &Folder) -> Error {
     let text = format!(
         "the archive doesn't keep the checksum files of {}",
         folder.path
     );
-    Err(Error::Described { text })
+    Error::Described { text }
 }
 
 /// Removes the checksum files that were written before the card's own history was uploaded, so
@@ -120,7 +236,7 @@ pub async fn make_way(store: &Origin, folder: &Folder) -> Result<(), Error> {
     if !folder.has_own_history {
         return Ok(());
     }
-    let keys = index_keys(store, folder).await?;
+    let keys = index_keys(store, &folder.path).await?;
     let Some((_, last)) = keys.last_key_value() else {
         return Ok(());
     };
@@ -160,7 +276,7 @@ pub async fn remove(store: &Origin, folder: &Folder) -> Result<bool, Error> {
             Entry::Object(_) | Entry::Unsupported(_) => return Ok(false),
         }
     }
-    let keys = index_keys(store, folder).await?;
+    let keys = index_keys(store, &folder.path).await?;
     let (generations, mut own) = written_files(store, folder, &keys).await?;
     // The chain is ours if a checksum file is, so it is deleted first.
     left.sort_unstable_by(|a, b| b.cmp(a));
@@ -178,54 +294,50 @@ pub async fn remove(store: &Origin, folder: &Folder) -> Result<bool, Error> {
     Ok(true)
 }
 
-/// The hash that the folder's newest index has for each name.
-pub(crate) async fn hashes(
+/// The paths of all folders that have an index or an owner.
+///
+/// # Errors
+/// The store fails.
+pub async fn all_folders(store: &Origin) -> Result<BTreeSet<String>, Error> {
+    let prefix = format!("{OWN_FOLDER}/folders");
+    let keys = store.list(&prefix).await?;
+
+    let paths = keys.keys().filter_map(|key| {
+        let (path, _) = key.get(prefix.len() + 1..)?.rsplit_once('/')?;
+        (path.matches('/').count() == 1).then(|| path.to_owned())
+    });
+    Ok(paths.collect())
+}
+
+/// Reads the file at `key`, and returns its BLAKE3 and XXH64; `None` if it is in cold storage.
+///
+/// # Errors
+/// The store fails.
+pub async fn checksums(
     store: &Origin,
-    folder: &Folder,
-) -> Result<BTreeMap<String, BlobHash>, Error> {
-    let mut hashes = BTreeMap::new();
-    for key in index_keys(store, folder).await?.values() {
-        match read_index(store, key).await? {
-            Some(index) => hashes.extend(index.files.iter().map(|file| (file.name(), file.blake3))),
-            // The damaged index may have given any earlier name to another file.
-            None => hashes.clear(),
-        }
-    }
-    Ok(hashes)
+    key: &str,
+    size_bytes: u64,
+) -> Result<Option<(BlobHash, String)>, bucket::Error> {
+    let found = Box::pin(hash_stored(store, key, size_bytes, drop)).await?;
+    Ok(found.map(|(blob, hashes)| (blob, hashes.xxh64)))
 }
 
-/// The keys of all indexes in an archive, by folder and number.
-///
-/// # Errors
-/// The store fails.
-pub async fn all_indexes(store: &Origin) -> Result<Vec<(String, u32, String)>, Error> {
-    let found = store
-        .walk(&format!("{OWN_FOLDER}/folders"))?
-        .try_filter_map(|found| {
-            let parts = split_key(&found.key).map(|(folder, number)| (folder.to_owned(), number));
-            std::future::ready(Ok(parts.map(|(folder, number)| (folder, number, found.key))))
-        });
-    found.try_collect().await
-}
-
-/// Reads an index; `None` if it is missing or not valid.
-///
-/// # Errors
-/// The store fails.
-pub async fn read_index(store: &Origin, key: &str) -> Result<Option<Index>, Error> {
+/// Reads an index; `None` if it is missing, cold or not valid.
+async fn read_index(store: &Origin, key: &str) -> Result<Option<Index>, Error> {
     let bytes = read(store, key).await?;
-    Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    Ok(bytes.and_then(|bytes| contents::decode(&bytes)))
 }
 
 async fn read(store: &Origin, key: &str) -> Result<Option<Bytes>, Error> {
     match store.get(key, BYTES_MAX).await {
         Err(Error::NotFound { .. } | Error::TooLarge { .. }) => Ok(None),
+        Err(error) if error.is_archived() => Ok(None),
         found => found.map(Some),
     }
 }
 
-fn index_folder(folder: &Folder) -> String {
-    format!("{OWN_FOLDER}/folders/{}", folder.path)
+fn index_folder(path: &str) -> String {
+    format!("{OWN_FOLDER}/folders/{path}")
 }
 
 /// The folder and number of an index.
@@ -234,8 +346,8 @@ fn split_key(key: &str) -> Option<(&str, u32)> {
     Some((folder, name.strip_suffix(".json")?.parse().ok()?))
 }
 
-async fn index_keys(store: &Origin, folder: &Folder) -> Result<BTreeMap<u32, String>, Error> {
-    let keys = store.list(&index_folder(folder)).await?.into_keys();
+async fn index_keys(store: &Origin, path: &str) -> Result<BTreeMap<u32, String>, Error> {
+    let keys = store.list(&index_folder(path)).await?.into_keys();
     Ok(keys
         .filter_map(|key| Some((split_key(&key)?.1, key)))
         .collect())
@@ -295,16 +407,20 @@ async fn write_history(
             folder.generation_name(*number, &index),
             generation(*number, &index),
         );
-        let mut c4 = Hasher::new(Algorithm::C4);
-        c4.update(text.as_bytes());
-        store.put(&folder.history_key(&name), text.into()).await?;
-        chain = mhl::chain(chain.as_deref(), *number, &name, &c4.text());
+        chain = mhl::chain(chain.as_deref(), *number, &name, &c4(&text));
+        write_checksum_file(store, &folder.history_key(&name), text).await?;
         has_written = true;
     }
     if let Some(text) = chain.filter(|_| has_written) {
-        store.put(&folder.chain_key(), text.into()).await?;
+        write_checksum_file(store, &folder.chain_key(), text).await?;
     }
     Ok(has_written)
+}
+
+fn c4(text: &str) -> String {
+    let mut hasher = Hasher::new(Algorithm::C4);
+    hasher.update(text.as_bytes());
+    hasher.text()
 }
 
 /// The keys of the checksum files, oldest first, and of the empty files that the indexes stand for.
@@ -316,7 +432,10 @@ async fn written_files(
     let (mut generations, mut empty) = (Vec::new(), BTreeSet::new());
     for (number, key) in keys {
         if let Some(index) = read_index(store, key).await? {
-            empty.extend(index.empty.keys().map(|path| folder.empty_file_key(path)));
+            for path in index.empty.keys() {
+                empty.insert(folder.empty_file_key(path));
+                empty.insert(format!("{}/{}", folder.path, exact_path(path)));
+            }
             if !index.has_own_history {
                 generations.push(folder.history_key(&folder.generation_name(*number, &index)));
             }

@@ -25,18 +25,23 @@ fn card() -> Folder {
 }
 
 async fn add(store: &Origin, folder: &Folder, paths: &[&str]) {
-    let file = |path: &&str| {
+    let mut update = Update::begin(store, folder, at_ms(1000)).await.unwrap();
+    for path in paths {
         let info = FileInfo {
             path: (*path).to_owned(),
             number: 1,
             size_bytes: 3,
             ..Default::default()
         };
-        let is_recorded = false;
-        (File { info, is_recorded }, "44bc2cf5ad770999".to_owned())
-    };
-    let files = paths.iter().map(file).collect();
-    record(store, folder, files, at_ms(1000)).await.unwrap();
+        let file = File {
+            info,
+            project: Project::of(&folder.info),
+            is_intact: false,
+            is_recorded: false,
+        };
+        update.add(file, "44bc2cf5ad770999".to_owned());
+    }
+    record(store, folder, &update).await.unwrap();
 }
 
 async fn text(store: &Origin, key: &str) -> String {
@@ -78,8 +83,8 @@ async fn each_batch_with_new_files_is_one_generation() {
         c4.update(generation.as_bytes());
         assert!(chain.contains(&c4.text()));
     }
-    let indexes = all_indexes(&store).await.unwrap();
-    let second = read_index(&store, &indexes[1].2).await.unwrap().unwrap();
+    let indexes = Indexes::read(&store, PATH).await.unwrap();
+    let second = &indexes.valid[&2];
     assert_eq!(second.folder, folder.info);
     assert_eq!(second.files[0].name(), "Täke.xml");
 }

@@ -1,0 +1,233 @@
+//! Pure: the rules for importing an archive that a newer catalogue has changed.
+
+use protocol::archive_index::FileInfo;
+use protocol::id::{ProjectId, VideoId};
+use protocol::name::{is_same, numbered};
+use protocol::time::Timestamp;
+
+use super::import::{ImportFiles, Skip};
+use super::rename::{Cause, Rename};
+use super::{ArchiveCopy, Folder, FolderId};
+use crate::Catalog;
+use crate::access::users::{MoveVideos, UserCommand};
+use crate::context::Context;
+use crate::library::trash::TrashCommand;
+use crate::library::video::Video;
+use crate::upload::card::Slot;
+
+impl Catalog {
+    /// The folders of an archive.
+    pub fn folders_in_archive<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Folder> {
+        let folders = self.archive.folders.values().map(|folder| &**folder);
+        folders.filter(move |folder| folder.archive == name)
+    }
+
+    /// The change that gives a recorded copy the name that the archive's indexes have for it.
+    pub fn correction_for(&self, folder: FolderId, file: &FileInfo) -> Option<Rename> {
+        let from = self.recorded_copy(folder, file)?.name();
+
+        // In an outdated folder, a node may be renaming it right now.
+        (from != file.name() && self.outdated_folder(folder).is_none()).then(|| Rename {
+            folder,
+            from,
+            blob: file.blake3,
+            path: file.path.clone(),
+            number: file.number,
+            cause: Cause::Corrected,
+        })
+    }
+
+    /// The change that takes the name of an indexed file from another copy, and whether that copy was
+    /// ever written. `is_stored` tells the names of the files in the folder.
+    pub fn eviction_for(
+        &self,
+        folder: FolderId,
+        indexed: &FileInfo,
+        is_stored: &dyn Fn(&str) -> bool,
+    ) -> Option<(Rename, bool)> {
+        let name = indexed.name();
+        if self
+            .recorded_copy(folder, indexed)
+            .is_some_and(|copy| copy.name() == name)
+        {
+            return None;
+        }
+
+        let (file, copy) = self
+            .copy_named(folder, &name)
+            .filter(|(file, copy)| file.blob != Some(indexed.blake3) || copy.is_cancelled())?;
+        let number = (2..u64::MAX).find(|number| {
+            let name = numbered(&copy.path, *number);
+            self.is_name_unused(folder, &name) && !is_stored(&name)
+        })?;
+
+        let rename = Rename {
+            folder,
+            from: copy.name(),
+            blob: file.blob?,
+            path: copy.path.clone(),
+            number,
+            cause: Cause::Corrected,
+        };
+        Some((rename, copy.verified_at.is_some()))
+    }
+
+    /// The catalogue's record of an indexed file, which may have another name.
+    pub(super) fn recorded_copy(&self, folder: FolderId, file: &FileInfo) -> Option<&ArchiveCopy> {
+        let known = self
+            .original(file.video)
+            .filter(|known| known.blob == Some(file.blake3))?;
+
+        known
+            .archive_copies()
+            .filter(|copy| {
+                copy.folder == folder && (file.pack.is_some() || is_same(&copy.path, &file.path))
+            })
+            .min_by_key(|copy| copy.name() != file.name())
+    }
+
+    /// Checks that no copy and no deletion stands in the way of `file`.
+    pub(super) fn check_name_to_import(
+        &self,
+        folder: FolderId,
+        file: &FileInfo,
+    ) -> Result<(), Skip> {
+        if self.recorded_copy(folder, file).is_some() {
+            return Err(Skip::Known);
+        }
+
+        let name = file.name();
+        let is_deleted = |name: &str| {
+            let deletion = self.pending_deletion(folder, name);
+            deletion.is_some_and(|deletion| deletion.blob == file.blake3)
+        };
+        if is_deleted(&name) || (file.is_replaced && is_deleted(&file.path)) {
+            return Err(Skip::Deleted);
+        }
+
+        // Two records of one file would delete each other's copy.
+        match self.copy_named(folder, &name) {
+            Some((other, copy)) if other.blob == Some(file.blake3) && !copy.is_cancelled() => {
+                Err(Skip::Known)
+            }
+            Some(_) => Err(Skip::NameTaken),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether `file` has moved to a restricted project, and this catalogue has missed that.
+    pub(super) fn has_missed_move(
+        &self,
+        request: &ImportFiles,
+        folder: FolderId,
+        file: &FileInfo,
+    ) -> bool {
+        let indexed = &request.folder;
+        let is_open = |known: &Video| {
+            known.project != indexed.project
+                && known.blob == Some(file.blake3)
+                && self
+                    .project(known.project)
+                    .is_none_or(|project| !project.is_sealed)
+        };
+        // The indexes lack the moves of older releases, and those that are still queued.
+        let can_be_behind = self.recorded_copy(folder, file).is_some()
+            && (self
+                .archive_folder(folder)
+                .is_some_and(|folder| folder.project == indexed.project)
+                || self
+                    .outdated_folder(folder)
+                    .is_some_and(|folder| folder.has_moves));
+
+        self.level().reconciles_archives()
+            && self.has_users()
+            && indexed.is_sealed
+            && !can_be_behind
+            && self.video(file.video).is_some_and(|known| is_open(known))
+    }
+
+    pub(super) fn repeat_move(&mut self, context: &mut Context, id: VideoId, to: ProjectId) {
+        let pack = self.original(id).and_then(Video::pack);
+        let videos = vec![pack.map_or(id, |pack| pack.sequence)];
+
+        // The indexes have this move already. Updating them would undo the ones that follow.
+        let outdated = self.archive.outdated.clone();
+        // If it is refused, the import reports the file.
+        drop(self.change_users(context, UserCommand::MoveVideos(MoveVideos { videos, to })));
+        self.archive.outdated = outdated;
+    }
+
+    /// Whether `slot` is free, or has an older upload than `video`, which is being imported.
+    pub(super) fn can_take_slot(&self, slot: &Slot, video: Option<VideoId>) -> bool {
+        let Some(other) = self.file_at(slot) else {
+            return true;
+        };
+
+        let new = video
+            .and_then(|id| self.video(id))
+            .filter(|new| new.blob.is_none());
+        self.level().reconciles_archives()
+            && new
+                .zip(self.video(other))
+                .is_some_and(|(new, other)| new.created_at > other.created_at)
+    }
+
+    /// Takes a sidecar file out of the trash if it was replaced on one card, but is current at `slot`.
+    pub(super) fn restore_shared_sidecar(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        slot: &Slot,
+    ) {
+        let is_needed = self.file_at(slot).is_none()
+            && self.trashed(video).is_some_and(|trashed| {
+                trashed.video.is_sidecar() && !trashed.video.slots.contains(slot)
+            });
+
+        if is_needed {
+            // If it is refused, the card stays incomplete.
+            drop(self.change_trash(context, TrashCommand::Restore { video }));
+        }
+    }
+
+    /// Makes room for an imported pack, which was complete at `recorded_at`. A restored catalogue
+    /// gives out its number again, so the packs that were uploaded since then move behind it.
+    pub(super) fn make_room_for_pack(
+        &mut self,
+        context: &mut Context,
+        sequence: VideoId,
+        number: u64,
+        recorded_at: Timestamp,
+    ) {
+        if !self.level().reconciles_archives() {
+            return;
+        }
+
+        let number_of = |file: &Video| file.pack().map_or(0, |pack| pack.number);
+        let is_newer = |file: &Video| number_of(file) > 0 && file.created_at > recorded_at;
+        // A merged pack is newer than its frames.
+        let is_merged = |file: &Video| file.filename == format!("{}.tar", file.id);
+        let first = self
+            .packs_of(sequence)
+            .find(|file| is_newer(file) && !is_merged(file));
+        let Some(first) = first.map(number_of).filter(|first| *first <= number) else {
+            return;
+        };
+
+        let (newer, older): (Vec<Video>, Vec<Video>) = self
+            .packs_of(sequence)
+            .cloned()
+            .partition(|file| is_newer(file) && number_of(file) >= first);
+        let last = older.iter().map(number_of).fold(number, u64::max);
+
+        for mut file in newer {
+            if let Some(pack) = file.pack.as_deref_mut() {
+                pack.number += last + 1 - first;
+            }
+            for copy in file.archive_copies() {
+                self.mark_outdated(copy.folder, false);
+            }
+            self.put_video(context, file);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Samples of the commands and records for names and indexes in archives.
+
+use catalog::archive::rename::{Cause, Outdated, Rename};
+use catalog::archive::{ArchiveCommand, ArchiveRecord};
+
+use super::*;
+
+const OUTDATED: Outdated = Outdated {
+    folder: 300,
+    epoch: 301,
+    has_moves: true,
+};
+
+fn rename(cause: Cause) -> Command {
+    Command::Archive(ArchiveCommand::Rename(Box::new(Rename {
+        folder: 300,
+        from: "CLIP/名.MP4".to_owned(),
+        blob: blob(1),
+        path: "CLIP/名.MP4".to_owned(),
+        number: 3,
+        cause,
+    })))
+}
+
+pub(super) fn commands() -> [Command; 2] {
+    [
+        rename(Cause::Displaced),
+        Command::Archive(ArchiveCommand::Refreshed(OUTDATED)),
+    ]
+}
+
+pub(super) fn check(golden: &mut Golden) {
+    let mut import = crate::archive_import::card();
+    import.files[0].is_replaced = true;
+
+    golden.check(
+        "command_archive_import_replaced",
+        &Command::Archive(ArchiveCommand::Import(Box::new(import))),
+    );
+    golden.check("command_archive_rename_promoted", &rename(Cause::Promoted));
+    golden.check(
+        "command_archive_rename_corrected",
+        &rename(Cause::Corrected),
+    );
+    golden.check(
+        "record_archive_outdated",
+        &Record::Archive(ArchiveRecord::Outdated(OUTDATED)),
+    );
+}

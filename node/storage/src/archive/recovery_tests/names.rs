@@ -1,0 +1,214 @@
+//! The names, indexes and checksum files of a card.
+
+use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
+use media::checksum::{Algorithm, Hasher, mhl};
+use protocol::id::{ProjectId, UserId};
+
+use super::*;
+use crate::archive::manifest::Indexes;
+
+const CLIP: &str = "C0001.MP4";
+
+impl Studio {
+    fn name_of(&self, number: u64) -> String {
+        let catalog = self.catalog();
+        let file = catalog.original(video_id(number)).unwrap();
+        file.archive_copies().next().unwrap().name()
+    }
+
+    /// Checks that the folder, its indexes and its checksum files have exactly these files.
+    async fn check_card(&self, files: &[(&str, u64)]) {
+        let indexes = Indexes::read(self.store(), CARD).await.unwrap();
+        assert!(indexes.damaged.is_empty());
+
+        let history = self.keys(&format!("{CARD}/ascmhl")).await;
+        let mut entries = Vec::new();
+        for key in history.iter().filter(|key| !key.contains("chain")) {
+            entries.extend(mhl::parse(self.store().get(key, 1 << 20).await.unwrap()).unwrap());
+        }
+        assert_eq!(entries.len(), files.len(), "{entries:?}");
+        assert_eq!(self.keys(CARD).await.len(), history.len() + files.len());
+
+        for &(name, number) in files {
+            let mut hasher = Hasher::new(Algorithm::Xxh64);
+            hasher.update(&contents(video_id(number)));
+            let entry = entries.iter().find(|entry| entry.path == name).unwrap();
+
+            assert_eq!(entry.hashes, [(Algorithm::Xxh64, hasher.text())]);
+            assert_eq!(self.file_at(name).await, Some(number));
+            assert_eq!(indexes.current(name).unwrap().video, video_id(number));
+        }
+    }
+
+    async fn flip_bit(&self, key: &str, position: usize) {
+        let mut bytes = self.store().get(key, 1 << 20).await.unwrap().to_vec();
+        bytes[position] ^= 1;
+        self.store().put(key, bytes.into()).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn the_current_file_of_a_card_has_its_name() {
+    for (name, replaced) in [("STATUS.BIN", "STATUS-3.BIN"), (CLIP, "C0001-3.MP4")] {
+        let studio = Studio::with_file(name).await;
+        studio.upload(2, name);
+        studio.work().await.unwrap();
+        studio.check_card(&[(name, 2), (replaced, 1)]).await;
+
+        studio.delete(1);
+        studio.send(DeletionCommand::Purge(None)).await;
+        studio.check_card(&[(name, 2)]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_rename_survives_a_crash_at_every_step() {
+    for calls in 0..usize::MAX {
+        let studio = Studio::with_file(CLIP).await;
+        studio.upload(2, CLIP);
+        studio.calls_left.store(calls, Ordering::Relaxed);
+        let has_finished = studio.work().await.is_ok();
+
+        for number in [1, 2] {
+            let is_counted = !studio
+                .catalog()
+                .original(video_id(number))
+                .unwrap()
+                .intact_archives()
+                .is_empty();
+            assert!(!is_counted || studio.file_at(&studio.name_of(number)).await == Some(number));
+        }
+
+        studio.fork().work().await.unwrap();
+        studio.check_card(&[(CLIP, 2), ("C0001-3.MP4", 1)]).await;
+        if has_finished {
+            return;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_file_in_its_notice_period_makes_way() {
+    let studio = Studio::with_file(CLIP).await;
+    studio.upload(2, CLIP);
+    studio.delete(1);
+    studio.work().await.unwrap();
+    assert_eq!(studio.file_at(CLIP).await, Some(2));
+    assert_eq!(studio.file_at("C0001-3.MP4").await, Some(1));
+
+    studio.send(DeletionCommand::Purge(None)).await;
+    studio.check_card(&[(CLIP, 2)]).await;
+}
+
+#[tokio::test]
+async fn an_old_catalogue_follows_a_rename_and_repairs_under_another_name() {
+    for (is_deleted, name) in [(false, "C0001-3.MP4"), (true, "C0001-4.MP4")] {
+        let production = Studio::with_file(CLIP).await;
+        let old = production.fork();
+        production.upload(2, CLIP);
+        production.work().await.unwrap();
+        if is_deleted {
+            production.delete(1);
+            production.send(DeletionCommand::Purge(None)).await;
+        }
+
+        old.verify(1).await;
+
+        assert_eq!(old.name_of(1), name);
+        old.check_card(&[(CLIP, 2), (name, 1)]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_repair_sets_unknown_bytes_aside() {
+    let studio = Studio::with_file(CLIP).await;
+    studio
+        .store()
+        .put(&format!("{CARD}/{CLIP}"), "unknown".into())
+        .await
+        .unwrap();
+
+    studio.verify(1).await;
+
+    studio.check_card(&[(CLIP, 1)]).await;
+    let found = studio.keys(".reelmesh/found").await;
+    assert_eq!(studio.store().get(&found[0], 100).await.unwrap(), "unknown");
+}
+
+#[tokio::test]
+async fn verifying_one_file_repairs_all_indexes_and_checksum_files() {
+    let indexes = format!(".reelmesh/folders/{CARD}");
+    let history = format!("{CARD}/ascmhl");
+
+    for (folder, position) in [(&indexes, 0), (&indexes, 500), (&history, 300)] {
+        let studio = Studio::with_file(CLIP).await;
+        studio.upload(2, "C0002.MP4");
+        studio.work().await.unwrap();
+        let keys = studio.keys(folder).await;
+        studio.flip_bit(&keys[0], position).await;
+
+        studio.verify(2).await;
+
+        studio.check_card(&[(CLIP, 1), ("C0002.MP4", 2)]).await;
+    }
+}
+
+#[tokio::test]
+async fn names_that_would_collide_or_be_too_long_get_other_ones() {
+    let studio = Studio::with_file("Notes.").await;
+    let long = format!("{}/", "x".repeat(250)).repeat(4) + "b.bin";
+    let decomposed = "Cafe\u{301}.mov";
+    let paths = [
+        "Notes/a.bin",
+        long.as_str(),
+        "ascmhl",
+        "Logs/a.bin",
+        "Logs.",
+        decomposed,
+    ];
+    for (number, path) in (2..).zip(paths) {
+        studio.upload(number, path);
+    }
+    studio.work().await.unwrap();
+
+    for number in [2, 3] {
+        assert!(studio.name_of(number).starts_with("renamed-"));
+    }
+    assert_eq!(
+        [4, 6, 7].map(|number| studio.name_of(number)),
+        ["ascmhl-2", "Logs-2", decomposed]
+    );
+    assert!(!studio.keys(&format!("{CARD}/ascmhl")).await.is_empty());
+}
+
+#[tokio::test]
+async fn the_indexes_record_a_move_to_a_restricted_project() {
+    let studio = Studio::with_file(CLIP).await;
+    let old = studio.fork();
+    let project = ProjectId::from_uuid(*video_id(9).as_uuid());
+    studio.upload(2, "C0002.MP4");
+    for command in [
+        commands::create_user(UserId::from_uuid(*project.as_uuid()), "ana", true),
+        commands::create_project(project, "Secret"),
+        UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(true),
+            ..Default::default()
+        }),
+        UserCommand::MoveVideos(MoveVideos {
+            videos: vec![video_id(1)],
+            to: project,
+        }),
+    ] {
+        studio.apply(Command::Users(command));
+    }
+    studio.work().await.unwrap();
+    old.verify(1).await;
+
+    let indexes = Indexes::read(studio.store(), CARD).await.unwrap();
+    let listed = [CLIP, "C0002.MP4"].map(|name| &indexes.get(name).unwrap().index.folder);
+    assert_eq!(
+        listed.map(|info| (info.project, info.is_sealed)),
+        [(project, true), (ProjectId::LIBRARY, false)]
+    );
+}
