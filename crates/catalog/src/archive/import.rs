@@ -485,6 +485,7 @@ impl Catalog {
         // As in an upload, the card decides what kind of file it is before it has an original.
         self.put_video(context, video);
         self.import_card_path(context, request, Some(id), card_path);
+        self.record_arrival(id, file.blake3);
         self.detect_document(context, id);
 
         let current = slot.and_then(|slot| self.file_at(&slot));
