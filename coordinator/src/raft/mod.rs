@@ -79,7 +79,7 @@ pub use storage::disk::{Disk, Durability};
 pub use storage::log_store::LogStore;
 pub use storage::record::ENTRY_MAX;
 pub use storage::snapshots::{SnapshotFile, Snapshots};
-pub use storage::space::wait_for_space;
+pub use storage::space::{RESERVE_FILE, release_reserve, space_needed, wait_for_space};
 pub use thin_worker::remote::{RemoteOptions, SaveContacts};
 pub use types::{Batch, Raft, Replies, TypeConfig};
 

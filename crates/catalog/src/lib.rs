@@ -134,6 +134,7 @@ pub struct Catalog {
     /// Proxy rules. There are at most 500, so they have no index.
     rules: BTreeMap<RuleId, Rule>,
     cards: OrdMap<CardId, Arc<Card>>,
+    manifests: upload::manifest::ManifestTable,
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
     archive: Shared<ArchiveTables>,

@@ -148,6 +148,16 @@ pub enum Reason {
         "the time can't be confirmed, because the catalogue has already reached {0}. If the clock is behind, correct it; otherwise resume without confirming the time"
     )]
     CatalogueAhead(Timestamp) = 41,
+    #[since(5)]
+    #[error(
+        "the archive can't be removed, because originals depend on it: {0}. Copy them with `reelmesh archives drain`, or add `--lost` if the archive is permanently gone"
+    )]
+    ArchiveNeeded(u64) = 42,
+    #[since(5)]
+    #[error(
+        "the archive {0:?} can't be removed, because a storage policy uses it; replace that policy with `reelmesh storage policies` first"
+    )]
+    ArchiveHasPolicy(String) = 43,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -49,6 +49,7 @@ use crate::transaction::Chunk;
 use crate::transcript::TranscriptRecord;
 use crate::transcript::recognition::RecognitionRecord;
 use crate::upload::card::Card;
+use crate::upload::manifest::ManifestRecord;
 use crate::upload::offline::Receipt;
 use crate::upload::quota::Charge;
 use crate::usage::Sample;
@@ -134,6 +135,8 @@ pub enum Record {
     Recognition(RecognitionRecord) = 42,
     #[since(5)]
     Deletion(DeletionRecord) = 43,
+    #[since(5)]
+    Manifest(ManifestRecord) = 44,
 }
 
 impl Catalog {
@@ -212,6 +215,7 @@ impl Catalog {
         .chain(self.usage_history().cloned().map(Record::UsageSample))
         .chain(self.archive.records().map(Record::Archive))
         .chain(self.deletions.records().map(Record::Deletion))
+        .chain(self.manifest_records().map(Record::Manifest))
         .chain(self.transcripts.records().map(Record::Transcript))
         .chain(self.recognition.records().map(Record::Recognition))
         .chain(
@@ -324,6 +328,7 @@ impl Catalog {
             Record::Ca(state) => *self.ca = state,
             Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
+            Record::Manifest(record) => self.load_manifest_record(record),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

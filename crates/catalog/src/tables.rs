@@ -24,6 +24,7 @@ impl Catalog {
         video.status = video.status_now();
         self.attribute(context, &mut video);
         self.remove_tombstone(&video);
+        self.queue_promotions(&video);
         let stored = self.video(video.id).map(AsRef::as_ref);
         self.queue_subtitles(context, stored, Some(&video));
         context.wake(Effect::VideoChanged(video.id));

@@ -41,13 +41,16 @@ use crate::playback::{grants, hls, mp4, steering};
 use crate::render::{audio_choice, job, rerender};
 use crate::review::{comment, drawing, guest, inbox, review_link, version};
 use crate::server::{idempotency_header, middleware};
+use crate::storage::deletions;
 use crate::storage::import;
 use crate::storage::policies;
+use crate::storage::retire;
+use crate::storage::take_over;
 use crate::storage::usage;
 use crate::storage::verify;
 use crate::storage::{archives, originals, status as originals_status};
 use crate::transcript;
-use crate::upload::{card, card_match, link as upload_link, quic, tus};
+use crate::upload::{card, card_match, link as upload_link, manifest as card_manifest, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.
 const PREFIX: &str = "/api/v1";
@@ -156,6 +159,7 @@ fn videos() -> Vec<Route> {
         route!(card::list, CheckedByHandler, Safe),
         route!(card::file, CheckedByHandler, Keyed),
         route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
+        route!(card_manifest::extend_manifest, CheckedByHandler, REPEATABLE).body_limit(card_match::MANIFEST_MAX_BYTES),
         route!(card::one, On(Card, Permission::Watch), Safe),
         route!(folder::of_card, On(Card, Permission::Watch), Safe),
         route!(card::remove, On(Card, Permission::Edit), Keyed),
@@ -445,6 +449,9 @@ fn operations() -> Vec<Route> {
         route!(sites::list_sites, Account, Safe),
         route!(usage::storage_report, CheckedByHandler, Safe),
         route!(alerts::list, Admin, Safe),
+        route!(deletions::list, Admin, Safe),
+        route!(deletions::resume, Admin, Keyed),
+        route!(deletions::purge, Admin, Keyed),
         route!(node::list, Account, Safe),
         route!(node::one, Account, Safe),
         route!(membership::remove, Admin, Keyed),
@@ -459,6 +466,9 @@ fn operations() -> Vec<Route> {
         route!(format_level::raise_level, Machine, REPEATABLE),
         route!(membership::restart, Admin, Ignored("each request restarts the node")),
         route!(backup::backup, Machine, Safe),
+        route!(take_over::take_over_archive, Admin, REPEATABLE),
+        route!(retire::drain_archive, Admin, Ignored("files that are queued or copied are skipped")),
+        route!(retire::remove_archive, Admin, Ignored("repeating it finds no such archive")),
         route!(import::import_archive, Admin, Steps("files that the library has are skipped")),
         route!(origin_sweep::progress, Machine, Safe),
         route!(origin_sweep::begin, Machine, Ignored("each request starts a sweep")),

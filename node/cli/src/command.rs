@@ -39,6 +39,9 @@ pub(crate) enum Command {
     /// These commands move files. `reelmesh projects archive` only hides a project.
     #[command(subcommand, after_help = examples!("originals archive --project Documentary --to glacier --wait", "originals restore interview.mov"))]
     Originals(storage::originals::Action),
+    /// List, drain and remove archives.
+    #[command(after_help = examples!("archives", "archives drain nas --to new-nas --wait", "archives rm nas"))]
+    Archives(storage::archives::Args),
     /// Manage tags on videos.
     #[command(alias = "tag", after_help = examples!("tags add interview.mov selects"))]
     Tags(library::tags::Args),
@@ -138,6 +141,9 @@ pub(crate) enum Command {
     /// Show what uses the space and when the nodes will be full, and manage storage policies.
     #[command(after_help = examples!("storage", "storage --json", "storage policies ls"))]
     Storage(usage::Args),
+    /// List pending deletions, resume them after a hold, or purge them from archives.
+    #[command(after_help = examples!("deletions", "deletions resume"))]
+    Deletions(storage::deletions::Args),
     /// Manage worker pools, and show how many workers they need.
     #[command(alias = "pool", after_help = examples!("pools ls", "pools demand night"))]
     Pools(cluster::pools::Args),
@@ -235,6 +241,7 @@ impl Command {
             Self::Sequences(args) => block_on(library::sequence::run(shared, args)),
             Self::Trash(args) => block_on(library::trash::run(shared, args)),
             Self::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
+            Self::Archives(args) => block_on(storage::archives::run(shared, args)),
             Self::Originals(action) => block_on(storage::originals::run(shared, action)),
             Self::Tags(args) => block_on(library::tags::run(shared, args)),
             Self::Fields(args) => block_on(library::fields::run(shared, args)),
@@ -267,6 +274,7 @@ impl Command {
             Self::Nodes(args) => block_on(cluster::nodes::run(shared, args)),
             Self::Sites(args) => block_on(cluster::sites::run(shared, args)),
             Self::Storage(args) => block_on(usage::run(shared, args)),
+            Self::Deletions(args) => block_on(storage::deletions::run(shared, args)),
             Self::Pools(args) => block_on(cluster::pools::run(shared, args)),
             Self::SigningKeys(action) => block_on(playback::signing_keys::run(shared, action)),
             Self::Address(args) => cluster::address::run(shared, &args).map(|()| ExitCode::SUCCESS),

@@ -22,7 +22,7 @@ macro_rules! examples {
 pub const GROUPS: [(&str, &str); 6] = [
     (
         "Media",
-        "upload ls show download rename set mv rm render sequences trash cards originals tags fields bins",
+        "upload ls show download rename set mv rm render sequences trash cards originals archives tags fields bins",
     ),
     (
         "Editing",
@@ -38,7 +38,7 @@ pub const GROUPS: [(&str, &str); 6] = [
     ),
     (
         "Cluster",
-        "status jobs nodes storage sites pools serve work pause resume cluster join apply address backup restore extract origin signing-keys doctor",
+        "status jobs nodes storage deletions sites pools serve work pause resume cluster join apply address backup restore recovery-key extract found origin signing-keys doctor",
     ),
     ("Other", "webhooks help version completions"),
 ];

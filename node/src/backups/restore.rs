@@ -404,6 +404,7 @@ mod tests {
         let path = blobs.adopt(&from, &hash).unwrap();
         let entry = Entry {
             is_in_trash: false,
+            is_restricted: false,
             name: "a.####.exr.00000005.tar".to_owned(),
             id: VideoId::derived(AT, 99, 2),
             project: "Library".to_owned(),

@@ -9,6 +9,7 @@ mod machine;
 mod origin;
 mod pause;
 mod recover;
+mod recovery_key;
 #[cfg(test)]
 mod reference;
 mod rotate_ca;
@@ -69,8 +70,11 @@ pub(crate) enum Command {
     #[command(after_help = examples!("backup catalogue.backup"))]
     Backup(backup::BackupArgs),
     /// Restore the cluster's database from a backup into an empty data folder.
-    #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1"))]
+    #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1", "restore --archive nas --recovery-key recovery.key --config cluster.toml"))]
     Restore(backup::RestoreArgs),
+    /// Create the key for encrypted backups in archives.
+    #[command(subcommand, after_help = examples!("recovery-key create recovery.key"))]
+    RecoveryKey(recovery_key::RecoveryKey),
     /// Recover originals under their names from a data folder, without a catalogue or a node.
     ///
     /// Each original is verified and written to `PROJECT/NAME` or `PROJECT/CARD/PATH`. Run the
@@ -115,6 +119,9 @@ impl NodeCommands for Command {
             Self::Apply(args) => block_on(cluster::apply(shared, args)),
             Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
             Self::Restore(args) => block_on(backup::restore(shared, args)),
+            Self::RecoveryKey(action) => {
+                recovery_key::run(shared, &action).map(|()| ExitCode::SUCCESS)
+            }
             Self::Extract(args) => extract::run(shared, &args).map(|()| ExitCode::SUCCESS),
             Self::Found(args) => block_on(found::run(shared, args)),
             Self::Origin(action) => block_on(origin::run(shared, action)),

@@ -186,6 +186,20 @@ rules! {
     /// Deletions leave tombstones, are announced in archives and can be held, and only confirmed
     /// time ends trash periods and locks.
     records_deletions = 5,
+    /// The cluster's copies of an in-place original go to the trash when its file is edited.
+    trashes_replaced_originals = 5,
+    /// A `.ggml` file is a document unless it is the speech model.
+    lists_unused_models = 5,
+    /// Cards have manifests, which list the paths and hashes that they must have.
+    has_card_manifests = 5,
+    /// A client compares a finished upload's hash with its file before the upload joins a card.
+    confirms_finished_uploads = 5,
+    /// Files in archives get their cards' names, and no names that collide or are too long. Indexes follow
+    /// moves, and an import lets the newest upload win.
+    reconciles_archives = 5,
+    /// Archives are checked, drained and removed, and one that no node can use neither counts for
+    /// an original nor holds it up. Any copy with the same hash can repair another.
+    survives_lost_archives = 5,
 }
 
 impl FormatLevel {

@@ -170,6 +170,7 @@ function Plan({ plan, direction }: { plan: OriginalsChange; direction: Direction
         ]}
       />
       <Notes tone="warn" notes={[...plan.kept_because.map(waitText), plan.has_room === false && S.noRoom]} />
+      <Notes tone="warn" notes={[!!plan.single_copy_files && S.singleCopy]} />
       {skipped.files > 0 && (
         <details open={skipped.files <= SKIPPED_OPEN_MAX}>
           <summary className="warn">{S.skipped(total(skipped))}</summary>

@@ -63,6 +63,7 @@ export const STORAGE = texts("STORAGE", {
   reason: (number: number, reason: string) => `${count(number, "file")}: ${reason}`,
   rendersFirst: (number: number) =>
     `The remaining renditions of ${count(number, "video")} will be rendered first.`,
+  singleCopy: "Only 1 copy will be left. Keep the copies on the nodes, or use a second archive.",
   noRoom: "The nodes don’t have enough free space, so the restore will wait for it.",
   traffic: (written: string, read: string) =>
     `Writes ${written}, and reads up to ${read} from archives. Cloud providers can charge for reads.`,

@@ -5,6 +5,7 @@ use protocol::id::{CardId, JobId, ProjectId, VideoId};
 
 use super::import::ImportFiles;
 use super::index::ArchiveIndex;
+use super::rename::{Outdated, Rename};
 use super::{
     Archival, Archive, ArchiveCopy, Configured, Drain, FolderId, Local, Mount, Removal, Report,
     Urgency,
@@ -61,6 +62,11 @@ pub enum ArchiveCommand {
     Drain(Drain) = 14,
     #[since(5)]
     Remove(Removal) = 15,
+    #[since(5)]
+    Rename(Box<Rename>) = 16,
+    /// The names, indexes and checksum files of this folder are up to date.
+    #[since(5)]
+    Refreshed(Outdated) = 17,
 }
 
 /// Copies originals to an archive.
@@ -129,6 +135,8 @@ impl Catalog {
                 })
             }
             ArchiveCommand::Remove(removal) => self.remove_archive(context, &removal),
+            ArchiveCommand::Rename(rename) => Ok(self.rename_in_archive(context, &rename)),
+            ArchiveCommand::Refreshed(outdated) => Ok(self.refreshed(outdated)),
             ArchiveCommand::Unpark(ids) => self.for_each(ids, |it, id| it.unpark(context, id)),
         }
     }

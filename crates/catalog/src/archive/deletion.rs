@@ -199,6 +199,8 @@ impl Catalog {
         if self.update_deletions(deletions.cloned().collect(), |deletion| {
             deletion.is_done = true
         }) {
+            // Its checksum files still list them.
+            self.mark_outdated(folder, false);
             Reply::Done
         } else {
             Reply::Already

@@ -200,6 +200,7 @@ impl Catalog {
                     epoch: self.archive.next_number(),
                     verified_at,
                     checked_at: verified_at,
+                    ..Default::default()
                 };
                 self.import_original(context, request, project, file, copy);
             }

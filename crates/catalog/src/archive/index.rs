@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::id::{BlobHash, VideoId};
 use protocol::name::folded;
 
+use super::check::CheckIndex;
 use super::{FolderId, Local};
 use crate::index::{link, unlink};
 use crate::library::video::Video;
@@ -22,10 +23,13 @@ pub(crate) struct ArchiveIndex {
     pub(super) due: BTreeMap<FolderId, BTreeSet<VideoId>>,
     /// The originals whose copies on nodes may be removed, now or later.
     pub(super) to_free: BTreeSet<VideoId>,
+    pub(super) checks: CheckIndex,
 }
 
 impl ArchiveIndex {
     pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        self.checks.updated(old, new);
+
         if let Some((video, archival)) = old.and_then(|it| Some((it, it.archival.as_deref()?))) {
             for copy in &archival.copies {
                 unlink(&mut self.names, &copy.folder, &name_hash(&copy.name()));
@@ -57,7 +61,8 @@ impl ArchiveIndex {
                 Local::Free => !video.copies.is_empty(),
                 Local::Until(_) => true,
             };
-            if has_work && !archival.copies.iter().any(|it| it.is_due) {
+            // A copy in a dead archive stays due, so one finished copy is enough.
+            if has_work && archival.copies.iter().any(|copy| !copy.is_due) {
                 self.to_free.insert(video.id);
             }
         }

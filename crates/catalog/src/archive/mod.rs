@@ -12,11 +12,15 @@ mod free;
 pub mod import;
 pub(crate) mod index;
 mod mount;
+pub mod naming;
 pub mod policy;
+mod reconcile;
+pub mod rename;
 mod report;
 mod restore;
 mod retire;
 mod selection;
+mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -174,6 +178,8 @@ pub enum ArchiveRecord {
     Deletion(Deletion) = 3,
     Policy(policy::Policy) = 4,
     UseRecordedSince(Timestamp) = 5,
+    #[since(5)]
+    Outdated(rename::Outdated) = 6,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -187,6 +193,7 @@ pub(crate) struct ArchiveTables {
     use_recorded_since: Option<Timestamp>,
     /// By folder and case-folded name.
     deletions: OrdMap<(FolderId, String), Deletion>,
+    outdated: OrdMap<FolderId, rename::Outdated>,
     /// Derived: the folders that accept new files.
     open_folders: OrdMap<(String, ProjectId, Owner), FolderId>,
     /// Derived: the archive and case-folded path of every folder.
@@ -205,6 +212,7 @@ impl ArchiveTables {
             .into_iter()
             .chain(self.archives.values().cloned().map(ArchiveRecord::Archive))
             .chain(folders.map(ArchiveRecord::Folder))
+            .chain(self.outdated.values().copied().map(ArchiveRecord::Outdated))
             .chain(self.policies.values().cloned().map(ArchiveRecord::Policy))
             .chain(self.use_recorded_since.map(ArchiveRecord::UseRecordedSince))
             .chain(
@@ -220,6 +228,9 @@ impl ArchiveTables {
             ArchiveRecord::Counter(counter) => self.counter = counter,
             ArchiveRecord::Archive(archive) => {
                 self.archives.insert(archive.name.clone(), archive);
+            }
+            ArchiveRecord::Outdated(outdated) => {
+                self.outdated.insert(outdated.folder, outdated);
             }
             ArchiveRecord::Folder(folder) => self.put_folder(folder),
             ArchiveRecord::Policy(policy) => {

@@ -12,6 +12,7 @@ use protocol::time::{Span, Timestamp};
 use super::{Archive, ArchiveCopy, CopyState, Local, Tier};
 use crate::Catalog;
 use crate::context::Context;
+use crate::legacy::wording;
 use crate::library::video::Video;
 use crate::limits::count;
 use crate::render::job::{Job, Phase, State};
@@ -108,8 +109,8 @@ impl Catalog {
         let name = *file.intact_archives().first()?;
         Some(match self.restore_over_limit(job, now) {
             Some((archive, bytes)) => format!(
-                "Waiting for a restore of {} MB from the cold archive {}, which exceeds its daily `auto_restore` limit. Run `reelmesh originals restore {}`.",
-                bytes.div_ceil(1_000_000),
+                "Waiting for a restore of {} from the cold archive {}, which exceeds its daily `auto_restore` limit. Run `reelmesh originals restore {}`.",
+                wording::size(bytes),
                 archive.name,
                 job.video
             ),

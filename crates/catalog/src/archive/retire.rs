@@ -170,6 +170,7 @@ impl ArchiveTables {
             .collect();
         for folder in &folders {
             self.folders.remove(&folder.id);
+            self.outdated.remove(&folder.id);
             self.folder_paths.remove(&folder.path_key());
             self.open_folders.remove(&folder.owner_key());
         }

@@ -115,7 +115,11 @@ impl Record {
                 Self::Video(video)
             }
             Self::Archive(ArchiveRecord::Archive(mut archive)) => {
+                if archive.is_removed {
+                    return None;
+                }
                 archive.nodes.clear();
+                archive.configured_on.clear();
                 Self::Archive(ArchiveRecord::Archive(archive))
             }
             Self::InPlace(record) => {

@@ -80,6 +80,7 @@ impl Command {
                 | Self::Users(_)
                 | Self::Archive(
                     ArchiveCommand::Archive(_)
+                        | ArchiveCommand::Drain(_)
                         | ArchiveCommand::Restore(_)
                         | ArchiveCommand::Import(_)
                 )
@@ -147,6 +148,7 @@ impl Catalog {
         };
         if lacks_changes {
             self.restart_trash(since);
+            self.doubt_archives();
         }
 
         if self.is_held_for(&doubt) {

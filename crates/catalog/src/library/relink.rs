@@ -320,7 +320,7 @@ impl Catalog {
     fn can_switch(&self, context: &Context, video: &Video, blob: Option<BlobHash>) -> bool {
         let locked_until = self.locked_until(video);
         video.blob == blob
-            || video.copies.is_empty()
+            || (video.copies.is_empty() && video.archival.is_none())
             || locked_until.is_none_or(|until| until <= context.at)
     }
 

@@ -428,6 +428,11 @@ impl Catalog {
         } else {
             ""
         };
+        let remedy = if self.archives().next().is_some() {
+            "If the catalogue was restored, an archive may have it: run `reelmesh originals import`. Otherwise upload the file again."
+        } else {
+            "Upload the file again to repair it."
+        };
         match found.state {
             SafetyState::External => {
                 "The original is on external storage, and the cluster needs no copy of it.".to_owned()
@@ -455,7 +460,7 @@ impl Catalog {
                 names(&holding.intact)
             ),
             SafetyState::Lost if !holding.damaged.is_empty() => format!(
-                "The original is damaged or missing on every node that stored it: {}. Upload the file again to repair it.",
+                "The original is damaged or missing on every node that stored it: {}. {remedy}",
                 names(&holding.damaged)
             ),
             SafetyState::Lost if holding.tier != Tier::Nodes => {
@@ -467,7 +472,7 @@ impl Catalog {
                     .to_owned()
             }
             SafetyState::Lost => {
-                "No node has a copy of the original. Upload the file again to repair it.".to_owned()
+                format!("No node has a copy of the original. {remedy}")
             }
         }
     }

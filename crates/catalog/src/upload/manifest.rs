@@ -210,7 +210,7 @@ impl Catalog {
     }
 
     /// Records the hash of a finished upload in the manifests of its cards.
-    pub(super) fn record_arrival(&mut self, id: VideoId, hash: BlobHash) {
+    pub(crate) fn record_arrival(&mut self, id: VideoId, hash: BlobHash) {
         let Some(file) = self.video(id).cloned() else {
             return;
         };

@@ -98,7 +98,7 @@ pub(crate) async fn cancel(
     let plan = selection::blocking(&api, move |api| {
         let scope = selection::resolve(api, &access, &request.selection)?;
         let files = selection::files(api, &access, &scope, |video| !can_cancel(video));
-        let act = |_: &Video| Permission::Manage;
+        let act = |_: &Catalog, _: &Video| Permission::Manage;
         Plan::of(api, &access, &files, false, act, |_, file, _| {
             Step::change_if(can_cancel(file))
         })
@@ -142,13 +142,13 @@ impl Plan {
         access: &Access,
         files: &Selection,
         is_dry_run: bool,
-        act: impl Fn(&Video) -> Permission,
+        act: impl Fn(&Catalog, &Video) -> Permission,
         mut decide: impl FnMut(&Catalog, &Video, Option<CardId>) -> Step,
     ) -> Result<Self, Error> {
         let mut plan = Self::default();
         let (mut lacked, mut is_allowed) = (None, false);
         selection::for_each(api, files, |catalog, file, card| {
-            let needed = act(file);
+            let needed = act(catalog, file);
             if !selection::permits(catalog, access, needed, file.project) {
                 lacked = Some(needed);
                 plan.skip(file, || Error::lacks(needed).detail().to_owned());
@@ -220,6 +220,7 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
             && (video.leaves_nodes() || !frees)
     };
     let files = selection::files(api, access, &scope, is_done);
+    let mut single_copy_files = 0;
     let (mut lazy, mut kept_because) = (BTreeSet::new(), Vec::new());
     let mut traffic = ArchiveTraffic::default();
     let decide = |catalog: &Catalog, file: &Video, card: Option<CardId>| {
@@ -231,17 +232,22 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
             traffic += catalog.archiving_traffic(file, &[card], &target.name, frees);
         }
         if frees && !file.copies.is_empty() {
-            match lasting_wait(catalog, file, &target) {
+            let wait = lasting_wait(catalog, file, &target);
+            if wait.is_none() && catalog.would_leave_single_copy(file, &target.name) {
+                single_copy_files += 1;
+            }
+            match wait {
                 Some(wait) => status::count_wait(&mut kept_because, Some(&wait)),
                 None => lazy.extend(lazy_video(catalog, file)),
             }
         }
         Step::change_if(is_needed)
     };
-    let act = |_: &Video| Permission::Manage;
+    let act = |_: &Catalog, _: &Video| Permission::Manage;
     let mut plan = Plan::of(api, access, &files, request.dry_run, act, decide)?;
     plan.change.videos_to_render = lazy.len() as u64;
     plan.change.kept_because = kept_because;
+    plan.change.single_copy_files = single_copy_files;
     plan.change.traffic = Some(traffic);
     Ok(plan)
 }
@@ -277,17 +283,21 @@ fn plan_restore(api: &Api, access: &Access, request: &RestoreOriginals) -> Resul
         if file.archival.is_some() && catalog.lacks_original(file) {
             return Step::Refuse(Refusal::Lost);
         }
-        let is_needed = file.needs_restoring();
-        if is_needed && file.tier() != Tier::Restoring && file.intact_copies().next().is_none() {
+        let is_cold = catalog.would_start_cold_restore(file);
+        let is_needed = is_cold || file.needs_restoring();
+        if is_needed
+            && (is_cold || file.tier() != Tier::Restoring)
+            && file.intact_copies().next().is_none()
+        {
             *to_fetch.entry(file.project).or_default() += file.size_bytes;
-            if file.is_cold() {
+            if is_cold {
                 cold_bytes += file.size_bytes;
             }
         }
         Step::change_if(is_needed)
     };
-    let act = |file: &Video| {
-        if file.is_cold() {
+    let act = |catalog: &Catalog, file: &Video| {
+        if catalog.restores_from_cold(file) {
             Permission::Manage
         } else {
             Permission::Edit

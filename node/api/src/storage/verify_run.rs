@@ -265,7 +265,13 @@ impl Pending {
     /// Compares the copy with its state before the request. Returns whether it has its result.
     fn update(&mut self, catalog: &Catalog, can_read: &impl Fn(NodeId, &str) -> bool) -> bool {
         let before = &self.before;
-        let is_same = |it: &&ArchiveCopy| it.folder == before.folder && it.name() == before.name();
+        // A copy can get another number meanwhile, and a pack another path too.
+        let is_pack = catalog
+            .original(self.video)
+            .is_some_and(|file| file.pack().is_some());
+        let is_same = |copy: &&ArchiveCopy| {
+            copy.folder == before.folder && (is_pack || copy.path == before.path)
+        };
         let file = catalog.original(self.video);
         let found = file.and_then(|file| Some((file, file.archive_copies().find(is_same)?)));
         let Some((file, copy)) = found else {

@@ -12,6 +12,7 @@ use super::{
 
 /// The names of a node's archives must fit into its status report.
 const NAME_BYTES_MAX: usize = 64;
+const CHECK_EVERY: Span = Span::from_millis(28 * 86_400_000);
 
 /// Keys that also exist in [`Bucket`] or [`Origin`] have the same meaning here.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +49,9 @@ pub struct Archive {
     pub retain: bool,
     /// How much is restored from a cold archive for jobs in 24 hours.
     pub auto_restore: ByteSize,
+    /// See [`Self::check_interval`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check_every: Option<Span>,
     /// The site where its data is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
@@ -86,6 +90,7 @@ impl Default for Archive {
             restore_tier: None,
             cold: false,
             retain: false,
+            check_every: None,
             auto_restore: ByteSize::from_bytes(100_000_000_000),
             site: None,
             node: None,
@@ -135,6 +140,12 @@ impl Archive {
     /// Every cold folder is treated as a tape.
     pub fn is_tape(&self) -> bool {
         self.cold && self.folder().is_some()
+    }
+
+    /// The interval between two checks of each file; `None` if there is no schedule.
+    pub fn check_interval(&self) -> Option<Span> {
+        let interval = self.check_every.unwrap_or(CHECK_EVERY);
+        (interval.as_millis() > 0 && !self.is_tape()).then_some(interval)
     }
 
     pub fn has_cold_class(&self) -> bool {

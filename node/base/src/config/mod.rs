@@ -290,7 +290,7 @@ impl Config {
         self.http.check()?;
         self.oidc.check()?;
         self.limits.check()?;
-        self.backup.check()?;
+        self.backup.check(&self.archives)?;
         self.notify.check()?;
         self.mail.check()?;
         // Also run the catalogue's own check. If the cluster rejected these settings, this node

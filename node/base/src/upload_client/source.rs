@@ -157,6 +157,23 @@ impl Source {
         Ok(source)
     }
 
+    /// Uploads the file under another name. With `sequence`, it is a tar file with frames of that
+    /// image sequence. Blocks on the disk.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn renamed(mut self, filename: String, sequence: Option<VideoId>) -> Result<Self, Error> {
+        if let Some(sequence) = sequence {
+            self.key = self.key_for(&format!("{sequence}/{filename}"))?;
+        } else if self.location.is_none() {
+            self.key = self.key_for(&filename)?;
+        }
+
+        self.filename = filename;
+        self.sequence = sequence;
+        Ok(self)
+    }
+
     /// Creates a source whose key has yet to be set.
     fn new(
         path: &Path,

@@ -126,6 +126,7 @@ fn of_alert(alert: &Alert, nodes: &[Node]) -> Option<Finding> {
     let check = match alert.name.strip_prefix("Reelmesh").unwrap_or_default() {
         "NoLeader" => return None,
         "NotReady" | "Disconnected" | "OriginDown" | "OriginalDamaged" | "CertificateExpires"
+        | "BackupFailed"
             if is_own =>
         {
             return None;

@@ -8,7 +8,7 @@ use protocol::http::storage::originals::{
 
 use super::progress::{self, Goal, total};
 use super::selection::SelectionArgs;
-use super::{import, verify};
+use super::{import, take_over, traffic, verify};
 use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, prompt, table};
@@ -49,6 +49,9 @@ pub(crate) enum Action {
     /// Add the files in an archive to the library.
     #[command(after_help = examples!("originals import nas"))]
     Import(import::Args),
+    /// Become the owner of an archive, import it and verify it.
+    #[command(after_help = examples!("originals take-over nas --dry-run"))]
+    TakeOver(take_over::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -108,6 +111,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
         }
         Action::Archives => super::archives::list(shared, client).await,
         Action::Verify(args) => Box::pin(verify::run(shared, args)).await,
+        Action::TakeOver(args) => Box::pin(take_over::run(shared, args)).await,
         Action::Import(args) => Box::pin(import::run(shared, args)).await,
     }
 }
@@ -140,6 +144,7 @@ async fn archive(shared: &Shared, client: &Client, args: ArchiveArgs) -> Result<
     let text = format!("{verb} {} to {}.", total(change.changed), request.archive);
     print(shared, &change, text);
     if args.dry_run {
+        traffic::print(shared, change.traffic, "the archive");
         return Ok(());
     }
     let is_named = !request.selection.videos.is_empty();
@@ -189,6 +194,7 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
     let planned = send(client, PATH, &request).await?;
     if args.dry_run {
         print(shared, &planned, describe("Would restore", &planned));
+        traffic::print(shared, planned.traffic, "the nodes");
         return Ok(());
     }
     if planned.cold_bytes > 0 && !args.yes {
@@ -274,6 +280,12 @@ fn print(shared: &Shared, change: &OriginalsChange, headline: String) {
     let skipped = change.skipped_files.iter();
     lines.extend(skipped.map(|file| format!("{}: skipped. {}", file.filename, file.reason)));
     println!("{}", table::printable_lines(&lines));
+    if change.single_copy_files > 0 {
+        let files = table::count(change.single_copy_files, "file");
+        print_notice(&format!(
+            "Warning: this leaves only 1 copy of {files}. Use --keep or a second archive for another."
+        ));
+    }
 }
 
 /// Fails if files were skipped. In-place media counts only if the user named it.

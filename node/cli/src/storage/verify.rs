@@ -125,7 +125,7 @@ pub(crate) async fn wait(
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn print(state: &Verification) {
+pub(super) fn print(state: &Verification) {
     let listed = if state.total.files <= ROWS_MAX {
         &state.copies
     } else {
@@ -203,7 +203,7 @@ const fn name(result: CopyResult) -> &'static str {
 }
 
 /// Fails if the verification didn't finish, damage remains, or a copy couldn't be read.
-fn outcome(state: &Verification) -> Result<(), Error> {
+pub(super) fn outcome(state: &Verification) -> Result<(), Error> {
     let failed = |message: &str| Error::new(Kind::Failed, message);
     if let Some(error) = &state.error {
         Err(failed(&table::printable(error)).hint("run the command again"))

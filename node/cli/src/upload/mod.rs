@@ -7,6 +7,7 @@ mod card_download;
 pub(crate) mod cards;
 mod failures;
 mod folder;
+pub mod found;
 mod grade;
 mod identify;
 mod known_nodes;

@@ -79,6 +79,10 @@ pub(crate) async fn examine(
         let (began, own) = (Instant::now(), config.clone());
         let seen = check_mount(&node.data_dir, move |path| keys(path, &own)).await;
         timed("keys", began, seen);
+        // A running node reports them as an alert.
+        if !runs && let Ok(Some(seen)) = on_mount(&node.data_dir, found_originals).await {
+            timed("originals", Instant::now(), seen);
+        }
         if node.has_catalogue() {
             let began = Instant::now();
             for seen in backups::check(config, node, environment).await {
@@ -241,6 +245,18 @@ fn missing(path: &Path) -> Vec<PathBuf> {
 }
 
 type CheckResult = (Outcome, String, Option<String>);
+
+fn found_originals(data_dir: &Path) -> Option<CheckResult> {
+    // The check of the data folder reports that it can't be read.
+    let files = node_storage::gate::found::count(&data_dir.join("blobs")).ok()?;
+
+    (files > 0).then(|| {
+        warning(
+            format!("files that are not in the catalogue and were set aside: {files}"),
+            "list them with `reelmesh found`, then import or purge them",
+        )
+    })
+}
 
 fn ok(text: impl Into<String>) -> CheckResult {
     (Outcome::Ok, text.into(), None)

@@ -89,7 +89,7 @@ impl Batch {
                 size_bytes: file.size_bytes,
                 copy: copy.clone(),
                 key: catalog.archive_key(copy)?,
-                has_source: file.can_repair_archives(),
+                has_source: catalog.can_repair_archives(file),
                 description: manifest::File::of(catalog, file, copy),
             });
         }

@@ -64,6 +64,7 @@ pub(super) async fn run(
     batch: &Batch,
 ) -> anyhow::Result<Failures> {
     let (store, folder) = (&target.store, &batch.folder);
+    let session = store.begin_session().await?;
     let check_marker = || marker::check(store, batch, cluster.id());
     check_marker().await?;
     gate::revision::check_archive(cluster, store, &folder.archive, batch.revision).await?;
@@ -137,6 +138,8 @@ pub(super) async fn run(
         }
     }
     check_marker().await?;
+    let has_new_files = batch.tasks.iter().any(|task| !task.copy.is_intact());
+    session.commit(has_new_files).await?;
     report(cluster, &findings).await?;
 
     findings.retain(|(_, finding)| *finding == Finding::ReadyToFreeze);
@@ -195,7 +198,15 @@ async fn process(
     } else {
         None
     };
-    let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
+    let found = match target
+        .check_metadata(&task.key, task.size_bytes, &task.copy)
+        .await?
+    {
+        // It may only have been renamed.
+        Some(Finding::Damaged) => Contents::Different,
+        Some(finding) => return Ok(Outcome::Found(finding)),
+        None => read_back(store, &task.key, original, |done| progress.set(done)).await?,
+    };
     let renamer = Renamer {
         cluster,
         store,

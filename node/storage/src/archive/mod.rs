@@ -5,11 +5,15 @@
 //! because the blob store reads an archive like any other bucket.
 
 mod batch;
+mod cold;
 mod copy;
 mod leader;
 pub mod manifest;
 pub mod marker;
 pub(crate) mod read_back;
+#[cfg(test)]
+mod recovery_tests;
+mod rename;
 mod salvage;
 mod scrub;
 mod service;
@@ -36,6 +40,7 @@ pub use service::{Options, run};
 use tokio::sync::Semaphore;
 
 use crate::blob::bucket::{self, Object};
+pub use crate::gate::archive::Announcements;
 use crate::origin::{self, ObjectStream, Origin};
 
 /// The folder in an archive for everything that isn't an original or a checksum file.
@@ -207,7 +212,7 @@ impl Archives {
 
 impl Target {
     fn new(section: config::Archive, store: Origin) -> Self {
-        let is_tape = section.is_cold() && store.is_folder();
+        let is_tape = store.is_tape();
         Self {
             section,
             store,

@@ -38,13 +38,28 @@ pub(crate) async fn read_back(
         Some(found) if found != size_bytes => return Ok(Contents::Different),
         Some(_) => {}
     }
+
+    Ok(match hash_stored(store, key, size_bytes, progress).await? {
+        None => Contents::Frozen,
+        Some((found, hashes)) if found == blob => Contents::Intact(hashes),
+        Some(_) => Contents::Different,
+    })
+}
+
+/// Hashes the file at `key`, which has this size; `None` if it can't be read without a restore.
+pub(crate) async fn hash_stored(
+    store: &Origin,
+    key: &str,
+    size_bytes: u64,
+    progress: impl Fn(u64) + Send,
+) -> Result<Option<(BlobHash, Hashes)>, bucket::Error> {
     store.drop_cached(key).await;
     let mut hashers = (FileHasher::new(size_bytes), Hasher::new(Algorithm::Xxh64));
     let mut offset = 0;
     while offset < size_bytes {
         let mut steps = match store.open_object(key, Some(offset..size_bytes)).await {
-            Err(error) if error.is_archived() => return Ok(Contents::Frozen),
-            opened => bucket::Steps::new(opened?.stream),
+            Err(error) if error.is_archived() => return Ok(None),
+            opened => bucket::Steps::new(opened?.stream, store),
         };
         let start = offset;
         let mut parts = steps.read().await;
@@ -67,11 +82,9 @@ pub(crate) async fn read_back(
             return Err(steps.failure.unwrap_or_else(empty));
         }
     }
-    Ok(match hashers.0.finish() {
-        Some((found, chunks)) if found == blob => Contents::Intact(Hashes {
-            xxh64: hashers.1.text(),
-            chunks,
-        }),
-        _ => Contents::Different,
-    })
+
+    let xxh64 = hashers.1.text();
+    let incomplete = || bucket::Error::Broken("the file is incomplete".to_owned());
+    let (found, chunks) = hashers.0.finish().ok_or_else(incomplete)?;
+    Ok(Some((found, Hashes { xxh64, chunks })))
 }

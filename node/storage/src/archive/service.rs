@@ -259,7 +259,7 @@ impl Options {
         let (name, store) = (&target.section.name, &target.store);
 
         // A tape would wind for its revision file, so only batches use that.
-        if !(target.section.is_cold() && store.is_folder()) {
+        if !store.is_tape() {
             // The storage may have been unmounted since the last check.
             anyhow::ensure!(
                 marker::owner(store).await? == Some(self.cluster.to_string()),
@@ -269,7 +269,7 @@ impl Options {
             gate::revision::check_archive(self, store, name, revision).await?;
         }
 
-        gate::archive::cancel_foreign_deletions(self.catalog(), target).await
+        gate::archive::cancel_foreign_deletions(self, target).await
     }
 
     /// Runs the batches of the folders that are this node's to write.
@@ -331,7 +331,12 @@ impl Options {
         busy: &BTreeSet<FolderId>,
         backoffs: &mut BTreeMap<FolderId, Retry>,
     ) -> Vec<Batch> {
-        let room = BATCHES_AT_ONCE.saturating_sub(busy.len());
+        let limit = if target.store.is_tape() {
+            1
+        } else {
+            BATCHES_AT_ONCE
+        };
+        let room = limit.saturating_sub(busy.len());
         if room == 0 {
             return Vec::new();
         }

@@ -37,6 +37,10 @@ pub struct ObjectInfo {
 }
 
 impl ObjectInfo {
+    pub(crate) fn entity_tag(&self) -> Option<&str> {
+        self.version.e_tag.as_deref().map(opaque_tag)
+    }
+
     /// Whether this is the object that a put wrote, judging by its entity tag.
     pub fn is(&self, written: &PutReceipt) -> bool {
         match (&self.version.e_tag, &written.version.e_tag) {

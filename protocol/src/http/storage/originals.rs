@@ -127,6 +127,9 @@ pub struct OriginalsChange {
     pub videos_to_render: u64,
     /// Why the nodes will keep some originals after they are archived.
     pub kept_because: Vec<ArchiveWait>,
+    /// Number of files of which the archive will have the only copy, although `copies` is above 1.
+    #[serde(default)]
+    pub single_copy_files: u64,
     /// The part of `changed` and `remaining` that is restored from cold archives.
     pub cold_bytes: u64,
     /// Whether the nodes have space for a restore; `null` if that is unknown or doesn't apply.
@@ -193,7 +196,7 @@ pub struct OriginalsStatusQuery {
 pub struct OriginalsStatus {
     /// Only on the nodes or, if the request names an archive, not in that one.
     pub not_archived: FileTotal,
-    /// In-place media, which is never archived.
+    /// In-place media, which isn't archived while its file exists.
     pub in_place: FileTotal,
     pub queued: FileTotal,
     /// Being written to an archive or read back.
@@ -202,11 +205,17 @@ pub struct OriginalsStatus {
     pub waiting: FileTotal,
     /// In an archive, and kept on the nodes.
     pub copied: FileTotal,
+    /// The part of `copied` that never leaves the nodes: subtitle files and speech models.
+    #[serde(default)]
+    pub always_on_nodes: FileTotal,
     /// Only in archives.
     pub archived: FileTotal,
     pub restoring: FileTotal,
     /// Damaged or missing in an archive, with no readable copy to repair it from.
     pub damaged: FileTotal,
+    /// The part of `damaged` that was damaged or lost on the nodes before an archive had it.
+    #[serde(default)]
+    pub damaged_on_nodes: FileTotal,
     /// The bytes of `copying` and `restoring` that have been transferred.
     pub transferred_bytes: u64,
     pub waiting_because: Vec<ArchiveWait>,

@@ -65,6 +65,7 @@ export default {
     skipped: (all) => `Übersprungen: ${all}`,
     reason: (number, reason) => `${files(number)}: ${reason}`,
     rendersFirst: (number) => `Zuerst werden die fehlenden Qualitätsstufen von ${videos(number)} gerendert.`,
+    singleCopy: "Es bleibt nur 1 Kopie. Kopien auf den Knoten behalten oder ein zweites Archiv nutzen.",
     noRoom: "Die Knoten haben zu wenig freien Platz. Die Wiederherstellung wartet darauf.",
     traffic: (written, read) =>
       `Schreibt ${written} und liest bis zu ${read} aus Archiven. Cloud-Anbieter können das Lesen berechnen.`,

@@ -65,6 +65,7 @@ export default {
     skipped: (all) => `Ignorés : ${all}`,
     reason: (number, reason) => `${files(number)} : ${reason}`,
     rendersFirst: (number) => `Les qualités manquantes de ${videos(number)} seront d’abord rendues.`,
+    singleCopy: "Il ne restera qu’une copie. Gardez celles des nœuds ou utilisez une seconde archive.",
     noRoom: "Les nœuds manquent d’espace libre. La restauration attendra qu’il y en ait assez.",
     traffic: (written, read) =>
       `Écrit ${written} et lit au plus ${read} depuis les archives. Les fournisseurs cloud peuvent facturer la lecture.`,

@@ -60,6 +60,8 @@ impl Catalog {
             | ArchiveCommand::Report(_)
             | ArchiveCommand::FolderTaken(..)
             | ArchiveCommand::Deleted(..)
+            | ArchiveCommand::Rename(_)
+            | ArchiveCommand::Refreshed(_)
             | ArchiveCommand::Free(_)
             | ArchiveCommand::Unpark(_) => Authorization::needing(Requirement::Node),
         }

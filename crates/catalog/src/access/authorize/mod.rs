@@ -339,6 +339,9 @@ impl Catalog {
             Command::Proxy(command) => self.on_proxy(command),
             Command::Review(command) => self.on_review(by, command),
             Command::Card(CardCommand::Delete { card }) => self.on_card(*card),
+            Command::Card(CardCommand::Manifest(_)) => {
+                Authorization::needing(Requirement::In(Permission::Edit, [by.project].into()))
+            }
             Command::Delivery(
                 DeliveryCommand::LoseGeneration { generation }
                 | DeliveryCommand::RejectPieces(RejectPieces { generation, .. }),

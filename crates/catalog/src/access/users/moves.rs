@@ -127,6 +127,7 @@ impl Catalog {
                 Vec::new()
             };
             self.log_move(context, &video, to);
+            self.queue_index_updates(&video);
             video.project = to;
             video.labels.bins = bins.into_iter().collect();
             video.labels.tags = self.spelled(to, &video.labels.tags);

@@ -28,6 +28,8 @@ pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
         ArchiveCommand::Free(_) => "archive_free",
         ArchiveCommand::Unpark(_) => "archive_unpark",
         ArchiveCommand::Import(_) => "archive_import",
+        ArchiveCommand::Rename(_) => "archive_rename",
+        ArchiveCommand::Refreshed(_) => "archive_refreshed",
         ArchiveCommand::Check(..) => "archive_check",
         ArchiveCommand::Configure(_) => "archive_configure",
         ArchiveCommand::FreeUrgently(_) => "archive_free_urgently",

@@ -76,10 +76,13 @@ use testkit::world::{
 };
 
 mod archive;
+mod archive_names;
 mod audio_sync;
 mod ca;
 mod colour_transforms;
+mod deletions;
 mod in_place;
+mod manifests;
 mod offline;
 mod on_demand;
 mod placement;
@@ -204,6 +207,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Recognition(command) => transcripts::name_of_recognition(command),
         Command::Pool(command) => pools::name_of(command),
         Command::Archive(command) => archive::name_of(command),
+        Command::Deletion(command) => deletions::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
             result: JobResult::Probe(_),
@@ -263,6 +267,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             CardCommand::File(_) => "card_file",
             CardCommand::Delete { .. } => "card_delete",
             CardCommand::Rename(..) => "card_rename",
+            CardCommand::Manifest(_) => "card_manifest",
         },
         Command::RaiseLevel(_) => "raise_level",
         Command::Users(command) => name_of_user_command(command),
@@ -397,7 +402,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 218;
+const COMMANDS: usize = 229;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1318,8 +1323,11 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(pools::commands());
     commands.extend(ca::commands());
     commands.extend(archive::commands());
+    commands.extend(archive_names::commands());
+    commands.extend(deletions::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
+    commands.push(manifests::command());
     commands.extend(sequence::commands());
     commands.extend(stringouts::commands());
     commands.extend(transactions::commands());
@@ -1390,6 +1398,10 @@ fn stored_bytes_never_change() {
         golden.check(&format!("record_{name}"), &record);
     }
     on_demand::check_render_records(&mut golden);
+    deletions::check_records(&mut golden);
+    golden.check("command_offline_manifest", &manifests::offline_command());
+    golden.check("record_manifest", &manifests::record());
+    archive_names::check(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -7,7 +7,7 @@ use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::transcript::TranscriptId;
 use testkit::golden::Golden;
-use testkit::world::{clip_id, comment_id};
+use testkit::world::{at_ms, clip_id, comment_id};
 
 pub(super) fn check(golden: &mut Golden) {
     let (subject, given, limit) = (Subject::Frames(clip_id(1)), 300, 200);
@@ -59,6 +59,10 @@ pub(super) fn check(golden: &mut Golden) {
             given: name(),
         },
         Reason::Document(name()),
+        Reason::DeletionsHeld,
+        Reason::CatalogueAhead(at_ms(1)),
+        Reason::ArchiveNeeded(given),
+        Reason::ArchiveHasPolicy(name()),
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

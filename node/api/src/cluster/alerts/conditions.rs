@@ -72,6 +72,7 @@ impl Cluster<'_> {
         self.check_members(found);
         self.check_library(found);
         self.check_archives(found);
+        self.check_archived_copies(found);
         let mut has_backup = false;
         for node in self.nodes.iter().filter(|node| node.state == "up") {
             let report = self.live.vitals.get(&node.id);
@@ -127,6 +128,9 @@ impl Cluster<'_> {
         found.add("ReelmeshOriginalsLost", "", originals.lost);
         let held = catalog.held_uploads().count() as u64;
         found.add("ReelmeshUploadsHeld", "", held);
+        if let Some(hold) = catalog.holds().last() {
+            found.add_because("ReelmeshDeletionsHeld", "", Some(hold.doubt.to_string()));
+        }
         if catalog.count_of_jobs(Phase::Running) == 0 {
             found.add("ReelmeshJobsWaiting", "", catalog.count_of_queued_jobs());
         }
@@ -156,6 +160,19 @@ impl Cluster<'_> {
         for (name, files) in in_archives {
             let count = files.min(originals);
             found.add("ReelmeshOriginalsArchiveUnreachable", name, count);
+        }
+    }
+
+    fn check_archived_copies(self, found: &mut Found) {
+        for archive in self.catalog.archives().filter(|archive| archive.is_used) {
+            let name = &archive.name;
+            let damaged = self.catalog.damaged_in_archive(name);
+            let overdue = self.catalog.overdue_checks(archive, self.now);
+            let is_configured = self.catalog.is_archive_configured(archive);
+
+            found.add("ReelmeshArchiveDamaged", name, damaged as u64);
+            found.add("ReelmeshArchiveChecksOverdue", name, overdue as u64);
+            found.add("ReelmeshArchiveNotConfigured", name, !is_configured);
         }
     }
 

@@ -75,6 +75,8 @@ fn trends_and_deadlines_raise_their_alerts() {
         raised(|it| it.readings.server_errors = 1),
         "ReelmeshHttpErrors"
     );
+    let failed = raised(|sample| sample.readings.has_backup_failed = true);
+    assert_eq!(failed, "ReelmeshBackupFailed");
     let stalled = raised(|it| it.readings.units_to_publish = 1);
     assert_eq!(stalled, "ReelmeshPublishingStalled");
     let later = raised(|it| it.at = minute(98_560));

@@ -170,6 +170,31 @@ async fn the_status_follows_a_file_into_the_archive_and_back() {
 }
 
 #[tokio::test]
+async fn dry_runs_show_the_bytes_that_are_read_and_written() {
+    let studio = Studio::new(false).await;
+    let bytes = |read: u64, written: u64| json!({ "read_bytes": read, "written_bytes": written });
+    let planned = async |action: &str| {
+        let body = json!({ "dry_run": true });
+        studio.succeed("manager", action, body).await["traffic"].clone()
+    };
+    assert_eq!(planned("archive").await, bytes(10, 10));
+
+    let policy = json!({ "name": "Backup", "archive": "vault", "keep_local": true });
+    let path = "/storage/policies/preview";
+    let preview = studio.node.succeed("admin", "POST", path, policy).await;
+    assert_eq!(preview["traffic"], bytes(10, 10));
+
+    let keep = json!({ "keep_local": true });
+    studio.succeed("manager", "archive", keep).await;
+    studio.report(Finding::Intact).await;
+    assert_eq!(planned("archive").await, bytes(10, 0));
+
+    studio.archive_and_free().await;
+    assert_eq!(planned("archive").await, bytes(0, 0));
+    assert_eq!(planned("restore").await, bytes(10, 10));
+}
+
+#[tokio::test]
 async fn a_dry_run_and_a_repeated_request_change_nothing() {
     let studio = Studio::new(false).await;
     let before = studio.audit_log_len();
@@ -203,6 +228,7 @@ async fn a_cold_restore_needs_a_manager_who_confirms_its_size() {
         let refused = studio.post("manager", "restore", body).await;
         refused.check_problem(409, "cold_restore_unconfirmed");
         assert!(refused.json::<Problem>().detail.ends_with(" 10."));
+        assert!(refused.json::<Problem>().detail.contains(" 10 bytes "));
     }
     let planned = studio.succeed("manager", "restore", json!({ "dry_run": true }));
     assert_eq!(planned.await["cold_bytes"], 10);

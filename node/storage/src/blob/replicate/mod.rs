@@ -226,7 +226,15 @@ impl Options {
         info!(%video, %blob, ?keepers, "removed a surplus copy of an original");
         let _exclusive = recording.write().await;
         let store = self.fetcher.store();
-        sweep::remove_now(&self.catalog, store, [blob].into(), keepers.clone()).await;
+        let urgency = crate::archive::urgency(&self.statuses.borrow(), self.catalog.node());
+        sweep::remove_now(
+            &self.catalog,
+            store,
+            [blob].into(),
+            keepers.clone(),
+            urgency,
+        )
+        .await;
         Ok(())
     }
 }

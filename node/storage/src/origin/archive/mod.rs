@@ -107,6 +107,29 @@ impl Origin {
         self.put_if(key, payload, attributes, mode).await
     }
 
+    /// Durably writes a new file outside any batch, and reads it back. Returns false if the key
+    /// exists, or if the store has changed the bytes.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn put_verified(&self, key: &str, bytes: Bytes) -> Result<bool, Error> {
+        let session = self.begin_session().await?;
+        let size_bytes = bytes.len() as u64;
+        let source = stream::iter([io::Result::Ok(bytes.clone())]).boxed();
+        if !Box::pin(self.put_stream(key, size_bytes, source, None)).await? {
+            return Ok(false);
+        }
+
+        self.drop_cached(key).await;
+        let is_intact = self.get(key, size_bytes).await? == bytes;
+        if !is_intact {
+            self.delete(key).await?;
+        }
+
+        session.commit(true).await?;
+        Ok(is_intact)
+    }
+
     /// A cold class is left to [`Self::freeze`], so that the file can be read back first.
     fn online_class(&self) -> Attributes {
         let class = self.inner.archive.iter().map(|it| it.storage_class.clone());

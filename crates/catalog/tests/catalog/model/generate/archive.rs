@@ -88,6 +88,19 @@ impl<'a> Generator<'a> {
                 name.clone_into(&mut removal.archive);
                 removal.is_lost = self.rng.one_in(2);
             }
+            ArchiveCommand::Rename(rename) => {
+                let file = self.archived()?;
+                let copy = self.rng.pick(&file.archival.as_deref()?.copies)?;
+                rename.folder = copy.folder;
+                rename.from = copy.name();
+                rename.blob = file.blob?;
+                rename.path.clone_from(&copy.path);
+                rename.number = copy.number + 1;
+            }
+            ArchiveCommand::Refreshed(outdated) => {
+                let mut folders = catalog.due_archive_folders().into_iter();
+                *outdated = folders.find_map(|id| catalog.outdated_folder(id))?;
+            }
             ArchiveCommand::Unpark(ids) => {
                 *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
             }

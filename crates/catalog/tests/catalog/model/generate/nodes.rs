@@ -79,6 +79,9 @@ impl Source {
                 | ArchiveCommand::Report(_)
                 | ArchiveCommand::FolderTaken(..)
                 | ArchiveCommand::Deleted(..)
+                | ArchiveCommand::Check(..)
+                | ArchiveCommand::Configure(_)
+                | ArchiveCommand::FreeUrgently(_)
                 | ArchiveCommand::Free(_)
                 | ArchiveCommand::Unpark(_),
             )

@@ -1,0 +1,181 @@
+//! Uploads originals that a node has set aside, into their projects, cards and sequences.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use node_base::runtime::blocking;
+use node_base::upload_client::Source;
+use protocol::http::Page;
+use protocol::http::access::users::Project;
+use protocol::http::library::sequence::OpenedSequence;
+use protocol::http::storage::originals::OriginalSelection;
+use protocol::http::storage::verify::{Verification, VerifyOriginals};
+use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::upload::card::CardLocation;
+use serde_json::json;
+
+use super::known_nodes::KnownNodes;
+use super::{reported, send};
+use crate::access::login;
+use crate::access::projects::find_project;
+use crate::client::Client;
+use crate::progress::{Bars, Progress};
+use crate::storage::verify::{start, wait};
+use crate::{Error, Kind, Shared};
+
+/// One use of an original.
+#[derive(Debug)]
+pub struct Upload {
+    pub path: PathBuf,
+    pub hash: BlobHash,
+    pub filename: String,
+    /// The name of its project, if that is known.
+    pub project: Option<String>,
+    pub is_restricted: bool,
+    pub card: Option<CardLocation>,
+    /// For a pack of frames, the pattern and the folder of its sequence.
+    pub sequence: Option<(String, String)>,
+}
+
+/// Uploads files in order. Succeeds only if the cluster has then read an intact copy of each.
+/// `fallback` is the project for those that can't return to their own.
+pub async fn import(
+    shared: &Shared,
+    uploads: &[Upload],
+    fallback: Option<&str>,
+) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let nodes = KnownNodes::find(shared, None).await?;
+
+    let result = Box::pin(async {
+        let mut videos = BTreeSet::new();
+        for upload in uploads {
+            let project = project_of(&client, upload, fallback).await?;
+            videos.insert(Box::pin(store(shared, &client, &nodes, upload, project)).await?);
+        }
+
+        for video in videos {
+            verify(&client, video).await?;
+        }
+        Ok::<(), Error>(())
+    })
+    .await;
+
+    nodes.close().await;
+    result
+}
+
+/// Returns `None` in a cluster without users, which has no projects.
+async fn project_of(
+    client: &Client,
+    upload: &Upload,
+    fallback: Option<&str>,
+) -> Result<Option<ProjectId>, Error> {
+    let projects = client.fetch::<Page<Project>>("/projects", &[]).await?.items;
+    let name = upload.project.as_deref();
+    if projects.is_empty() && !upload.is_restricted && name.is_none_or(|name| name == "Library") {
+        return Ok(None);
+    }
+
+    let is_suitable = |project: &Project| project.is_sealed || !upload.is_restricted;
+    let mut project = projects
+        .into_iter()
+        .find(|project| Some(project.name.as_str()) == name && is_suitable(project));
+    if project.is_none()
+        && let Some(fallback) = fallback
+    {
+        project = Some(find_project(client, fallback).await?).filter(is_suitable);
+    }
+    if let Some(project) = project {
+        return Ok(Some(project.id));
+    }
+
+    let message = match name {
+        None => "its project is unknown; choose one with --project".to_owned(),
+        Some(name) if upload.is_restricted => format!(
+            "there is no restricted project {name:?}; create or restrict it, or choose another restricted one with --project"
+        ),
+        Some(name) => {
+            format!("there is no project {name:?}; create it, or choose another with --project")
+        }
+    };
+    Err(Error::new(Kind::Refused, message))
+}
+
+/// Returns the video, or for a pack its sequence.
+async fn store(
+    shared: &Shared,
+    client: &Client,
+    nodes: &KnownNodes,
+    upload: &Upload,
+    project: Option<ProjectId>,
+) -> Result<VideoId, Error> {
+    let mut sequence = None;
+    if let Some((pattern, folder)) = &upload.sequence {
+        let request = json!({ "pattern": pattern, "folder": folder, "project": project });
+        let opened: OpenedSequence = client.post_json("/sequences", &request).await?;
+        sequence = Some(opened.video);
+    }
+
+    let path = upload.path.clone();
+    let card = upload.card.clone();
+    let filename = upload.filename.clone();
+    let mut source = blocking(move || {
+        Source::open_of_card(&path, card)?
+            .map(|source| source.renamed(filename, sequence))
+            .transpose()
+    })
+    .await
+    .map_err(|error| reported(&error))?
+    .ok_or_else(|| Error::new(Kind::Refused, "it is empty or too large"))?;
+    source.secret = login::token(shared);
+    source.project = project;
+
+    let bars = Bars::new(shared);
+    let progress = Progress::new(&bars, &upload.path, source.filename(), source.size_bytes());
+    let sent = Box::pin(send::send(nodes, &Arc::new(source), &progress)).await;
+    progress.clear();
+
+    let finished = sent?.finished;
+    if finished.hash != upload.hash {
+        return Err(Error::new(Kind::Failed, "the stored file has another hash"));
+    }
+    Ok(sequence.unwrap_or(finished.video))
+}
+
+async fn verify(client: &Client, video: VideoId) -> Result<(), Error> {
+    let request = VerifyOriginals {
+        selection: Some(OriginalSelection {
+            videos: vec![video],
+            ..OriginalSelection::default()
+        }),
+        ..VerifyOriginals::default()
+    };
+    let verification = wait(client, start(client, &request).await?, false).await?;
+
+    // A card's sidecar files are verified too, and must not decide the result.
+    let mut own = Verification::default();
+    for copy in &verification.copies {
+        if copy.video == Some(video) {
+            own.add(copy.clone());
+        }
+    }
+    let is_listed =
+        !own.copies.is_empty() && verification.copies.len() as u64 == verification.done.files;
+    let copies = if is_listed {
+        own.results
+    } else {
+        verification.results
+    };
+
+    if verification.error.is_none()
+        && copies.intact + copies.repaired > 0
+        && copies.damaged + copies.offline == 0
+    {
+        return Ok(());
+    }
+
+    let message = format!("it was uploaded as video {video}, but its copies can't be verified");
+    Err(Error::new(Kind::Failed, message))
+}
