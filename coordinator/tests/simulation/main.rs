@@ -9,6 +9,7 @@
 #![allow(unreachable_pub, reason = "one test program of several files")]
 
 mod cluster;
+mod confirmed_time;
 mod disk;
 mod farm;
 mod faults;
@@ -88,10 +89,14 @@ enum Scenario {
     Sites,
     /// All kinds of faults, while nodes are added, promoted, drained and removed.
     Replacement,
+    /// All clocks jump together, while the nodes are running and across restarts.
+    ClockJumps,
+    /// Like `ClockJumps`, on a single node, whose downtime no other node can confirm.
+    ClockJumpsAlone,
 }
 
 impl Scenario {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 14] = [
         Self::Anything,
         Self::DisksThatLie,
         Self::LeaderLosesPower,
@@ -104,6 +109,8 @@ impl Scenario {
         Self::OwnWork,
         Self::Sites,
         Self::Replacement,
+        Self::ClockJumps,
+        Self::ClockJumpsAlone,
     ];
 }
 
@@ -234,6 +241,7 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
     let nodes = match scenario {
         Scenario::Sites => 5,
         Scenario::Replacement => replacement::NODES,
+        Scenario::ClockJumpsAlone => 1,
         _ => nodes,
     };
     cluster.form(nodes).await;
@@ -249,6 +257,11 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
         Scenario::LostPermissions => counted = lost_permissions(&cluster).await,
         Scenario::OwnWork => counted = own_work(&cluster, history).await,
         Scenario::Replacement => Box::pin(replacement::run(&cluster)).await,
+        Scenario::ClockJumps | Scenario::ClockJumpsAlone => {
+            Box::pin(confirmed_time::run(&cluster)).await;
+            // The registers are unfinished uploads, which may have expired.
+            return 0;
+        }
         Scenario::Sites => match sites::run(&cluster).await {
             (adopted, true) => counted = adopted,
             // A video whose only copy was on the lost node can't be rendered.
@@ -918,6 +931,15 @@ fn no_single_clock_leads_the_cluster_away() {
             run(seed, Scenario::WrongClock).violations,
             Vec::<String>::new()
         );
+    }
+}
+
+#[test]
+fn only_confirmed_time_expires_the_trash() {
+    for scenario in [Scenario::ClockJumpsAlone, Scenario::ClockJumps] {
+        let mut outcomes = run_all(seeds(2), scenario);
+        outcomes.retain(|(_, outcome)| !outcome.violations.is_empty());
+        assert!(outcomes.is_empty(), "{scenario:?}: {outcomes:#?}");
     }
 }
 

@@ -9,7 +9,7 @@
 # @seconds 120
 # @covers coordinator/src coordinator/tests/simulation crates/catalog/src/cluster crates/catalog/src/render
 # @covers crates/catalog/src/upload crates/catalog/src/archive node/storage/src/archive
-# @covers crates/catalog/src/lib.rs protocol/src/cluster/raft.rs
+# @covers crates/catalog/src/lib.rs protocol/src/cluster/raft.rs crates/catalog/src/deletion node/storage/src/gate
 set -euo pipefail
 
 first=0
@@ -30,4 +30,9 @@ simulate() {
 simulate 4 --package coordinator --test simulation whatever
 simulate 8 --package coordinator --test simulation disconnected_site
 simulate 2 --package coordinator --test simulation no_single_clock
-simulate 20 --package node-storage --lib archive::simulation
+simulate 20 --package node-storage --lib archive::simulation::the_
+
+# These run 1,000 seeds at the full size.
+[ "$scale" = 1 ] || scale=250
+simulate 4 --package coordinator --test simulation only_confirmed_time
+simulate 4 --package node-storage --lib archive::simulation::disaster

@@ -1,10 +1,11 @@
 //! Runs the catalogue and the batches of several nodes against faulty archives, from a seed.
 //!
-//! Each step performs one call of a batch, one action of a user or one fault. The nodes' disks have
-//! exactly the copies that the catalogue records, and conditional puts are atomic.
+//! Each step performs one call of a batch, one action of a user or one fault. Conditional puts
+//! are atomic. The catalogue and the clock are always right, except in [`disaster`].
 //! `SIMULATION_SEEDS=first..last` selects other seeds.
 
 mod check;
+mod disaster;
 mod link;
 mod nodes;
 mod users;
@@ -71,6 +72,8 @@ struct Simulation {
     unmounted: Range<u64>,
     /// The live nodes, each with the step until which it is stalled.
     nodes: BTreeMap<NodeId, u64>,
+    /// The originals that were written to each node. Only [`disaster`] removes any.
+    disks: BTreeSet<(VideoId, NodeId)>,
     batches: BTreeMap<(NodeId, FolderId), JoinHandle<()>>,
     requests: (mpsc::Sender<Request>, mpsc::Receiver<Request>),
     waiting: Vec<Request>,
@@ -90,14 +93,21 @@ fn contents(video: VideoId) -> Bytes {
 
 impl Simulation {
     async fn new(seed: u64, reads_back: bool) -> Self {
+        Self {
+            reads_back,
+            ..Self::at_level(seed, FormatLevel::FOURTH).await
+        }
+    }
+
+    async fn at_level(seed: u64, level: FormatLevel) -> Self {
         let mut it = Self {
             random: [seed, 0],
             step: 0,
             now: at_ms(0),
             has_faults: true,
-            reads_back,
+            reads_back: true,
             is_changed: false,
-            world: World::at_level(FormatLevel::FOURTH),
+            world: World::at_level(level),
             cursors: Cursors::default(),
             delayed: Vec::new(),
             stores: [NAS, BUCKET]
@@ -106,6 +116,7 @@ impl Simulation {
             mount_point: InMemory::new(),
             unmounted: 0..0,
             nodes: (1..=4).map(|id| (NodeId(id), 0)).collect(),
+            disks: BTreeSet::new(),
             batches: BTreeMap::new(),
             requests: mpsc::channel(),
             waiting: Vec::new(),
@@ -175,8 +186,16 @@ impl Simulation {
         Ok(self.reached)
     }
 
-    /// Runs the batches until each has ended or waits for an answer, and checks the invariants.
     async fn finish_step(&mut self) -> Result<()> {
+        self.poll_batches().await?;
+        if std::mem::take(&mut self.is_changed) {
+            self.check_invariants()?;
+        }
+        Ok(())
+    }
+
+    /// Runs the batches until each has ended or waits for an answer.
+    async fn poll_batches(&mut self) -> Result<()> {
         // The paused clock advances only when all tasks are idle, including blocking ones.
         tokio::time::sleep(Duration::from_millis(1)).await;
         self.waiting.extend(self.requests.1.try_iter());
@@ -186,9 +205,6 @@ impl Simulation {
             .collect();
         for (_, task) in ended {
             task.await?;
-        }
-        if std::mem::take(&mut self.is_changed) {
-            self.check_invariants()?;
         }
         Ok(())
     }

@@ -42,14 +42,7 @@ impl Simulation {
                 continue;
             }
             let batch = Batch::next(self.catalog(), id, &BTreeSet::new()).expect("it is due");
-            let link = Link {
-                node,
-                archive: batch.folder.archive.clone(),
-                store: self.stores[&batch.folder.archive].clone(),
-                mount_point: self.mount_point.clone(),
-                requests: self.requests.0.clone(),
-                now: self.now,
-            };
+            let link = self.link(node, &batch.folder.archive);
             let store = Origin::over(Arc::new(link.clone()), true);
             let target = Arc::new(Target::new(config::Archive::default(), store));
             let reads_back = self.reads_back;
@@ -61,6 +54,17 @@ impl Simulation {
                 }
             });
             self.batches.insert((node, id), task);
+        }
+    }
+
+    pub(super) fn link(&self, node: NodeId, archive: &str) -> Link {
+        Link {
+            node,
+            archive: archive.to_owned(),
+            store: self.stores[archive].clone(),
+            mount_point: self.mount_point.clone(),
+            requests: self.requests.0.clone(),
+            now: self.now,
         }
     }
 
@@ -161,7 +165,9 @@ impl Simulation {
             let (video, blob) = (file.id, file.blob.unwrap());
             let policy = self.catalog().policy(&Holding::of(&file).unwrap());
             for node in policy.target(blob.as_bytes(), &file.copies, &|_| Presence::Ready) {
-                if !file.copies.contains(&node) && self.can_read(video) {
+                let has_copy = file.copies.contains(&node) && self.disks.contains(&(video, node));
+                if !has_copy && self.can_read(video) {
+                    self.disks.insert((video, node));
                     let copy = AddCopy { video, blob, node };
                     self.apply(Command::Cluster(ClusterCommand::AddCopy(copy)));
                 }
@@ -174,7 +180,7 @@ impl Simulation {
         let Some(file) = self.catalog().original(video) else {
             return false;
         };
-        if !file.copies.is_empty() {
+        if self.is_on_nodes(file) {
             return true;
         }
         let found = file
@@ -195,10 +201,7 @@ impl Simulation {
     /// Ends a node's batches. The node is sometimes lost, unless it has the last copy of a file.
     pub(super) fn crash_node(&mut self) {
         let node = self.pick(self.live_nodes()).unwrap();
-        for (_, task) in self.batches.extract_if(.., |(owner, _), _| *owner == node) {
-            task.abort();
-        }
-        self.waiting.retain(|request| request.node != node);
+        self.stop_batches(node);
         let is_needed = self
             .files()
             .any(|it| it.copies == [node] && !self.is_archived(it));
@@ -209,11 +212,25 @@ impl Simulation {
         }
     }
 
+    pub(super) fn stop_batches(&mut self, node: NodeId) {
+        for (_, task) in self.batches.extract_if(.., |(owner, _), _| *owner == node) {
+            task.abort();
+        }
+        self.waiting.retain(|request| request.node != node);
+    }
+
+    /// Whether a node really has one of the recorded copies.
+    pub(super) fn is_on_nodes(&self, file: &Video) -> bool {
+        file.copies
+            .iter()
+            .any(|node| self.disks.contains(&(file.id, *node)))
+    }
+
     fn is_stalled(&self, node: NodeId) -> bool {
         self.has_faults && self.step < self.nodes[&node]
     }
 
-    fn is_mounted(&self, archive: &str) -> bool {
+    pub(super) fn is_mounted(&self, archive: &str) -> bool {
         archive != NAS || !self.unmounted.contains(&self.step)
     }
 }
@@ -233,7 +250,8 @@ async fn run_without_reading_back(
             epoch: task.copy.epoch,
             finding: Finding::Intact,
         };
-        link.propose(ArchiveCommand::Report(vec![report])).await?;
+        link.propose(Command::Archive(ArchiveCommand::Report(vec![report])))
+            .await?;
     }
     Ok(())
 }

@@ -37,15 +37,24 @@ impl Simulation {
 
     /// Adds a loose file, or one on a card. The loose files have one name, and so do both cards.
     pub(super) fn upload(&mut self) {
-        self.uploads += 1;
-        let (number, node) = (self.uploads, self.pick(self.live_nodes()).unwrap());
-        let (video, card) = (video_id(number), number % 3);
+        let number = self.uploads + 1;
+        let card = number % 3;
         let name = if card == 0 {
             "a.mov".to_owned()
         } else {
             format!("C{:04}.MP4", number / 3)
         };
+        self.upload_as(card, name);
+    }
+
+    /// Adds a file to a card, or a loose file if `card` is 0.
+    pub(super) fn upload_as(&mut self, card: u64, name: String) -> VideoId {
+        self.uploads += 1;
+        let number = self.uploads;
+        let node = self.pick(self.live_nodes()).unwrap();
+        let video = video_id(number);
         let bytes = contents(video);
+
         assert!(self.apply(commands::open(
             number,
             name.as_str(),
@@ -64,6 +73,8 @@ impl Simulation {
             node
         )));
         self.expected.insert(video, Expected::default());
+        self.disks.insert((video, node));
+        video
     }
 
     fn archive(&mut self, video: VideoId) {
@@ -148,7 +159,12 @@ impl Simulation {
 
     /// Writes a file with the name and size of `copy`, and returns its version.
     fn write_other_file(&self, video: VideoId, copy: &ArchiveCopy) -> String {
-        let (path, bytes) = (self.path_of(copy), vec![b'?'; contents(video).len()]);
+        self.overwrite(copy, vec![b'?'; contents(video).len()])
+    }
+
+    /// Returns the new version.
+    pub(super) fn overwrite(&self, copy: &ArchiveCopy, bytes: Vec<u8>) -> String {
+        let path = self.path_of(copy);
         let put = self.stores[&copy.archive]
             .put(&path, bytes.into())
             .now_or_never();
