@@ -154,7 +154,7 @@ groups:
           severity: critical
         annotations:
           summary: "Originals without an intact copy: {{ $value }}."
-          description: "Run reelmesh ls --original lost to list them. Upload the files again to repair the videos."
+          description: "Run reelmesh ls --original lost to list them. After a restore, reelmesh originals import finds those that are in an archive. Otherwise upload the files again."
       - alert: ReelmeshDisconnected
         expr: |-
           reelmesh_alert{name="ReelmeshDisconnected"} > 0
@@ -173,6 +173,24 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} is connected, but still has uploads waiting to sync: {{ $value }}."
           description: "Check this node's log, and keep its data folder: these uploads are not in the catalogue yet."
+      - alert: ReelmeshDeletionsHeld
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshDeletionsHeld"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Deletions are on hold."
+          description: "Nothing expires, and deleting frees no space. Run reelmesh deletions to see what would be deleted, then reelmesh deletions resume."
+      - alert: ReelmeshOriginalsFound
+        expr: |-
+          reelmesh_alert{name="ReelmeshOriginalsFound"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Files on node {{ $labels.instance }} that are not in the catalogue and were set aside: {{ $value }}."
+          description: "They may be the only copies. On that machine, run reelmesh found to list them, then reelmesh found import or reelmesh found purge."
       - alert: ReelmeshUploadsHeld
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshUploadsHeld"}) > 0
@@ -191,6 +209,15 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} has data to fetch from other sites, but is receiving none."
           description: "Run reelmesh sites ls, and check the site's link, its bandwidth schedule and the node's free disk space."
+      - alert: ReelmeshBackupFailed
+        expr: |-
+          reelmesh_alert{name="ReelmeshBackupFailed"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A scheduled backup of the catalogue failed on {{ $labels.instance }}."
+          description: "Check that the backup folder and the archives are mounted. Run reelmesh doctor on the node to see the cause."
       - alert: ReelmeshBackupOld
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshBackupOld"}) > 0
@@ -262,7 +289,7 @@ groups:
           severity: warning
         annotations:
           summary: "No online node can use the archive {{ $labels.subject }}."
-          description: "Run reelmesh doctor on a node to check the archive's mount or credentials. If it is a tape, load it. Its work continues automatically."
+          description: "Run reelmesh doctor on a node to check the archive's mount or credentials. If it is a tape, load it. Its work continues automatically. If it is permanently gone, run reelmesh archives rm."
       - alert: ReelmeshArchiveFailing
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveFailing"}) > 0
@@ -272,6 +299,33 @@ groups:
         annotations:
           summary: "Work on the archive {{ $labels.subject }} is failing, and will be retried."
           description: "Check the log of that node, and the archive's free space and permissions. The nodes keep their copies until the archive's are verified."
+      - alert: ReelmeshArchiveDamaged
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveDamaged"}) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Originals whose copy in the archive {{ $labels.subject }} is damaged or missing: {{ $value }}."
+          description: "Check the storage. Run reelmesh originals verify --archive NAME --dry-run to list them. Then restore them from a cold archive, upload them again, or put the files back and verify them."
+      - alert: ReelmeshArchiveChecksOverdue
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveChecksOverdue"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Originals in the archive {{ $labels.subject }} whose scheduled check is overdue: {{ $value }}."
+          description: "Run reelmesh archives to see whether the archive has a problem. After an upgrade or an import, the checks need time to catch up. If they never do, raise the archive's check_every."
+      - alert: ReelmeshArchiveNotConfigured
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveNotConfigured"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No node has the archive {{ $labels.subject }} in its configuration, so its copies don't count."
+          description: "Add its section to cluster.toml and restart the node, or run reelmesh archives rm if it is permanently gone."
       - alert: ReelmeshRestoreNeeded
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshRestoreNeeded"}) > 0
@@ -289,7 +343,7 @@ groups:
           severity: critical
         annotations:
           summary: "Originals that can't be read until the archive {{ $labels.subject }} is available again: {{ $value }}."
-          description: "Run reelmesh originals archives to see why. Mount the archive or fix its credentials, and check that a node that uses it is running. Their videos still play."
+          description: "Run reelmesh archives to see why. Mount the archive or fix its credentials, and check that a node that uses it is running. Their videos still play."
       - alert: ReelmeshArchiveNotWritable
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveNotWritable"}) > 0

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Mutex, MutexGuard};
 
-use catalog::deletion::Gap;
+use catalog::deletion::{GAP_FROM, Gap};
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -94,6 +94,15 @@ impl Clocks {
         let mut state = self.state();
         let newest = newest - uptime;
         let mut latest = state.latest.map_or(newest, |latest| latest.max(newest));
+
+        // The leader's next entry can arrive before this node has seen the clocks jump.
+        if state.is_following
+            && state
+                .latest
+                .is_some_and(|before| latest.since(before) >= GAP_FROM)
+        {
+            state.jumped_to = Some(latest + uptime);
+        }
 
         if let Some(time) = self.majority_time(&state, voters, self.own(uptime)) {
             let step = time.since(latest);

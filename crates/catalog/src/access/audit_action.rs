@@ -71,6 +71,7 @@ actions! {
     ArchiveDrain "archive.drain" 5 Admins "started draining the archive {}",
     ArchiveLose "archive.lose" 5 Admins "removed the archive {} as lost",
     ArchiveRemove "archive.remove" 5 Admins "removed the archive {}",
+    ArchiveTakeOver "archive.takeover" 5 Admins "started taking over the archive {}",
     BackupDownload "backup.download" 1 Admins "downloaded a backup of the catalogue",
     BinCreate "bin.create" 1 Managers "created the bin {}",
     BinDelete "bin.delete" 1 Managers "deleted the bin {}",

@@ -67,6 +67,9 @@ pub enum ArchiveCommand {
     /// The names, indexes and checksum files of this folder are up to date.
     #[since(5)]
     Refreshed(Outdated) = 17,
+    /// Records in the audit log that an administrator takes this archive from another cluster.
+    #[since(5)]
+    TakeOver(String) = 18,
 }
 
 /// Copies originals to an archive.
@@ -137,6 +140,7 @@ impl Catalog {
             ArchiveCommand::Remove(removal) => self.remove_archive(context, &removal),
             ArchiveCommand::Rename(rename) => Ok(self.rename_in_archive(context, &rename)),
             ArchiveCommand::Refreshed(outdated) => Ok(self.refreshed(outdated)),
+            ArchiveCommand::TakeOver(name) => self.archive_or_refuse(&name).map(|_| Reply::Done),
             ArchiveCommand::Unpark(ids) => self.for_each(ids, |it, id| it.unpark(context, id)),
         }
     }

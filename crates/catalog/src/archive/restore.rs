@@ -9,7 +9,7 @@ use std::ops::Bound;
 use protocol::id::{JobId, VideoId};
 use protocol::time::{Span, Timestamp};
 
-use super::{Archive, ArchiveCopy, CopyState, Local, Tier};
+use super::{Archive, ArchiveCopy, CopyState, FolderId, Local, Tier};
 use crate::Catalog;
 use crate::context::Context;
 use crate::legacy::wording;
@@ -68,6 +68,18 @@ impl Catalog {
     /// Whether a request to restore `file` would begin to read a cold archive.
     pub fn would_start_cold_restore(&self, file: &Video) -> bool {
         self.restores_from_cold(file) && !file.is_restoring_from_cold()
+    }
+
+    /// The originals that must reach a node before they are written to `folder`. Writing them
+    /// sooner would read their cold archive a second time.
+    pub fn awaited_restores(&self, folder: FolderId) -> impl Iterator<Item = VideoId> {
+        self.due_copies(folder)
+            .filter(move |(file, copy)| {
+                copy.state == CopyState::Unwritten
+                    && file.is_restoring_from_cold()
+                    && self.restores_from_cold(file)
+            })
+            .map(|(file, _)| file.id)
     }
 
     /// The parked jobs after `after`, in ID order.

@@ -82,6 +82,8 @@ impl Command {
                     ArchiveCommand::Archive(_)
                         | ArchiveCommand::Drain(_)
                         | ArchiveCommand::Restore(_)
+                        | ArchiveCommand::Cancel(_)
+                        | ArchiveCommand::Remove { .. }
                         | ArchiveCommand::Import(_)
                 )
         )

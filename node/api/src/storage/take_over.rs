@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use axum::Extension;
 use axum::extract::State;
-use catalog::Catalog;
+use catalog::access::caller::Caller;
+use catalog::archive::ArchiveCommand;
+use catalog::{Catalog, Command};
 use node_storage::archive::{Announcements, marker};
 use node_storage::origin::Origin;
 use protocol::http::problem::Problem;
@@ -32,6 +34,7 @@ const POLL_EVERY: Duration = Duration::from_millis(100);
     responses((status = 200, body = ArchiveTakeover), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn take_over_archive(
     State(api): State<Api>,
+    caller: Caller,
     local: Option<Extension<Local>>,
     Json(request): Json<TakeOverArchive>,
 ) -> Result<Json<ArchiveTakeover>, Error> {
@@ -64,6 +67,12 @@ pub(crate) async fn take_over_archive(
     }
 
     if let Some(previous) = &takeover.other_owner {
+        // The entry comes first, so that the owner never changes without one.
+        if api.catalog.level().reconciles_archives() {
+            let command = Command::Archive(ArchiveCommand::TakeOver(name.to_owned()));
+            api.catalog.propose(caller, command).await?;
+        }
+
         marker::take_over(store, name, &id, cluster)
             .await
             .map_err(|error| {

@@ -138,8 +138,14 @@ pub(super) async fn run(
         }
     }
     check_marker().await?;
-    let has_new_files = batch.tasks.iter().any(|task| !task.copy.is_intact());
-    session.commit(has_new_files).await?;
+
+    let written: Vec<&Task> = findings
+        .iter()
+        .filter(|(task, finding)| *finding == Finding::Intact && !task.copy.is_intact())
+        .map(|(task, _)| *task)
+        .collect();
+    Box::pin(apply_card_attributes(target, batch, &written)).await;
+    session.commit(!written.is_empty()).await?;
     report(cluster, &findings).await?;
 
     findings.retain(|(_, finding)| *finding == Finding::ReadyToFreeze);
@@ -153,6 +159,22 @@ pub(super) async fn run(
     }
     report(cluster, &frozen).await?;
     Ok(failures)
+}
+
+/// Gives newly `written` files their card's modification times, and creates its empty folders.
+async fn apply_card_attributes(target: &Target, batch: &Batch, written: &[&Task]) {
+    if written.is_empty() {
+        return;
+    }
+
+    for task in written {
+        if let Some(at) = task.description.modified_at {
+            target.store.set_modified(&task.key, at).await;
+        }
+    }
+    for name in &batch.description.empty_folders {
+        target.store.create_empty_folder(&batch.key(name)).await;
+    }
 }
 
 /// The text of an error for users. The store's own would speak of the origin.

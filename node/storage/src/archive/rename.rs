@@ -246,6 +246,7 @@ impl Renamer<'_> {
             let source = gate::open(store, &batch.key(from)).await?;
             let source = source.chain(stream::once(last_check)).boxed();
             gate::write(store, &key, size_bytes, source, replaces).await?;
+            store.copy_modified(&batch.key(from), &key).await;
         }
 
         let mut update = Update::begin(store, &batch.description, cluster.now()).await?;

@@ -350,12 +350,17 @@ impl Options {
         for (id, _) in backoffs.extract_if(.., |id, _| !due.contains(id) || !is_own(id)) {
             target.set_failure(id, None);
         }
-        let (none, at) = (BTreeSet::new(), Instant::now());
+        let at = Instant::now();
         let idle = due.difference(busy).copied().filter(is_own);
-        let batches = idle.filter_map(|id| match backoffs.get(&id).filter(|it| it.until > at) {
-            Some(backoff) if backoff.videos.is_empty() => None,
-            Some(backoff) => Batch::next(catalog, id, &backoff.videos),
-            None => Batch::next(catalog, id, &none),
+        let batches = idle.filter_map(|id| {
+            let mut skipped = match backoffs.get(&id).filter(|backoff| backoff.until > at) {
+                Some(backoff) if backoff.videos.is_empty() => return None,
+                Some(backoff) => backoff.videos.clone(),
+                None => BTreeSet::new(),
+            };
+
+            skipped.extend(catalog.awaited_restores(id));
+            Batch::next(catalog, id, &skipped)
         });
         batches.take(room).collect()
     }

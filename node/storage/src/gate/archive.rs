@@ -152,6 +152,7 @@ async fn delete_all(
             .await?;
     }
     if batch.empties_folder && manifest::remove(store, &batch.description).await? {
+        store.remove_empty_folders(&batch.folder.path()).await;
         store.delete(&marker::owner_key(&batch.folder)).await?;
     }
     Ok(true)
@@ -221,8 +222,8 @@ pub(crate) async fn write(
     source: BoxStream<'_, io::Result<Bytes>>,
     replaces: Option<Replaceable>,
 ) -> anyhow::Result<()> {
-    let replaces = replaces.map(|replaceable| replaceable.0);
-    let is_written = Box::pin(store.put_stream(key, size_bytes, source, replaces.as_ref())).await?;
+    let replaces = replaces.as_ref().map(|file| (&file.0, Permit(())));
+    let is_written = Box::pin(store.put_stream(key, size_bytes, source, replaces)).await?;
 
     ensure!(is_written, "another node has just written it");
     Ok(())

@@ -17,7 +17,7 @@ use protocol::id::BlobHash;
 
 pub use gc::UnknownOriginals;
 #[cfg(test)]
-pub(crate) use {gc::sweep as sweep_store, status::LocalStatus};
+pub(crate) use {gc::sweep as sweep_store, status::LocalStatus, status::local_status};
 
 use crate::blob::{self, Store};
 

@@ -25,7 +25,7 @@ pub(crate) enum LocalStatus {
 
 /// An original is kept if this node is a designated holder, is using it, or may have the only
 /// intact copy.
-pub(super) fn local_status(
+pub(crate) fn local_status(
     catalog: &Catalog,
     hash: &BlobHash,
     me: NodeId,

@@ -53,6 +53,9 @@ impl Catalog {
                 };
                 Authorization::admin(action, removal.archive.clone())
             }
+            ArchiveCommand::TakeOver(name) => {
+                Authorization::admin(Action::ArchiveTakeOver, name.clone())
+            }
             ArchiveCommand::Mount(_)
             | ArchiveCommand::Configure(_)
             | ArchiveCommand::Check(..)

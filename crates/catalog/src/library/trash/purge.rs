@@ -78,6 +78,13 @@ impl Catalog {
         if is_early && by.is_none() && self.has_users() && self.level().trashes_everything() {
             return Err(Reason::NotExpired.into());
         }
+
+        // The leader may have proposed this just before the hold began.
+        let is_expiry = by.is_none() && self.has_users() && self.expiry_of(target).is_some();
+        if is_expiry && self.are_deletions_held() {
+            return Err(Reason::DeletionsHeld.into());
+        }
+
         let (permissions, act) = (self.permissions_of(by), Permission::Manage);
         let (id, item) = match target {
             Target::Video(id) => (id, None),

@@ -110,6 +110,10 @@ fn an_archive_can_be_removed_once_its_trash_is_drained() {
             to: "new".to_owned(),
             files: files.into_iter().collect(),
         }));
+        let folder = cluster.video(1).archive_copies().last().unwrap().folder;
+        let awaited = cluster.catalog().awaited_restores(folder).count();
+        assert_eq!(awaited, usize::from(from == "tape"));
+
         cluster.free();
         assert_eq!(cluster.catalog().suppliers(cluster.video(1)), [NODE]);
         let refused = cluster.world.apply(cluster.now, removal(from, false));

@@ -33,6 +33,7 @@ pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
         ArchiveCommand::Check(..) => "archive_check",
         ArchiveCommand::Configure(_) => "archive_configure",
         ArchiveCommand::FreeUrgently(_) => "archive_free_urgently",
+        ArchiveCommand::TakeOver(_) => "archive_take_over",
         ArchiveCommand::Drain(_) => "archive_drain",
         ArchiveCommand::Remove(_) => "archive_remove",
     }

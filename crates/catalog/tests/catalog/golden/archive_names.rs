@@ -22,10 +22,11 @@ fn rename(cause: Cause) -> Command {
     })))
 }
 
-pub(super) fn commands() -> [Command; 2] {
+pub(super) fn commands() -> [Command; 3] {
     [
         rename(Cause::Displaced),
         Command::Archive(ArchiveCommand::Refreshed(OUTDATED)),
+        Command::Archive(ArchiveCommand::TakeOver("nas".to_owned())),
     ]
 }
 

@@ -276,3 +276,20 @@ fn level_4_deletes_without_notice_or_tombstone() {
     assert_eq!(cluster.stage(), Some(DeletionStage::Immediate));
     assert_eq!(cluster.catalog().tombstones().count(), 0);
 }
+
+#[test]
+fn nothing_expires_during_a_hold() {
+    let mut cluster = Cluster::new();
+    cluster.trash();
+    cluster.run_until(31);
+    cluster.send(DeletionCommand::Hold(Doubt::ClockJump(day(400))));
+
+    let expire = Command::Trash(TrashCommand::Delete { video: video_id(1) });
+    assert_eq!(
+        cluster.apply(expire.clone()),
+        Err(Reason::DeletionsHeld.into())
+    );
+
+    cluster.send(DeletionCommand::Resume(Resume::default()));
+    cluster.must(expire);
+}

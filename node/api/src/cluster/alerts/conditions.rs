@@ -227,7 +227,10 @@ impl Cluster<'_> {
 
 /// Whether files are waiting to be written to an archive, or to be restored from it.
 fn has_work(catalog: &Catalog, name: &str) -> bool {
-    let due = catalog.due_archive_folders().into_iter();
+    // An outdated index can wait until its tape is loaded for another reason.
+    let due = catalog.due_archive_folders().into_iter().filter(|id| {
+        catalog.due_copies(*id).next().is_some() || catalog.due_deletions(*id).next().is_some()
+    });
     let mut folders = due.filter_map(|id| catalog.archive_folder(id));
     folders.any(|folder| folder.archive == name)
         || catalog.holdings().any(|(holding, _)| {

@@ -36,6 +36,8 @@ pub struct Folder {
     pub(super) has_own_history: bool,
     /// The card's paths of its empty files.
     pub(super) empty: BTreeSet<String>,
+    /// The paths in this folder of the card's empty folders.
+    pub(crate) empty_folders: Vec<String>,
 }
 
 /// A copy in an archive, as the catalogue describes it.
@@ -46,6 +48,8 @@ pub struct File {
     pub(super) is_intact: bool,
     /// Whether it was verified before, which means that an index has it.
     pub(super) is_recorded: bool,
+    /// Its modification time on its card.
+    pub(crate) modified_at: Option<Timestamp>,
 }
 
 /// The project of a file, which differs from its folder's after a move.
@@ -106,6 +110,7 @@ impl Folder {
             info,
             has_own_history,
             empty,
+            empty_folders: empty_folders(catalog, &folder.owner),
         }
     }
 
@@ -198,6 +203,10 @@ impl File {
             project,
             is_intact: copy.is_intact(),
             is_recorded: copy.verified_at.is_some(),
+            modified_at: slot
+                .and_then(|slot| catalog.manifest_entry(slot.card, &slot.path))
+                .filter(|entry| entry.hash == video.blob)
+                .and_then(|entry| entry.modified_at),
         }
     }
 
@@ -214,8 +223,22 @@ impl File {
             project: Project::of(&listed.index.folder),
             is_intact: true,
             is_recorded: false,
+            modified_at: None,
         }
     }
+}
+
+fn empty_folders(catalog: &Catalog, owner: &Owner) -> Vec<String> {
+    let Owner::Card(card) = owner else {
+        return Vec::new();
+    };
+
+    catalog
+        .manifest(*card)
+        .filter(|record| record.entry.is_folder)
+        .map(|record| exact_path(&record.entry.path))
+        .filter(|path| !is_in_history(path))
+        .collect()
 }
 
 /// The source folders that together fit into one path, so that an import fits into a command.

@@ -38,6 +38,7 @@ async fn add(store: &Origin, folder: &Folder, paths: &[&str]) {
             project: Project::of(&folder.info),
             is_intact: false,
             is_recorded: false,
+            modified_at: None,
         };
         update.add(file, "44bc2cf5ad770999".to_owned());
     }

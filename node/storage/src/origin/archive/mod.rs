@@ -1,5 +1,6 @@
 //! Opens the store of an archive, and writes large files to it.
 
+mod attributes;
 mod glacier;
 mod staging;
 mod tape;
@@ -19,6 +20,7 @@ pub(super) use tape::Tape;
 use super::upload::Source;
 use super::{Environment, Error, ObjectInfo, Origin, UnfinishedList, client, mark, open};
 use crate::bandwidth::{Class, Link};
+use crate::gate::Permit;
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -71,8 +73,9 @@ impl Origin {
         key: &str,
         size_bytes: u64,
         source: BoxStream<'_, io::Result<Bytes>>,
-        replaces: Option<&ObjectInfo>,
+        replaces: Option<(&ObjectInfo, Permit)>,
     ) -> Result<bool, Error> {
+        let replaces = replaces.map(|(version, _)| version);
         let is_unchanged = async {
             if replaces.is_some() {
                 let found = self.head(key).await.map_err(io::Error::other)?;

@@ -15,6 +15,7 @@ use rustix::fs::{Advice, fadvise};
 use tempfile::NamedTempFile;
 use tracing::debug;
 
+use super::attributes::remove_empty_folders;
 use crate::mount::Mount;
 use crate::origin::folder::{self, LONG_TIMEOUT, TIMEOUT};
 use crate::origin::upload::Source;
@@ -165,6 +166,9 @@ fn commit(staged: NamedTempFile, target: &Path, replaces: bool) -> io::Result<bo
     // If the folder was unmounted meanwhile, nothing must be created in its place.
     staged.symlink_metadata()?;
     durable::create_dir_all(target.parent().unwrap_or(target), 0o777)?;
+    // The card may have had an empty folder with this name. Usually nothing is there.
+    drop(remove_empty_folders(target));
+
     if replaces {
         staged.persist(target)?;
     } else if let Err(failed) = staged.persist_noclobber(target) {

@@ -36,7 +36,12 @@ async fn put(origin: &Origin, text: &'static str, replaces: bool) -> Result<bool
         None
     };
     origin
-        .put_stream(KEY, text.len() as u64, bytes(text), standing.as_ref())
+        .put_stream(
+            KEY,
+            text.len() as u64,
+            bytes(text),
+            standing.as_ref().zip(Some(Permit::FOR_TESTS)),
+        )
         .await
 }
 
@@ -75,7 +80,7 @@ async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
             assert_eq!(origin.get(KEY, 99).await.unwrap(), "replacement");
             origin.delete(KEY).await.unwrap_err();
             origin
-                .delete_original(KEY, crate::gate::Permit::FOR_TESTS)
+                .delete_original(KEY, Permit::FOR_TESTS)
                 .await
                 .unwrap();
         }
@@ -106,7 +111,12 @@ async fn a_repair_in_a_folder_fences_a_stalled_one() {
         Ok(Bytes::new())
     });
     let source = bytes("slow").chain(stall).boxed();
-    let stalled = origin.put_stream(KEY, 4, source, standing.as_ref());
+    let stalled = origin.put_stream(
+        KEY,
+        4,
+        source,
+        standing.as_ref().zip(Some(Permit::FOR_TESTS)),
+    );
     Box::pin(stalled).await.unwrap_err();
     assert_eq!(origin.get(KEY, 99).await.unwrap(), "the faster");
 }
@@ -260,4 +270,21 @@ async fn only_a_finished_restore_is_extended() {
     let requests = store.restore_requests();
     assert_eq!(requests.len(), 2);
     assert!(requests.iter().all(|body| body.contains("<Tier>Bulk<")));
+}
+
+#[tokio::test]
+async fn an_empty_folder_makes_way_for_a_file_that_keeps_its_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let origin = in_folder(dir.path());
+    let path = dir.path().join(KEY);
+    origin.create_empty_folder(&format!("{KEY}/SUB")).await;
+    assert!(path.join("SUB").is_dir());
+
+    assert!(put(&origin, "one", false).await.unwrap());
+    origin.set_modified(KEY, Timestamp::from_millis(2000)).await;
+    origin.remove_empty_folders("Küste 4").await;
+
+    let modified = path.metadata().unwrap().modified().unwrap();
+    let since_epoch = modified.duration_since(std::time::UNIX_EPOCH).unwrap();
+    assert_eq!(since_epoch.as_millis(), 2000);
 }

@@ -101,6 +101,7 @@ impl<'a> Generator<'a> {
                 let mut folders = catalog.due_archive_folders().into_iter();
                 *outdated = folders.find_map(|id| catalog.outdated_folder(id))?;
             }
+            ArchiveCommand::TakeOver(archive) => name.clone_into(archive),
             ArchiveCommand::Unpark(ids) => {
                 *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
             }
