@@ -197,7 +197,7 @@ impl Catalog {
             .filter_map(|name| self.unfinished_deletion(folder, name));
 
         if self.update_deletions(deletions.cloned().collect(), |deletion| {
-            deletion.is_done = true
+            deletion.is_done = true;
         }) {
             // Its checksum files still list them.
             self.mark_outdated(folder, false);

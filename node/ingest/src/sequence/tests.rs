@@ -10,6 +10,7 @@ use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use catalog::upload::OpenUpload;
 use node_storage::blob::{Store, fixture};
+use node_storage::gate::Permit;
 use protocol::id::{BlobHash, UploadId};
 use protocol::sequence::pack;
 use protocol::time::Timestamp;
@@ -190,7 +191,10 @@ async fn a_lost_list_is_rebuilt_with_the_same_bytes() {
     let new = tar(&[("a.0001.exr", "new"), ("a.0002.exr", "two")]);
     world.add(&new).await;
     let (lost, _) = world.service.reader.newest(world.video).await.unwrap();
-    world.store().remove(&lost.unwrap()).unwrap();
+    world
+        .store()
+        .remove(&lost.unwrap(), Permit::FOR_TESTS)
+        .unwrap();
     let (rebuilt, _) = world.service.restore_list(world.video).await.unwrap();
     assert_eq!(rebuilt, lost);
     assert!(world.store().stores(&lost.unwrap()));
@@ -213,7 +217,7 @@ async fn small_packs_are_merged_and_an_older_list_stays_readable() {
         assert_eq!(world.states().len(), packs);
     }
     for source in sources {
-        world.store().remove(&source).unwrap();
+        world.store().remove(&source, Permit::FOR_TESTS).unwrap();
     }
     assert_eq!(world.frames().await, before);
     let first = reader.frame(world.video, &old, &old.frames[0]).await;

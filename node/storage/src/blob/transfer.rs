@@ -732,6 +732,7 @@ impl Fetcher {
             match object.read(offset..end).await {
                 Ok(bytes) => {
                     let read = bytes.clone();
+                    let verify_chunk = verify_chunk.clone();
                     if let Some(proof) = blocking(move || verify_chunk(&read)).await {
                         return Ok((bytes, proof));
                     }

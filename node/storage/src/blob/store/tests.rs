@@ -108,9 +108,7 @@ fn opening_a_missing_blob_fails_and_removing_it_succeeds() {
     let hash = BlobHash::of(b"nowhere");
     assert!(matches!(f.store.open_blob(&hash), Err(Error::NotFound(_))));
     assert!(matches!(f.store.size(&hash), Err(Error::NotFound(_))));
-    f.store
-        .remove(&hash, crate::gate::Permit::FOR_TESTS)
-        .unwrap();
+    f.store.remove(&hash, Permit::FOR_TESTS).unwrap();
 }
 
 #[test]
@@ -148,6 +146,6 @@ async fn files_uploads_and_claims_count_towards_the_capacity() {
     assert_eq!(report.free_for_renders_bytes(), 50 << 30);
 
     drop(claim);
-    f.store.remove(&old).unwrap();
+    f.store.remove(&old, Permit::FOR_TESTS).unwrap();
     assert_eq!(f.store.capacity().unwrap().free_bytes(), 7);
 }
