@@ -1,13 +1,12 @@
 //! `reelmesh recovery-key`: creates and reads the key that decrypts the backups in archives.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use age::secrecy::ExposeSecret as _;
 use age::x25519::Identity;
 use clap::Subcommand;
+use node_cli::output::Part;
 use node_cli::{Error, Kind, Shared, examples};
 
 #[derive(Debug, Subcommand)]
@@ -30,13 +29,7 @@ pub(crate) enum RecoveryKey {
 )]
 pub(crate) fn run(shared: &Shared, action: &RecoveryKey) -> Result<(), Error> {
     let RecoveryKey::Create { file } = action;
-    let public_key = create(file).map_err(|error| {
-        let kind = match error.kind() {
-            ErrorKind::AlreadyExists => Kind::Refused,
-            _ => Kind::Failed,
-        };
-        Error::new(kind, format!("cannot create {}: {error}", file.display()))
-    })?;
+    let public_key = create(file)?;
 
     if shared.json {
         println!(
@@ -54,19 +47,26 @@ pub(crate) fn run(shared: &Shared, action: &RecoveryKey) -> Result<(), Error> {
 }
 
 /// Returns the public key.
-fn create(path: &Path) -> io::Result<String> {
+fn create(path: &Path) -> Result<String, Error> {
+    if path.exists() {
+        let message = format!(
+            "{} already exists, and a recovery key is never replaced",
+            path.display()
+        );
+        return Err(Error::new(Kind::Refused, message));
+    }
+
     let key = Identity::generate();
     let public_key = key.to_public().to_string();
 
-    let mut file = File::options()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)?;
-    writeln!(file, "# Reelmesh recovery key\n# public key: {public_key}")?;
-    writeln!(file, "{}", key.to_string().expose_secret())?;
-    durable::sync_file(&file)?;
-    durable::sync_parent(path)?;
+    let text = format!(
+        "# Reelmesh recovery key\n# public key: {public_key}\n{}\n",
+        key.to_string().expose_secret()
+    );
+
+    let mut file = Part::private_new(path)?;
+    file.write(text.as_bytes())?;
+    file.commit()?;
 
     Ok(public_key)
 }
@@ -102,7 +102,7 @@ mod tests {
         let path = dir.path().join("recovery.key");
 
         let public_key = create(&path).unwrap();
-        assert_eq!(create(&path).unwrap_err().kind(), ErrorKind::AlreadyExists);
+        assert!(create(&path).is_err());
         assert_eq!(read(&path).unwrap().to_public().to_string(), public_key);
     }
 }

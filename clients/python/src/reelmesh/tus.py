@@ -16,7 +16,7 @@ from typing import Callable
 import requests
 from blake3 import blake3
 
-from .errors import Error, NotFoundError, UploadError
+from .errors import ApiError, Error, NotFoundError, UploadError
 from .transport import Request, Transport, is_temporary
 
 Progress = Callable[[int, int], object]
@@ -117,8 +117,8 @@ class Upload:
         while self._video_id is None:
             try:
                 self._http.retry(self._advance, _can_resume)
-            except NotFoundError:
-                if self._hash is None:
+            except ApiError as error:
+                if self._hash is None or error.status not in (404, 410):
                     raise
                 # The node has discarded the earlier data, which came from another file.
                 self._route = self._hash = None

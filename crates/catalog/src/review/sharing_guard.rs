@@ -133,6 +133,7 @@ impl Catalog {
             let timelines = self.shared_timelines(link).into_iter();
             let mut timelines = timelines.filter_map(|id| self.timeline(id));
             (link.items.iter().any(can_follow) && self.shares_video(link, newest))
+                || self.has_item_that_follows(link, newest)
                 || timelines.any(|it| {
                     it.sources()
                         .any(|it| it.follows_newest && it.video == newest)
@@ -140,6 +141,20 @@ impl Catalog {
         };
         let permissions = self.added_by(new).map(|account| self.permissions(&account));
         permissions.is_some_and(|permissions| self.links_beyond(&permissions).any(follows))
+    }
+
+    /// Whether a string-out of `link` follows the versions of `video`, whatever it shows now.
+    fn has_item_that_follows(&self, link: &Share, video: VideoId) -> bool {
+        let versions = self.versions_with_trashed(video);
+        let mut items = link
+            .options
+            .stringouts
+            .iter()
+            .filter_map(|id| self.stringout(*id))
+            .flat_map(|stringout| &stringout.items);
+
+        self.level.guards_stringout_gaps()
+            && items.any(|item| item.follows_newest && versions.contains(&item.video))
     }
 
     /// The video that an image sequence would be the next version of, if that needs approval.

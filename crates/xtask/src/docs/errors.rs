@@ -53,7 +53,7 @@ const INDIRECT: [(&str, &[&str]); 18] = [
             "unavailable",
         ],
     ),
-    ("node/api/src/upload/card.rs", &["file"]),
+    ("node/api/src/upload/card.rs", &["from_upload_error"]),
     (TUS, &["parts", "into_response"]),
     ("node/api/src/view/video.rs", &["error"]),
     ("node/render/src/process/exit.rs", &["failure", "reported"]),

@@ -42,6 +42,11 @@ impl Part {
         Self::explicit(path, Some(0o600))
     }
 
+    /// Like [`Self::private`], but the commit fails if the file exists.
+    pub fn private_new(path: &Path) -> Result<Self, Error> {
+        Self::staged(path, 0o600, Rc::default())
+    }
+
     /// On a terminal, makes the commit ask before it replaces a different file, unless `force` is
     /// set.
     pub(crate) fn asking(mut self, force: bool) -> Self {

@@ -95,7 +95,7 @@ export async function sendFile(
     } catch (error) {
       if (signal.aborted || !(error instanceof Refusal)) throw error;
       // The upload has expired, or the link has. A new upload tells which.
-      if (error.status === 404 && isResumed) url = null;
+      if ((error.status === 404 || error.status === 410) && isResumed) url = null;
       else if (isTemporary(error.status)) {
         report({ isReconnecting: true });
         await new Promise((resolve) => setTimeout(resolve, Math.min(RETRY_MAX_MS, 500 * 2 ** failures)));

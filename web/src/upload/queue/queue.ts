@@ -362,7 +362,8 @@ function isRecovered(key: string, method: string | undefined, status: number | n
     return true;
   }
   // The earlier data came from another file, and the node has discarded it.
-  if (method === "PATCH" && status === 404 && resumedHashes.has(entry.upload)) return true;
+  if (method === "PATCH" && (status === 404 || status === 410) && resumedHashes.has(entry.upload))
+    return true;
   // The upload expired or was deleted in the meantime: start from the beginning.
   const isGone = method === "HEAD" && (status === 404 || status === 410);
   const isHere = entry.upload.url?.startsWith(HOME_ENDPOINT) ?? false;

@@ -402,7 +402,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 229;
+const COMMANDS: usize = 236;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

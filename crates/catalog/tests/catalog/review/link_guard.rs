@@ -348,6 +348,39 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
     assert!(is_denied(&world.editor(frames)));
 }
 
+#[test]
+fn a_new_version_does_not_fill_a_gap_in_a_shared_stringout() {
+    for (level, newest) in [(FormatLevel::FOURTH, 11), (FormatLevel::FIFTH, 10)] {
+        let mut world = studio(level);
+        // The item starts after the only frame of its newest version.
+        let item = NewItem {
+            video: video_id(1),
+            name: String::new(),
+            frames: Some(FrameRange { start: 5, end: 10 }),
+            follows_newest: true,
+        };
+        let add = Edit::Add {
+            items: vec![item],
+            before: None,
+        };
+        world.must(
+            Some(editor()),
+            Command::Stringout(StringoutCommand::Edit(StringoutId::LEAST, add)),
+        );
+        world.add_shot(editor(), 10, "sh020_v001");
+        world.must(Some(editor()), stacked(10, 1));
+        let options = ShareOptions {
+            stringouts: vec![StringoutId::LEAST],
+            ..ShareOptions::default()
+        };
+        world.must(Some(actor(MANAGER)), link(Vec::new(), options));
+
+        world.add_shot(editor(), 11, "sh020_v002");
+
+        assert_eq!(world.catalog.newest_version(video_id(1)), video_id(newest));
+    }
+}
+
 fn rule(filter: &[(&str, &str)]) -> Command {
     let filter = filter.iter().map(|it| (it.0.to_owned(), it.1.to_owned()));
     Command::Rule(RuleCommand::Put(Box::new(PutRule {

@@ -257,8 +257,11 @@ impl Walk {
         );
         if route.method != Method::GET && before != after {
             assert!(answer.status.is_success(), "refused, but changed: {step}");
-            // Changes to a user's own email preferences and inbox are not audited.
-            let is_audited = !path.ends_with("/me") && !path.ends_with("/inbox");
+            // Changes to a user's own email preferences and inbox are not audited, and a manifest is
+            // part of an upload, whose files have the entries.
+            let is_audited = !["/me", "/inbox", "/cards/manifest"]
+                .iter()
+                .any(|end| path.ends_with(end));
             assert!(
                 !is_audited || after.audit_log_len() > before.audit_log_len(),
                 "no entry: {step}"

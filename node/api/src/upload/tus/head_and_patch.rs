@@ -260,7 +260,7 @@ pub(super) async fn receive(
         .map_err(Error::Upload)?;
     if live.session().missing() == 0 {
         match handle.finish_or_discard(live, expected).await {
-            // This response makes tus clients start again.
+            // After a commit, this is sent as 410, which makes tus clients start again.
             Err(upload::Error::FileMismatch) => Err(upload::Error::NotFound(live.upload())),
             finished => finished,
         }?;

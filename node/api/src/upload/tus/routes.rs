@@ -96,7 +96,7 @@ async fn received(State(handle): State<Handle>, request: Request) -> Response {
         ("Tus-Resumable" = String, Header, description = "`1.0.0`"),
         ("Upload-Offset" = u64, Header, description = "Number of bytes that the node has received"),
         ("Upload-Length" = Option<u64>, Header, nullable = false, description = "Size of the file in bytes, if it was deferred"),
-        ("Reelmesh-Blake3" = Option<String>, Header, nullable = false, description = "Hexadecimal hash of the whole file. If this request completes the upload with another hash, the upload is discarded and the response is 404."),
+        ("Reelmesh-Blake3" = Option<String>, Header, nullable = false, description = "Hexadecimal hash of the whole file. If this request completes the upload with another hash, the upload is discarded and the response is 410."),
         ("Upload-Checksum" = Option<String>, Header, nullable = false, description = "An algorithm and the base64 checksum of the body")),
     request_body(content = String, content_type = "application/offset+octet-stream"),
     security(("token" = []), ("cookie" = []), ("upload_ticket" = [])),

@@ -545,7 +545,7 @@ async fn an_upload_with_another_whole_hash_is_discarded() {
         ("reelmesh-blake3", hash.as_str()),
     ];
 
-    for (content, expected) in [("g00d", (404, 0)), ("good", (204, 1))] {
+    for (content, expected) in [("g00d", (410, 0)), ("good", (204, 1))] {
         let (_, created) = fixture.ask("POST ", &creation, "").await;
         let line = format!("PATCH {}", created["location"].to_str().unwrap());
         let (status, _) = fixture.ask(&line, &data, content).await;

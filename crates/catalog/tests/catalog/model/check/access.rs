@@ -3,6 +3,7 @@
 use catalog::access::api_token::AccessCommand;
 use catalog::access::caller::AuthorId;
 use catalog::access::users::UserCommand;
+use catalog::archive::ArchiveCommand;
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
@@ -25,13 +26,15 @@ impl Step<'_> {
             return;
         }
         let is_silent = self.is_silent();
-        // Removing a node or a pool changes copies and jobs in every project. Purging a video updates
-        // the links of the projects that it was moved from, and `check_trash` checks its caller.
+        // Removing a node, a pool or an archive changes copies and jobs in every project. Purging a
+        // video updates the links of the projects that it was moved from, and `check_trash` checks
+        // its caller.
         let is_global = matches!(
             self.command,
             Some(
                 Command::Cluster(_)
                     | Command::Pool(_)
+                    | Command::Archive(ArchiveCommand::Drain(_) | ArchiveCommand::Remove(_))
                     // This moves the previous model to the trash, whatever its project.
                     | Command::Recognition(RecognitionCommand::SetModel { .. })
                     | Command::DeleteVideo { .. }
@@ -75,6 +78,7 @@ impl Step<'_> {
             }
             Some(
                 Command::Proxy(ProxyCommand::SaveLutPart(_))
+                | Command::Card(CardCommand::Manifest(_))
                 | Command::Review(ReviewCommand::MarkRead(_))
                 | Command::Sequence(
                     SequenceCommand::SetSource { .. } | SequenceCommand::AddFolder { .. },

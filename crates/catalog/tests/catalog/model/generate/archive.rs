@@ -31,7 +31,8 @@ impl<'a> Generator<'a> {
                 );
             }
             ArchiveCommand::Report(reports) => {
-                let file = self.archived()?;
+                let due = self.file(|file| file.archive_copies().any(|copy| copy.is_due));
+                let file = due.or_else(|| self.archived())?;
                 let copy = self.rng.pick(&file.archival.as_deref()?.copies)?;
                 let finding = match self.rng.below(8) {
                     0 => Finding::ReadyToFreeze,

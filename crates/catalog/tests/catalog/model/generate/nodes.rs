@@ -80,6 +80,8 @@ impl Source {
                 | ArchiveCommand::FolderTaken(..)
                 | ArchiveCommand::Deleted(..)
                 | ArchiveCommand::Check(..)
+                | ArchiveCommand::Rename(_)
+                | ArchiveCommand::Refreshed(_)
                 | ArchiveCommand::Configure(_)
                 | ArchiveCommand::FreeUrgently(_)
                 | ArchiveCommand::Free(_)
