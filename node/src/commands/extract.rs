@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use node_cli::{Error, Kind, Shared, table};
 use node_storage::blob::labels::named_folder::{self, Method};
 use node_storage::blob::labels::sequences;
+use node_storage::gate::found;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -70,13 +71,23 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
             }
         }
     }
+
+    let set_aside =
+        found::count(blobs).map_err(|error| Error::new(Kind::Failed, error.to_string()))?;
+    if set_aside > 0 {
+        eprintln!(
+            "Not extracted: {} that the node has set aside, as plain files in `found` or `blobs/unknown/found`. Copy that folder too.",
+            table::count(set_aside as u64, "file")
+        );
+    }
+
     if files + failed == 0 {
         let message = format!("{} contains no originals", blobs.display());
         return Err(Error::new(Kind::NotFound, message)
             .hint("specify a node's data folder, or a copy of its `blobs` folder"));
     }
     if shared.json {
-        let line = serde_json::json!({ "event": "summary", "files": files, "unnamed": unnamed, "failed": failed });
+        let line = serde_json::json!({ "event": "summary", "files": files, "unnamed": unnamed, "failed": failed, "set_aside": set_aside });
         println!("{line}");
     } else {
         let files = table::count(files, "file");

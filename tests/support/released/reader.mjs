@@ -40,6 +40,8 @@ function* differences(then, now, path = "") {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       if (!isText) yield* differences(value, now[key], `${path}.${key}`);
     }
+  } else if (typeof then === "function") {
+    if (!then(now)) yield `${path}: ${JSON.stringify(now)} is not accepted`;
   } else if (![then, NEW_WORDING.get(then) ?? then].includes(typeof now === "string" ? withoutGrants(now) : now)) {
     yield `${path}: ${JSON.stringify(then)} has become ${JSON.stringify(now)}`;
   }

@@ -49,7 +49,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
 
     match args.action.unwrap_or(Action::Ls) {
-        Action::Ls => list(shared, &client).await,
+        Action::Ls => list(shared, &client, "To delete from").await,
         Action::Resume {
             confirm_time,
             keep_files,
@@ -66,7 +66,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+async fn list(shared: &Shared, client: &Client, fate: &str) -> Result<(), Error> {
     let deletions: Deletions = client.fetch("/deletions", &[]).await?;
     if shared.json {
         println!("{}", crate::json!(&deletions));
@@ -96,8 +96,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         "Expiring with --confirm-time",
         &deletions.expiring_if_confirmed,
     );
-    print("To delete from nodes", &deletions.on_nodes);
-    print("To delete from archives", &deletions.in_archives);
+    print(&format!("{fate} nodes"), &deletions.on_nodes);
+    print(&format!("{fate} archives"), &deletions.in_archives);
     Ok(())
 }
 
@@ -107,7 +107,12 @@ async fn resume(
     request: ResumeDeletions,
     yes: bool,
 ) -> Result<(), Error> {
-    list(shared, client).await?;
+    let fate = if request.keep_files {
+        "To keep in"
+    } else {
+        "To delete from"
+    };
+    list(shared, client, fate).await?;
     if !yes {
         require_confirmation(if request.confirm_time {
             "Confirm the time, and resume deletions?"
