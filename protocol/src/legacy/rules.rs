@@ -203,6 +203,8 @@ rules! {
     /// A new version also needs approval if a shared string-out has a gap or an older version in its
     /// place.
     guards_stringout_gaps = 5,
+    /// A guest can approve a string-out, but not the videos that it is cut from.
+    limits_guest_approvals = 5,
 }
 
 impl FormatLevel {

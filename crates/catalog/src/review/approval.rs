@@ -14,7 +14,7 @@ use protocol::review_link::Decision;
 use protocol::time::Timestamp;
 
 use super::pending_approval::of_video;
-use super::review_link::link_denies;
+use super::review_link::{ShareItem, link_denies};
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
@@ -119,6 +119,7 @@ impl Catalog {
         } else {
             self.video_or_refuse(video)?;
             self.check_not_document(video)?;
+            self.check_guest_approval(context, video)?;
             None
         };
         let changed = match timeline {
@@ -170,6 +171,23 @@ impl Catalog {
             self.notify_users(context, video, &name, NoticeSubject::Approval(decision));
         }
         Ok(Reply::Done)
+    }
+
+    /// Refuses a guest who sees `video` only as a source of a string-out.
+    fn check_guest_approval(&self, context: &Context, video: VideoId) -> Result<(), Rejection> {
+        let Some(Principal::Guest { share, .. }) = context.by.map(|by| by.who) else {
+            return Ok(());
+        };
+        if !self.level.limits_guest_approvals() {
+            return Ok(());
+        }
+
+        self.check_guest(context.at, share, Some(video), |link| {
+            self.shares_video(link, video)
+                || self
+                    .clips_of_video(video)
+                    .any(|subclip| link.items.contains(&ShareItem::Clip(subclip.id)))
+        })
     }
 
     /// The timeline of a string-out. A guest needs a link that shows it and lets them approve it.

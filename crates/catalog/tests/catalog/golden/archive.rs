@@ -21,7 +21,6 @@ pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
         ArchiveCommand::Restore(_) => "archive_restore",
         ArchiveCommand::Cancel(_) => "archive_cancel",
         ArchiveCommand::Verify(..) => "archive_verify",
-        ArchiveCommand::Report(reports) if reports.len() == 1 => "archive_report_present",
         ArchiveCommand::Report(_) => "archive_report",
         ArchiveCommand::FolderTaken(..) => "archive_folder_taken",
         ArchiveCommand::Deleted(..) => "archive_deleted",
@@ -84,11 +83,6 @@ pub(super) fn commands() -> Vec<Command> {
         ArchiveCommand::Free(vec![video]),
         ArchiveCommand::Unpark(vec![job_id()]),
         ArchiveCommand::Import(Box::new(crate::archive_import::card())),
-        ArchiveCommand::Report(vec![Report {
-            video,
-            epoch: 300,
-            finding: Finding::Present(TAG),
-        }]),
         ArchiveCommand::Check(vec![video], Some(name())),
         ArchiveCommand::Configure(Configured {
             node: NodeId(2),
@@ -229,4 +223,12 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ("archive_removed", Record::Archive(removed)),
         ("video_checked", Record::Video(checked)),
     ]
+}
+
+pub(super) fn report_of_presence() -> Command {
+    Command::Archive(ArchiveCommand::Report(vec![Report {
+        video: video_id(3),
+        epoch: 300,
+        finding: Finding::Present(TAG),
+    }]))
 }

@@ -402,7 +402,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 236;
+const COMMANDS: usize = 235;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1401,6 +1401,10 @@ fn stored_bytes_never_change() {
     deletions::check_records(&mut golden);
     golden.check("command_offline_manifest", &manifests::offline_command());
     golden.check("record_manifest", &manifests::record());
+    golden.check(
+        "command_archive_report_present",
+        &archive::report_of_presence(),
+    );
     archive_names::check(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);

@@ -381,6 +381,23 @@ fn a_new_version_does_not_fill_a_gap_in_a_shared_stringout() {
     }
 }
 
+#[test]
+fn a_guest_cannot_approve_the_source_of_a_stringout() {
+    let mut world = studio(FormatLevel::FIFTH);
+    let options = ShareOptions {
+        stringouts: vec![StringoutId::LEAST],
+        ..ShareOptions::default()
+    };
+    world.must(
+        Some(actor(MANAGER)),
+        link(vec![ShareItem::Video(video_id(1))], options),
+    );
+    let approve = |number| approval(number, Some(Decision::Approved));
+
+    assert_eq!(world.guest(1, 1, approve(1)), Ok(Reply::Done));
+    assert!(is_denied(&world.guest(1, 1, approve(3))));
+}
+
 fn rule(filter: &[(&str, &str)]) -> Command {
     let filter = filter.iter().map(|it| (it.0.to_owned(), it.1.to_owned()));
     Command::Rule(RuleCommand::Put(Box::new(PutRule {
