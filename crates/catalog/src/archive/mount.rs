@@ -35,14 +35,21 @@ impl Configured {
 
 impl Catalog {
     /// Whether `node` can register other storage than before under an archive's name. That is
-    /// harmless while the archive has no files and no other node uses it. At an unchanged
-    /// `address`, however, the other storage is probably an empty mount point.
-    pub fn can_replace_archive(&self, name: &str, node: NodeId, address: Option<u32>) -> bool {
+    /// harmless while the archive has no files and no other node uses it.
+    /// It happens when two nodes mark a new bucket at once, and the later marker wins.
+    pub fn can_replace_archive(&self, name: &str, node: NodeId) -> bool {
         self.archive(name).is_none_or(|archive| {
-            !archive.is_used
-                && archive.nodes.iter().all(|other| *other == node)
-                && (address.is_none() || address != archive.details.address)
+            !archive.is_used && archive.nodes.iter().all(|other| *other == node)
         })
+    }
+
+    /// Whether the storage at `address` has had the archive's marker. If it has none now, it is
+    /// probably an empty mount point.
+    pub fn is_archive_marked(&self, name: &str, address: Option<u32>) -> bool {
+        address.is_some()
+            && self
+                .archive(name)
+                .is_some_and(|archive| archive.details.address == address)
     }
 
     /// Whether an archive was removed, and is still in a node's configuration.
@@ -96,7 +103,7 @@ impl Catalog {
             let known = self.archive.archives.len() + usize::from(before.is_none());
             limits::at_most("the number of archives", count(known), count(ARCHIVES_MAX))?;
             if archive.details.id != details.id {
-                if !self.can_replace_archive(&name, node, details.address) {
+                if !self.can_replace_archive(&name, node) {
                     return Err(Reason::OtherArchive(name).into());
                 }
                 self.renew_epochs(context, &name);

@@ -162,14 +162,22 @@ impl Options {
         let details = self.details(target);
         let (known, listed_id) = self.catalog().read(|catalog| {
             let archive = catalog.archive(&section.name);
-            let fixed = archive
-                .filter(|_| !catalog.can_replace_archive(&section.name, me, details.address));
+            let fixed = archive.filter(|_| !catalog.can_replace_archive(&section.name, me));
             let id = archive
                 .filter(|it| it.nodes.contains(&me))
                 .map(|it| it.details.id.clone());
             (fixed.map(|archive| archive.details.id.clone()), id)
         });
-        let found = marker::identify(&target.store, &section.name, known.as_deref()).await;
+        let is_marked = self
+            .catalog()
+            .read(|catalog| catalog.is_archive_marked(&section.name, details.address));
+
+        let found = if is_marked && known.is_none() {
+            let read = marker::read(&target.store, &section.name).await;
+            read.and_then(|found| Ok(found.ok_or(marker::Error::Missing)?.id))
+        } else {
+            marker::identify(&target.store, &section.name, known.as_deref()).await
+        };
         let (id, obstacle) = match found {
             Ok(id) => (
                 Some(id),

@@ -160,11 +160,10 @@ fn an_unused_archive_keeps_its_marker_until_its_address_changes() {
     cluster.must(storage("nas", 1));
     cluster.must(mount("nas", None));
 
-    let refused = cluster.world.apply(cluster.now, storage("mount point", 1));
-    assert_eq!(
-        refused.reply,
-        Err(Reason::OtherArchive("nas".to_owned()).into())
-    );
+    assert!(cluster.catalog().is_archive_marked("nas", Some(1)));
+    assert!(!cluster.catalog().is_archive_marked("nas", Some(2)));
+
+    cluster.must(storage("the marker of a slower node", 1));
     cluster.must(storage("other", 2));
 }
 
