@@ -236,6 +236,12 @@ export class Round {
     const saved = JSON.parse((await backup).stdout);
     const cwd = temporaryFolder("restored");
     const restore = (program) => run(program, ["restore", "--json", file, "--data-dir", "data"], { cwd });
+    if (this.olderLevel >= 4) {
+      // These versions verify only the checksum of a newer backup, so they need no envelope.
+      assert.match((await failsWith(1, restore(this.older))).stdout, /install the version that wrote it/);
+      assert.deepEqual(await readdir(cwd), [], "nothing is restored");
+      return assert.ok(JSON.parse((await restore(this.program)).stdout).originals >= 2);
+    }
     assert.match((await failsWith(1, restore(this.older))).stdout, /cannot write the catalogue/);
     assert.deepEqual((await readdir(join(cwd, "data"))).sort(), ["lock", "restoring"], "nothing is restored");
     const restored = JSON.parse((await restore(this.program)).stdout);
