@@ -12,7 +12,7 @@ use node_cluster::node_status::{Table, is_online};
 use node_cluster::rpc;
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::broadcast::error::RecvError;
-use tokio::sync::watch;
+use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
@@ -57,6 +57,9 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
         return;
     }
 
+    // The replica catches up during the check, and those entries can free originals.
+    let effects = options.catalog.effects();
+
     // Nothing is deleted before it is clear whether the catalogue was rolled back.
     let check = revision::LocalFile::check(
         options.catalog.clone(),
@@ -71,7 +74,7 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
         tokio::join!(
             revision.keep_updated(),
             options.sweep_regularly(started_at),
-            free_archived(&options)
+            free_archived(&options, effects)
         )
     };
     shutdown.run_until_cancelled(work).await;
@@ -249,9 +252,8 @@ impl Options {
 }
 
 /// Deletes the files of archived originals as soon as the catalogue has freed them.
-async fn free_archived(options: &Options) {
+async fn free_archived(options: &Options, mut effects: broadcast::Receiver<Effect>) {
     let catalog = &options.catalog;
-    let mut effects = catalog.effects();
     loop {
         let mut changed = BTreeSet::new();
         // The regular sweep finds the changes that were missed.
