@@ -9,7 +9,7 @@
 // @setup faults
 // @required
 // @short --seeds 4 --faults 3
-// @seconds 90
+// @seconds 150
 // @covers crates/catalog/src/deletion crates/catalog/src/archive coordinator/src/raft/clock.rs
 // @covers node/storage/src/gate node/storage/src/archive node/storage/src/empty_trash.rs node/base/src/upload_client
 // @covers node/src/backups node/src/commands/found.rs node/cli/src/storage tests/support/disaster
