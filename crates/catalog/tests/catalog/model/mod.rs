@@ -33,6 +33,35 @@ const NEVER_ACCEPTED: [&str; 8] = [
     "raise_level",
 ];
 
+/// The known bugs of release `f5b1a520`, each with the kinds of command that lead to it.
+const RELEASED_BUGS: [(Broken, &[&str]); 9] = [
+    (
+        Broken::LostWithoutTrash(Sort::Media),
+        &["card_delete", "card_file"],
+    ),
+    (Broken::PurgedUnderLock, &["trash_put", "trash_delete"]),
+    (
+        Broken::ReplyOfAnotherDeleted,
+        &[
+            "review_create_marker",
+            "review_create_comment",
+            "review_delete_marker",
+        ],
+    ),
+    (Broken::TextOfAnotherEdited, &["review_change_marker"]),
+    (
+        Broken::StackSplitByMove,
+        &["review_add_version", "people_move_videos"],
+    ),
+    (Broken::ChangedWithoutRole, &[]),
+    (Broken::OriginalsOfferedWithoutPermission, &["share_change"]),
+    (
+        Broken::LinkChangedWithoutPermission,
+        &["review_add_version"],
+    ),
+    (Broken::ChangeWithoutEntry, &[]),
+];
+
 fn seeds(default: u64) -> u64 {
     std::env::var("MODEL_SEEDS").map_or(default, |text| text.parse().expect("a number"))
 }
@@ -54,6 +83,8 @@ fn run(
         for step in 0..STEPS {
             if step % 20 == 0 && level == FormatLevel::NEWEST {
                 targets = uncovered(&samples, &run.report);
+            } else if step % 20 == 0 && proposer == Proposer::Released {
+                targets = leading_to_missing_bugs(&samples, &run.report);
             }
             run.position = (seed, step);
             run.step(&targets);
@@ -84,6 +115,22 @@ fn uncovered<'a>(samples: &'a [Command], report: &Report) -> Vec<&'a Command> {
     samples
         .iter()
         .filter(|it| is_match(name_of_command(it)))
+        .collect()
+}
+
+/// The released bugs that haven't been found yet.
+fn missing_bugs(report: &Report) -> Vec<(Broken, &'static [&'static str])> {
+    let mut bugs = RELEASED_BUGS.to_vec();
+    bugs.retain(|(rule, _)| !report.broken.contains_key(rule));
+    bugs
+}
+
+fn leading_to_missing_bugs<'a>(samples: &'a [Command], report: &Report) -> Vec<&'a Command> {
+    let bugs = missing_bugs(report);
+    let is_match = |kind| bugs.iter().any(|(_, kinds)| kinds.contains(&kind));
+    samples
+        .iter()
+        .filter(|sample| is_match(name_of_command(sample)))
         .collect()
 }
 
@@ -147,24 +194,9 @@ fn level_2_lacks_only_what_needs_new_records() {
 /// release's rules for replaying old logs.
 #[test]
 fn the_model_finds_the_bugs_of_the_released_rules() {
-    let missing = |report: &Report| {
-        let mut rules = vec![
-            Broken::LostWithoutTrash(Sort::Media),
-            Broken::PurgedUnderLock,
-            Broken::ReplyOfAnotherDeleted,
-            Broken::TextOfAnotherEdited,
-            Broken::StackSplitByMove,
-            Broken::ChangedWithoutRole,
-            Broken::OriginalsOfferedWithoutPermission,
-            Broken::LinkChangedWithoutPermission,
-            Broken::ChangeWithoutEntry,
-        ];
-        rules.retain(|rule| !report.broken.contains_key(rule));
-        rules
-    };
     // Every new command changes what each seed generates, so search until all are found.
-    let report = run(FormatLevel::SECOND, Proposer::Released, 30, |it| {
-        missing(it).is_empty()
+    let report = run(FormatLevel::SECOND, Proposer::Released, 60, |it| {
+        missing_bugs(it).is_empty()
     });
-    assert_eq!(missing(&report), [], "these were not found");
+    assert_eq!(missing_bugs(&report), [], "these were not found");
 }
