@@ -13,6 +13,8 @@ set -euo pipefail
 if [ "${1:-}" = --short ]; then
   shift
   export PACKAGE_XZ_LEVEL=0
+  # The package is built on Debian 12, so its dependencies are most likely to be wrong on 13.
+  [ $# -gt 0 ] || set -- trixie
 fi
 
 packages=$(mktemp -d)
