@@ -219,6 +219,10 @@ pub(crate) struct Guarded<T: Send + 'static> {
 }
 
 impl<T: Send + 'static> Guarded<T> {
+    pub(crate) fn get(&self) -> &T {
+        self.value.as_ref().expect("only `drop` takes the value")
+    }
+
     pub(crate) fn get_mut(&mut self) -> &mut T {
         self.value.as_mut().expect("only `drop` takes the value")
     }

@@ -90,6 +90,7 @@ export default function VerifyDialog({ target, name, isManager, onClose }: Verif
 
 function Results({ run }: { run: Verification }) {
   const { total, done, results, oldest_verified_at: oldest, never_verified: never } = run;
+  const inPlace = run.in_place_files ?? 0;
   const copies = (run.problems.length > 0 ? run.problems : run.copies).slice(0, ROWS_MAX);
   const counts = RESULTS.filter((result) => !run.dry_run && results[result] > 0);
   return (
@@ -114,6 +115,7 @@ function Results({ run }: { run: Verification }) {
                 run.error ?? false,
                 results.damaged > 0 && S.afterDamage,
                 results.offline > 0 && S.afterOffline,
+                inPlace > 0 && S.inPlaceNotRead(inPlace),
               ]}
             />
           </>

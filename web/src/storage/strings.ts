@@ -101,6 +101,7 @@ export const STORAGE = texts("STORAGE", {
   archivesNeedManager: "Only a manager of the project can verify the copies in archives.",
   archivesNotRead:
     "The copies in archives weren’t read. To verify them, select the option above and verify again.",
+  inPlaceNotRead: (number: number) => `Not verified on external storage: ${count(number, "file")}`,
   afterDamage:
     "Check the disk or archive with the damaged copies. If a file has no intact copy left, upload it again.",
   afterOffline: "Verify again when the offline nodes or archives are available.",

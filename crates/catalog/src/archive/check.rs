@@ -24,6 +24,13 @@ pub struct StoreTag {
     pub version: u32,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Inspection {
+    Check,
+    /// Reads the whole file, whatever that costs. It replaces a pending check.
+    Verification,
+}
+
 /// The copies in each archive. Covers sidecar files and the trash too.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct CheckIndex {
@@ -33,8 +40,8 @@ pub(super) struct CheckIndex {
 }
 
 impl StoreTag {
-    /// Whether `found` shows that the file was overwritten.
-    pub const fn contradicts(self, found: Self) -> bool {
+    /// Whether `found` shows that the file was written again, with the same contents or others.
+    pub(super) const fn contradicts(self, found: Self) -> bool {
         self.bucket == found.bucket && self.version != found.version
     }
 }
@@ -78,8 +85,13 @@ impl Catalog {
         is_cheap && self.level().survives_lost_archives()
     }
 
-    /// Whether `copy` hasn't been checked since the catalogue was restored or rolled back.
+    /// Whether the record of `copy` may be outdated, so that no other copy can go because of it.
     pub fn is_copy_in_doubt(&self, copy: &ArchiveCopy) -> bool {
+        copy.is_rewritten || self.is_unchecked_since_restore(copy)
+    }
+
+    /// Whether `copy` hasn't been checked since the catalogue was restored or rolled back.
+    fn is_unchecked_since_restore(&self, copy: &ArchiveCopy) -> bool {
         let archive = self.archive(&copy.archive);
         let doubted = archive.and_then(|archive| archive.doubted);
 
@@ -106,7 +118,7 @@ impl Catalog {
                     copy.archive == archive.name
                         && copy.is_intact()
                         && !copy.is_due
-                        && (copy.checked_at <= expired || self.is_copy_in_doubt(copy))
+                        && (copy.checked_at <= expired || self.is_unchecked_since_restore(copy))
                 })
             })
     }
@@ -123,6 +135,14 @@ impl Catalog {
     pub fn damaged_in_archive(&self, name: &str) -> usize {
         let damaged = &self.archive_index().checks.damaged;
         damaged.get(name).map_or(0, BTreeSet::len)
+    }
+
+    /// The number of originals whose copy in an archive has another tag than when it was verified.
+    pub fn rewritten_in_archive(&self, name: &str) -> usize {
+        self.holdings()
+            .filter(|(holding, _)| holding.rewritten.iter().any(|archive| archive == name))
+            .map(|(_, videos)| videos.len())
+            .sum()
     }
 
     /// The originals that were written to an archive, including those in the trash.
@@ -143,18 +163,27 @@ impl Catalog {
         }
     }
 
-    pub(super) fn check_in_archives(
+    /// Makes the copies of an original in one archive, or in all, due for an inspection.
+    pub(super) fn inspect_copies(
         &mut self,
         context: &mut Context,
         id: VideoId,
         name: Option<&str>,
+        inspection: Inspection,
     ) -> bool {
         self.change_archival(context, id, |catalog, archival| {
             for copy in &mut archival.copies {
                 let is_selected = name.is_none_or(|name| name == copy.archive);
-                if is_selected && !copy.is_due && catalog.can_check(copy) {
+                let is_needed = match inspection {
+                    Inspection::Check => !copy.is_due && catalog.can_check(copy),
+                    Inspection::Verification => {
+                        (!copy.is_due || copy.is_check) && !copy.is_cancelled()
+                    }
+                };
+
+                if is_selected && is_needed {
                     catalog.make_due(copy);
-                    copy.is_check = true;
+                    copy.is_check = inspection == Inspection::Check;
                 }
             }
         })

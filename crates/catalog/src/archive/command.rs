@@ -3,6 +3,7 @@
 use protocol::Record;
 use protocol::id::{CardId, JobId, ProjectId, VideoId};
 
+use super::check::Inspection;
 use super::import::ImportFiles;
 use super::index::ArchiveIndex;
 use super::rename::{Outdated, Rename};
@@ -115,7 +116,7 @@ impl Catalog {
             ArchiveCommand::Restore(ids) => self.for_each(ids, |it, id| it.restore(context, id)),
             ArchiveCommand::Cancel(ids) => self.for_each(ids, |it, id| it.cancel(context, id)),
             ArchiveCommand::Verify(ids, name) => self.for_each(ids, |catalog, id| {
-                catalog.verify_in_archives(context, id, name.as_deref())
+                catalog.inspect_copies(context, id, name.as_deref(), Inspection::Verification)
             }),
             ArchiveCommand::Report(all) => self.for_each(all, |it, one| it.report(context, one)),
             ArchiveCommand::FolderTaken(id, number) => Ok(self.folder_taken(context, id, number)),
@@ -127,7 +128,7 @@ impl Catalog {
                 catalog.free(context, id, Urgency::DiskFull)
             }),
             ArchiveCommand::Check(ids, name) => self.for_each(ids, |catalog, id| {
-                catalog.check_in_archives(context, id, name.as_deref())
+                catalog.inspect_copies(context, id, name.as_deref(), Inspection::Check)
             }),
             ArchiveCommand::Configure(configured) => self.configure_archives(context, &configured),
             ArchiveCommand::Drain(drain) => {
@@ -355,21 +356,5 @@ impl Catalog {
         for id in files {
             self.cancel_excluded_copies(context, id);
         }
-    }
-
-    fn verify_in_archives(
-        &mut self,
-        context: &mut Context,
-        id: VideoId,
-        name: Option<&str>,
-    ) -> bool {
-        self.change_archival(context, id, |catalog, archival| {
-            for copy in &mut archival.copies {
-                let is_selected = name.is_none_or(|name| name == copy.archive);
-                if is_selected && (!copy.is_due || copy.is_check) && !copy.is_cancelled() {
-                    catalog.make_due(copy);
-                }
-            }
-        })
     }
 }

@@ -142,6 +142,10 @@ pub struct ArchiveCopy {
     pub is_check: bool,
     #[since(5)]
     pub tag: Option<StoreTag>,
+    /// Whether its tag has changed since it was verified. Re-encryption does that too, so it stays
+    /// readable, but it doesn't count as a verified copy until it is read again.
+    #[since(5)]
+    pub is_rewritten: bool,
 }
 
 /// Append only.
@@ -281,6 +285,12 @@ impl Video {
     pub fn intact_archives(&self) -> BTreeSet<&str> {
         let intact = self.archive_copies().filter(|copy| copy.is_intact());
         intact.map(|copy| copy.archive.as_str()).collect()
+    }
+
+    /// Those of [`Self::intact_archives`] with a copy that must be verified again before it counts.
+    pub fn rewritten_archives(&self) -> BTreeSet<&str> {
+        let rewritten = self.archive_copies().filter(|copy| copy.is_rewritten);
+        rewritten.map(|copy| copy.archive.as_str()).collect()
     }
 
     pub fn tier(&self) -> Tier {

@@ -96,6 +96,7 @@ impl Catalog {
         let mut copy = copies.remove(position);
         let was_intact = copy.is_intact();
         copy.is_check = false;
+        copy.is_rewritten &= matches!(report.finding, Finding::Present(_));
         let is_cold = self
             .archive(&copy.archive)
             .is_some_and(|it| it.details.is_cold);
@@ -114,6 +115,10 @@ impl Catalog {
             (Finding::Present(tag), CopyState::Online | CopyState::Cold) => {
                 copy.is_due = false;
                 copy.checked_at = Some(context.at);
+                copy.is_rewritten |= copy
+                    .tag
+                    .zip(tag)
+                    .is_some_and(|(known, found)| known.contradicts(found));
                 copy.tag = tag;
             }
             (Finding::Frozen, CopyState::Online | CopyState::Cold) => {

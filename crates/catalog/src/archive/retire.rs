@@ -54,6 +54,7 @@ impl Catalog {
         let mut others = file.intact_archives();
         others.retain(|other| {
             *other != name
+                && !file.rewritten_archives().contains(other)
                 && self.is_archive_in_service(other)
                 && !self.excludes_archive(file.project, other)
         });

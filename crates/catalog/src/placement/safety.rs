@@ -33,6 +33,8 @@ pub struct Holding {
     pub is_in_trash: bool,
     /// The archives with an intact copy.
     pub archives: Vec<String>,
+    /// See [`Video::rewritten_archives`].
+    pub rewritten: Vec<String>,
     pub tier: Tier,
 }
 
@@ -80,6 +82,11 @@ impl Holding {
             is_in_trash: false,
             archives: video
                 .intact_archives()
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
+            rewritten: video
+                .rewritten_archives()
                 .into_iter()
                 .map(str::to_owned)
                 .collect(),
@@ -343,7 +350,11 @@ impl Catalog {
         let will_keep =
             |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(*node);
         let is_available = |name: &&String| self.is_archive_available(name, is_online);
-        let archives: Vec<&String> = holding.archives.iter().filter(is_available).collect();
+        let (rewritten, archives): (Vec<&String>, Vec<&String>) = holding
+            .archives
+            .iter()
+            .filter(is_available)
+            .partition(|name| holding.rewritten.contains(*name));
         let allowed = archives
             .iter()
             .filter(|it| !self.excludes_archive(holding.project, it));
@@ -368,7 +379,7 @@ impl Catalog {
             SafetyState::External
         } else if lasting >= required && missing_sites.is_empty() {
             SafetyState::Safe
-        } else if available > 0 || holding.source == Source::InPlace {
+        } else if available > 0 || !rewritten.is_empty() || holding.source == Source::InPlace {
             SafetyState::AtRisk
         } else if holding.intact.is_empty() && holding.archives.is_empty() {
             SafetyState::Lost
@@ -445,6 +456,10 @@ impl Catalog {
                 }
                 None => format!("{}.", has.trim_end_matches(',')),
             },
+            SafetyState::AtRisk if !holding.rewritten.is_empty() => format!(
+                "The original's ETag has changed in these archives, so it doesn't count there: {}. Run `reelmesh originals verify --include-archives` for it.",
+                holding.rewritten.join(", ")
+            ),
             SafetyState::AtRisk => {
                 let sites = match found.missing_sites.join(", ") {
                     sites if sites.is_empty() => sites,

@@ -185,3 +185,21 @@ fn an_edited_file_without_copies_leaves_a_tombstone() {
     assert_eq!(storage.0.catalog.trash().count(), 0);
     assert!(storage.0.catalog.tombstone(&blob(1)).is_some());
 }
+
+#[test]
+fn the_clusters_copy_can_be_archived_once_the_file_is_gone() {
+    let mut storage = Storage::at_level(FormatLevel::NEWEST);
+    storage.write(1, true);
+    storage.apply(Command::Cluster(ClusterCommand::AddCopy(AddCopy {
+        video: video_id(1),
+        blob: blob(1),
+        node: NodeId(1),
+    })));
+    assert!(storage.0.catalog.stays_in_place(&storage.video()));
+
+    storage.change(InPlaceCommand::Lost {
+        folder: "san".to_owned(),
+        videos: vec![video_id(1)],
+    });
+    assert!(!storage.0.catalog.stays_in_place(&storage.video()));
+}

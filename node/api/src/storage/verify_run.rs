@@ -240,7 +240,7 @@ impl Run {
                     .collect()
             });
             for mut copy in done {
-                if copy.row.result != CopyResult::Offline {
+                if !matches!(copy.row.result, CopyResult::Offline | CopyResult::NotRead) {
                     unchecked.remove(&copy.video);
                 } else if !is_requested {
                     // An upload sends such a file again, whereas it fails for an offline copy.
@@ -289,6 +289,8 @@ impl Pending {
             CopyResult::Damaged
         } else if is_waiting {
             CopyResult::Offline
+        } else if copy.is_rewritten {
+            CopyResult::NotRead
         } else if self.was_damaged {
             CopyResult::Repaired
         } else if copy.verified_at == before.verified_at {

@@ -218,7 +218,7 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
 }
 
 /// Adds an in-place video, opens it, and waits for the probe that opening queues.
-async fn open_in_place(node: &Node) -> VideoId {
+pub(super) async fn open_in_place(node: &Node) -> VideoId {
     let catalog = &node.catalog;
     let id = VideoId::from_uuid(uuid::Uuid::now_v7());
     let mount = commands::mount("san", catalog.node());

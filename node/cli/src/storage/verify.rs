@@ -173,12 +173,15 @@ fn print_omissions(state: &Verification) {
         print_notice("To read all copies in archives too, add --include-archives.");
     }
 
-    if state.in_place_files > 0 {
-        let files = table::count(state.in_place_files, "file");
-        print_notice(&format!(
-            "In-place media isn't verified on its own storage: {files}."
-        ));
+    if let Some(notice) = in_place_notice(state) {
+        print_notice(&notice);
     }
+}
+
+pub(crate) fn in_place_notice(state: &Verification) -> Option<String> {
+    let files = table::count(state.in_place_files, "file");
+    (state.in_place_files > 0)
+        .then(|| format!("In-place media isn't verified on its own storage: {files}."))
 }
 
 fn row(copy: &VerifiedCopy) -> [String; 5] {

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::progress::Bars;
-use crate::storage::verify::{start, wait};
+use crate::storage::verify::{in_place_notice, start, wait};
 use crate::{Error, Kind, table};
 
 /// Files per verification, so that its lists of copies are usually complete.
@@ -30,6 +30,9 @@ pub(super) async fn to_send(
         match Box::pin(verify(client, batch)).await {
             Ok(state) => {
                 bars.event("verified", json!({ "results": state.results }));
+                if let Some(notice) = in_place_notice(&state) {
+                    bars.warn(&notice);
+                }
                 if state.results.offline > 0 {
                     failure = Some("a node or an archive with a copy is offline".to_owned());
                 }

@@ -21,7 +21,8 @@ use super::batch::{Batch, Task};
 use super::read_back::{Contents, Hashes, read_back};
 use super::rename::{Renamer, refresh};
 use super::{Target, chunk_hashes_key, manifest, marker};
-use crate::{gate, origin};
+use crate::gate;
+use crate::origin::{self, Session};
 
 /// A statement about the catalogue.
 pub(crate) type Condition = Box<dyn Fn(&Catalog) -> bool + Send + Sync>;
@@ -71,12 +72,12 @@ pub(super) async fn run(
 
     let is_ours = marker::claim_folder(store, folder).await? || folder.is_used;
     let mut failures = Failures::default();
-    if let Err(error) = gate::archive::process(cluster, target, batch, is_ours).await {
+    if let Err(error) = gate::archive::process(cluster, target, batch, &session, is_ours).await {
         // A store that refuses deletions must not hold up the folder's other files.
         failures.reason = Some(describe(&error));
     }
     if let Some(outdated) = batch.outdated {
-        Box::pin(refresh(cluster, target, batch, outdated)).await?;
+        Box::pin(refresh(cluster, target, batch, &session, outdated)).await?;
     }
     if batch.tasks.is_empty() {
         return Ok(failures);
@@ -96,7 +97,7 @@ pub(super) async fn run(
         batch
             .tasks
             .iter()
-            .map(|task| process(cluster, target, batch, task)),
+            .map(|task| process(cluster, target, batch, &session, task)),
     )
     .await;
     let mut findings = Vec::new();
@@ -208,6 +209,7 @@ async fn process(
     cluster: &dyn Cluster,
     target: &Arc<Target>,
     batch: &Batch,
+    session: &Session<'_>,
     task: &Task,
 ) -> anyhow::Result<Outcome> {
     let _turn = target.turns.acquire().await;
@@ -233,6 +235,7 @@ async fn process(
         cluster,
         store,
         batch,
+        session,
     };
     let is_wrong = matches!(found, Contents::Missing | Contents::Different);
     if is_wrong

@@ -18,7 +18,7 @@ use super::manifest::{self, Indexes, Update};
 use super::read_back::{Contents, read_back};
 use super::{Batch, Cluster, Target, Task, chunk_hashes_key, marker};
 use crate::gate::archive::{self as gate, Replaceable};
-use crate::origin::{self, Origin};
+use crate::origin::{self, Origin, Session};
 
 /// The highest number that is tried for a name.
 const NUMBER_MAX: u64 = 100_000;
@@ -28,6 +28,7 @@ pub(super) struct Renamer<'a> {
     pub(super) cluster: &'a dyn Cluster,
     pub(super) store: &'a Origin,
     pub(super) batch: &'a Batch,
+    pub(super) session: &'a Session<'a>,
 }
 
 /// Brings the indexes, checksum files and names of an outdated folder up to date.
@@ -35,6 +36,7 @@ pub(super) async fn refresh(
     cluster: &dyn Cluster,
     target: &Target,
     batch: &Batch,
+    session: &Session<'_>,
     outdated: Outdated,
 ) -> anyhow::Result<()> {
     let store = &target.store;
@@ -59,6 +61,7 @@ pub(super) async fn refresh(
             cluster,
             store,
             batch,
+            session,
         };
         for promotion in &batch.promotions {
             let _turn = target.turns.acquire().await;
@@ -77,6 +80,7 @@ pub(super) async fn refresh(
     }
 
     marker::check(store, batch, cluster.id()).await?;
+    session.commit(false).await?;
     cluster
         .propose(Command::Archive(ArchiveCommand::Refreshed(outdated)))
         .await
@@ -231,6 +235,7 @@ impl Renamer<'_> {
             cluster,
             store,
             batch,
+            session,
         } = *self;
         let name = rename.name();
         let key = batch.key(&name);
@@ -269,6 +274,8 @@ impl Renamer<'_> {
             update.add(manifest::File::renamed(listed, rename), hashes.xxh64);
             manifest::record(store, &batch.description, &update).await?;
         }
+
+        session.commit(true).await?;
         Ok(())
     }
 

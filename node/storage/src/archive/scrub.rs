@@ -168,10 +168,7 @@ impl Target {
         let tag = self
             .tag_of(&found)
             .filter(|_| copy.state == CopyState::Online);
-        Ok(Some(match copy.tag.zip(tag) {
-            Some((known, tag)) if known.contradicts(tag) => Finding::Damaged,
-            _ => Finding::Present(tag),
-        }))
+        Ok(Some(Finding::Present(tag)))
     }
 
     fn tag_of(&self, object: &ObjectInfo) -> Option<StoreTag> {
@@ -191,13 +188,23 @@ fn short_hash(text: &str) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use catalog::archive::{ArchiveFiles, Details, Mount};
+    use coordinator::raft::Handle;
     use node_base::config;
+    use node_cluster::node_status::Table;
+    use protocol::id::{ClusterId, NodeId};
+    use protocol::time::Span;
+    use tokio::sync::watch;
 
     use super::*;
+    use crate::archive::Archives;
+    use crate::blob::{Fetcher, Store, fixture};
     use crate::origin::Origin;
 
+    const NODE: NodeId = NodeId(1);
+
     #[tokio::test]
-    async fn metadata_shows_that_a_file_is_missing_truncated_or_overwritten() {
+    async fn metadata_shows_that_a_file_is_missing_truncated_or_rewritten() {
         let target = Target::new(config::Archive::default(), Origin::in_memory());
         let check = async |size_bytes: u64, tag: Option<StoreTag>| {
             let copy = ArchiveCopy {
@@ -218,10 +225,77 @@ mod tests {
         assert_eq!(check(3, tag).await, Finding::Present(tag));
         assert_eq!(check(4, tag).await, Finding::Damaged);
 
-        target.store.put("a.mov", "abd".into()).await.unwrap();
-        assert_eq!(check(3, tag).await, Finding::Damaged);
+        target.store.put("a.mov", "abc".into()).await.unwrap();
+        assert!(matches!(check(3, tag).await, Finding::Present(new) if new != tag));
+    }
 
-        let of_other_bucket = tag.map(|tag| StoreTag { bucket: 0, ..tag });
-        assert_ne!(check(3, of_other_bucket).await, Finding::Damaged);
+    #[tokio::test(start_paused = true)]
+    async fn checks_need_a_writable_archive_and_take_a_third_of_the_time() {
+        let catalog = Handle::in_memory(NODE);
+        let (video, upload) = fixture::upload(1, BlobHash::of(b"abc"), 3, NODE);
+        fixture::propose(&catalog, fixture::announce(NODE, "")).await;
+        for command in upload {
+            fixture::propose(&catalog, command).await;
+        }
+
+        let send = |command| fixture::propose(&catalog, Command::Archive(command));
+        let copy = || {
+            catalog.read(|all| {
+                let mut copies = all.original(video).unwrap().archive_copies();
+                copies.next().unwrap().clone()
+            })
+        };
+        let intact = || {
+            ArchiveCommand::Report(vec![Report {
+                video,
+                epoch: copy().epoch,
+                finding: Finding::Intact,
+            }])
+        };
+        send(ArchiveCommand::Mount(Mount {
+            archive: "nas".to_owned(),
+            node: NODE,
+            details: Some(Details {
+                check_every: Some(Span::from_secs(0)),
+                ..Details::default()
+            }),
+        }))
+        .await;
+        send(ArchiveCommand::Archive(ArchiveFiles {
+            archive: "nas".to_owned(),
+            files: vec![(video, None)],
+            frees: false,
+        }))
+        .await;
+        send(intact()).await;
+
+        let dir = tempfile::tempdir().unwrap();
+        let blobs = Store::open(dir.path().join("blobs")).unwrap();
+        let section = config::Archive {
+            name: "nas".to_owned(),
+            ..config::Archive::default()
+        };
+        let options = Options {
+            archives: Archives::new(catalog.clone(), [(section, Origin::in_memory())]),
+            cluster: ClusterId::LEAST,
+            fetcher: Fetcher::alone(blobs, catalog.clone()),
+            statuses: watch::channel(Table::default()).1,
+        };
+        let target = &options.archives.targets["nas"];
+        let mut scrub = Box::pin(options.scrub(target));
+        let mut is_requested_after = async |seconds: u64| {
+            tokio::time::timeout(Duration::from_secs(seconds), &mut scrub)
+                .await
+                .unwrap_err();
+            copy().is_check
+        };
+
+        assert!(!is_requested_after(10).await);
+        target.state().id = Some(String::new());
+        assert!(is_requested_after(60).await);
+
+        send(intact()).await;
+        assert!(!is_requested_after(110).await);
+        assert!(is_requested_after(20).await);
     }
 }

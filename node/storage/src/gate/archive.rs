@@ -21,7 +21,10 @@ use crate::archive::read_back::{Contents, hash_stored, read_back};
 use crate::archive::{
     Batch, Cluster, OWN_FOLDER, Target, Task, chunk_hashes_key, manifest, marker,
 };
-use crate::origin::{self, ObjectInfo, Origin};
+use crate::origin::{self, ObjectInfo, Origin, Session};
+
+/// The folder in [`OWN_FOLDER`] for the files that were set aside.
+pub(crate) const FOUND_FOLDER: &str = "found";
 
 /// A version of a file that can be overwritten. Only this module creates it.
 #[derive(Debug)]
@@ -69,6 +72,7 @@ pub(crate) async fn process(
     cluster: &dyn Cluster,
     target: &Target,
     batch: &Batch,
+    session: &Session<'_>,
     is_own_folder: bool,
 ) -> anyhow::Result<()> {
     // The catalogue may not know yet that this node's settings have changed.
@@ -86,6 +90,7 @@ pub(crate) async fn process(
             return Ok(());
         }
         marker::check(store, batch, cluster.id()).await?;
+        session.commit(deletes).await?;
         let deleted = ArchiveCommand::Deleted(batch.folder.id, names(&due));
         cluster.propose(Command::Archive(deleted)).await?;
     }
@@ -100,6 +105,7 @@ pub(crate) async fn process(
                 .await?;
         }
         marker::check(store, batch, cluster.id()).await?;
+        session.commit(true).await?;
         let announced = DeletionCommand::Announced(batch.folder.id, names(&new));
         cluster.propose(Command::Deletion(announced)).await?;
     }
@@ -329,7 +335,10 @@ async fn set_aside(
 }
 
 fn found_key(key: &str, hash: &BlobHash) -> String {
-    format!("{OWN_FOLDER}/found/{}/{key}", &hash.to_string()[..16])
+    format!(
+        "{OWN_FOLDER}/{FOUND_FOLDER}/{}/{key}",
+        &hash.to_string()[..16]
+    )
 }
 
 /// Removes the file that `task` has just written, if its deletion was carried out before it
@@ -375,7 +384,7 @@ pub(crate) async fn write_checksum_file(
         let text = format!("{key} was not written, because it may be an original");
         return Err(origin::Error::Described { text });
     }
-    store.put(key, text.into()).await
+    store.put_permitted(key, text.into(), Permit(())).await
 }
 
 /// Sets aside a checksum file that no index accounts for.
@@ -385,7 +394,7 @@ pub(crate) async fn remove_checksum_file(
     bytes: Bytes,
 ) -> Result<(), origin::Error> {
     let kept = found_key(key, &BlobHash::of(&bytes));
-    store.put(&kept, bytes).await?;
+    store.put_permitted(&kept, bytes, Permit(())).await?;
     delete_generated(store, key).await
 }
 

@@ -27,6 +27,8 @@ impl Origin {
             format!("{from}/{}", object.name),
             format!("{to}/{}", object.name),
         );
+        self.refuse_original(&to)?;
+
         if self.copy_in_store(&from, &to).await? && self.size(&to).await? == Some(object.size_bytes)
         {
             return Ok(true);

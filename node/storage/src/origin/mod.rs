@@ -29,6 +29,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+pub(crate) use archive::Session;
 pub use error::Error;
 pub use explain::Class;
 pub use health::Problem;

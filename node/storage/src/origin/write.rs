@@ -26,6 +26,7 @@ use super::upload::Source;
 use super::{Change, Error, ObjectInfo, Origin, adopt, folder};
 use crate::archive::OWN_FOLDER;
 use crate::gate::Permit;
+use crate::gate::archive::FOUND_FOLDER;
 
 /// Bytes that are read from a file at once.
 const READ_BYTES: usize = 1 << 20;
@@ -49,6 +50,17 @@ impl Origin {
     /// # Errors
     /// The store fails.
     pub async fn put(&self, key: &str, bytes: Bytes) -> Result<(), Error> {
+        self.refuse_original(key)?;
+        self.overwrite(key, bytes, None).await.map(drop)
+    }
+
+    /// Like [`Self::put`], for any file in an archive.
+    pub(crate) async fn put_permitted(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        _: Permit,
+    ) -> Result<(), Error> {
         self.overwrite(key, bytes, None).await.map(drop)
     }
 
@@ -62,6 +74,7 @@ impl Origin {
         bytes: Bytes,
         headers: Headers,
     ) -> Result<PutReceipt, Error> {
+        self.refuse_original(key)?;
         self.overwrite(key, bytes, Some(headers)).await
     }
 
@@ -78,6 +91,7 @@ impl Origin {
         headers: Headers,
         standing: Option<ObjectInfo>,
     ) -> Result<bool, Error> {
+        self.refuse_original(key)?;
         let mode = match (self.inner.conditional_put, standing) {
             (false, _) => PutMode::Overwrite,
             (true, Some(standing)) => PutMode::Update(standing.version),
@@ -93,6 +107,7 @@ impl Origin {
     /// # Errors
     /// The store fails.
     pub async fn create(&self, key: &str, bytes: Bytes, headers: Headers) -> Result<bool, Error> {
+        self.refuse_original(key)?;
         if self.is_folder() {
             let attributes = self.attributes(Some(headers));
             let created = self.put_if(key, bytes.clone().into(), attributes, PutMode::Create);
@@ -189,6 +204,7 @@ impl Origin {
         source: &FilePath,
         headers: Headers,
     ) -> Result<PutReceipt, Error> {
+        self.refuse_original(key)?;
         let unreadable = |error| Error::File {
             path: source.to_owned(),
             source: error,
@@ -221,6 +237,7 @@ impl Origin {
     /// # Errors
     /// The key is invalid, or the origin is not this cluster's.
     pub async fn adopt(&self, key: &str, source: &FilePath) -> Result<Option<PutReceipt>, Error> {
+        self.refuse_original(key)?;
         let path = self.path(key)?;
         let Some(mount) = &self.inner.folder else {
             return Ok(None);
@@ -263,9 +280,13 @@ impl Origin {
         self.delete_object(key).await
     }
 
-    fn refuse_original(&self, key: &str) -> Result<(), Error> {
-        if self.inner.archive.is_some() && key.split('/').next() != Some(OWN_FOLDER) {
-            let text = format!("{key} was not deleted, because it may be an original");
+    /// In an archive, only Reelmesh's own files can be replaced or deleted without a [`Permit`].
+    pub(super) fn refuse_original(&self, key: &str) -> Result<(), Error> {
+        let mut parts = key.split('/');
+        let is_own = parts.next() == Some(OWN_FOLDER) && parts.next() != Some(FOUND_FOLDER);
+
+        if self.inner.archive.is_some() && !is_own {
+            let text = format!("{key} was not changed, because it may be an original");
             return Err(Error::Described { text });
         }
         Ok(())

@@ -104,6 +104,7 @@ export default {
     archivesNeedManager: "Nur ein Manager des Projekts kann die Kopien in Archiven verifizieren.",
     archivesNotRead:
       "Die Kopien in Archiven wurden nicht gelesen. Wählen Sie dafür die Option oben und verifizieren Sie erneut.",
+    inPlaceNotRead: (number) => `Auf externem Speicher nicht verifiziert: ${files(number)}`,
     afterDamage:
       "Prüfen Sie den Datenträger oder das Archiv mit den beschädigten Kopien. Hat eine Datei keine intakte Kopie mehr, laden Sie sie erneut hoch.",
     afterOffline: "Verifizieren Sie erneut, sobald die Knoten oder Archive wieder erreichbar sind.",

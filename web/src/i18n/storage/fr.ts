@@ -104,6 +104,7 @@ export default {
     archivesNeedManager: "Seul un gestionnaire du projet peut vérifier les copies en archive.",
     archivesNotRead:
       "Les copies en archive n’ont pas été lues. Cochez l’option ci-dessus et relancez la vérification.",
+    inPlaceNotRead: (number) => `Sans vérification sur le stockage externe : ${files(number)}`,
     afterDamage:
       "Contrôlez le disque ou l’archive contenant les copies endommagées. Si un fichier n’a plus de copie intacte, importez-le à nouveau.",
     afterOffline: "Relancez la vérification quand les nœuds ou les archives hors ligne seront disponibles.",

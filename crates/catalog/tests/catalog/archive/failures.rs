@@ -1,6 +1,6 @@
 //! Archives that die, are retired or lose files, and nodes whose disks are full.
 
-use catalog::archive::{Configured, Drain, Removal};
+use catalog::archive::{Configured, Drain, Removal, StoreTag};
 use catalog::deletion::{DeletionCommand, Doubt};
 use catalog::library::trash::TrashCommand;
 use catalog::rejection::Reason;
@@ -133,6 +133,8 @@ fn a_lost_archive_stays_removed_while_it_is_configured() {
     cluster.archive(1, "nas");
     cluster.must(removal("nas", true));
     assert_eq!(cluster.safety(1), SafetyState::Lost);
+    let safety = cluster.catalog().safety(cluster.video(1), &|_| true);
+    assert!(safety.unwrap().detail.contains("originals import"));
 
     cluster.must(mount("nas", Some(details("empty"))));
     assert_eq!(cluster.catalog().archive("nas"), None);
@@ -247,4 +249,30 @@ fn a_full_node_does_not_wait_for_queued_jobs_if_the_archive_is_online() {
         cluster.render();
         assert!(cluster.video(2).published.is_some());
     }
+}
+
+#[test]
+fn a_copy_with_another_etag_is_not_damaged_but_counts_only_once_it_is_read() {
+    let mut cluster = Cluster::newest();
+    cluster.archive(1, "nas");
+
+    for (bucket, version, expected) in [
+        (1, 1, SafetyState::Safe),
+        (2, 2, SafetyState::Safe),
+        (2, 3, SafetyState::AtRisk),
+        (2, 3, SafetyState::AtRisk),
+    ] {
+        cluster.send(ArchiveCommand::Check(vec![video_id(1)], None));
+        cluster.report(Finding::Present(Some(StoreTag { bucket, version })));
+        assert_eq!(cluster.safety(1), expected);
+    }
+    let catalog = cluster.catalog();
+    assert_eq!(catalog.damaged_in_archive("nas"), 0);
+    assert_eq!(catalog.rewritten_in_archive("nas"), 1);
+    assert_eq!(catalog.suppliers(cluster.video(1)), [NODE]);
+    assert!(catalog.due_archive_folders().is_empty());
+
+    cluster.send(ArchiveCommand::Verify(vec![video_id(1)], None));
+    cluster.report(Finding::Intact);
+    assert_eq!(cluster.safety(1), SafetyState::Safe);
 }

@@ -191,6 +191,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             copies: vec![ArchiveCopy {
                 is_check: true,
                 tag: TAG,
+                is_rewritten: true,
                 ..Default::default()
             }],
             reads_cold: true,

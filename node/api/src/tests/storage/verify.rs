@@ -7,17 +7,23 @@ use protocol::id::BlobHash;
 use serde_json::{Value, json};
 
 use super::super::*;
+use crate::tests::jobs::open_in_place;
 
 const PATH: &str = "/api/v1/originals/verify";
 
-/// Runs a verification of one copy, and returns its result.
-async fn verify(node: &Node, request: Value) -> CopyResult {
+async fn run_verification(node: &Node, request: Value) -> Verification {
     let started = node.json(Method::POST, PATH, &request.to_string()).await;
     let mut state: Verification = started.json();
     while !state.is_finished {
         tokio::task::yield_now().await;
         state = node.get(&format!("{PATH}/{}", state.id)).await.json();
     }
+    state
+}
+
+/// Runs a verification of one copy, and returns its result.
+async fn verify(node: &Node, request: Value) -> CopyResult {
+    let state = run_verification(node, request).await;
     assert_eq!((state.total.files, state.done.files), (1, 1));
     assert!(state.copies[0].verified_at.is_some());
     state.copies[0].result
@@ -63,4 +69,14 @@ async fn verifying_needs_a_role_and_its_results_are_private() {
     let path = format!("{PATH}/{}", started.json::<Verification>().id);
     let answer = node.by("viewer", "GET", &path, "").await;
     answer.check_problem(404, "verification_not_found");
+}
+
+#[tokio::test]
+async fn in_place_media_is_reported_as_not_verified() {
+    let node = Node::new().await;
+    let video = open_in_place(&node).await;
+
+    let state = run_verification(&node, json!({"selection": {"videos": [video]}})).await;
+    assert_eq!((state.in_place_files, state.results.intact), (1, 0));
+    assert!(state.copies.is_empty());
 }

@@ -16,7 +16,7 @@ use catalog::archive::naming::exact_path;
 pub use contents::{Indexes, Listed};
 pub use describe::{File, Folder, is_in_history};
 use describe::{Project, generation};
-use futures::TryStreamExt as _;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::checksum::{Algorithm, Hasher, mhl};
 use protocol::archive_index::{FileInfo, Index};
 use protocol::id::BlobHash;
@@ -366,9 +366,8 @@ async fn write_empty_files(
             continue;
         }
         let key = folder.empty_file_key(path);
-        // Some stores can't refuse to overwrite a file.
         let is_there = match store.size(&key).await {
-            Ok(None) => store.create(&key, Bytes::new(), HEADERS).await,
+            Ok(None) => Box::pin(store.put_stream(&key, 0, stream::empty().boxed(), None)).await,
             found => found.map(|size_bytes| size_bytes == Some(0)),
         };
         match is_there {

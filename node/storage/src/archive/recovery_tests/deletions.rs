@@ -5,7 +5,7 @@ use catalog::deletion::{Doubt, Resume};
 use protocol::time::Span;
 
 use super::*;
-use crate::gate::archive::cancel_foreign_deletions;
+use crate::gate::archive::{cancel_foreign_deletions, process};
 
 const CLIP: &str = "C0001.MP4";
 const ANNOUNCEMENTS: &str = ".reelmesh/deletions";
@@ -127,4 +127,33 @@ async fn nothing_changes_in_an_archive_that_another_cluster_has_just_taken_over(
     let error = studio.work().await.unwrap_err();
     assert!(error.to_string().contains("read-only"), "{error}");
     assert_eq!(studio.keys("").await, before);
+}
+
+#[tokio::test]
+async fn announcements_and_deletions_count_only_once_the_tape_has_an_index() {
+    let dir = tempfile::tempdir().unwrap();
+    let section = config::Archive {
+        url: dir.path().display().to_string(),
+        ..Default::default()
+    };
+    let tape = Origin::for_archive(&section, None, &|_| None).unwrap();
+    // This session can't be committed, because its storage is gone.
+    let session = tape.begin_session().await.unwrap();
+    dir.close().unwrap();
+
+    let studio = Studio::with_file(CLIP).await;
+    studio.delete(1);
+    for is_purged in [false, true] {
+        if is_purged {
+            studio.apply(Command::Deletion(DeletionCommand::Purge(None)));
+        }
+        let id = studio.catalog().due_archive_folders().pop_first().unwrap();
+        let batch = Batch::next(&studio.catalog(), id, &BTreeSet::new()).unwrap();
+
+        let processed = process(&studio, &studio.target, &batch, &session, true);
+        Box::pin(processed).await.unwrap_err();
+        assert_eq!(studio.catalog().due_deletions(id).count(), 1);
+        studio.work().await.unwrap();
+    }
+    assert_eq!(studio.catalog().pending_deletions().count(), 0);
 }

@@ -15,6 +15,7 @@ use node_base::config;
 use object_store::{Attribute, Attributes, PutMode};
 use protocol::time::Timestamp;
 pub(super) use staging::STAGING_FOLDER;
+pub(crate) use tape::Session;
 pub(super) use tape::Tape;
 
 use super::upload::Source;

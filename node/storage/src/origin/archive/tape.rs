@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -48,7 +49,7 @@ pub(crate) struct Session<'a> {
     store: &'a Origin,
     /// The root of the LTFS volume. If LTFS restarts and forgets the batch's files, this handle
     /// fails, whereas the path would work again.
-    volume: Option<Guarded<File>>,
+    volume: Option<Arc<Guarded<File>>>,
     _drive: Option<MutexGuard<'a, ()>>,
 }
 
@@ -72,7 +73,7 @@ impl Origin {
         let drive = self.reserve_tape().await;
         Ok(Session {
             store: self,
-            volume: self.open_volume().await?,
+            volume: self.open_volume().await?.map(Arc::new),
             _drive: drive,
         })
     }
@@ -117,18 +118,18 @@ impl Origin {
 }
 
 impl Session<'_> {
-    /// Makes the files of the batch durable. Without `has_new_files`, a write-protected tape is no
-    /// error.
-    pub(crate) async fn commit(mut self, has_new_files: bool) -> Result<(), Error> {
+    /// Makes the changes so far durable. Call it before reporting any of them to the catalogue.
+    /// Without `has_changes`, a write-protected tape is no error.
+    pub(crate) async fn commit(&self, has_changes: bool) -> Result<(), Error> {
         let Some(mount) = &self.store.inner.folder else {
             return Ok(());
         };
 
-        let volume = self.volume.take();
+        let volume = self.volume.clone();
         let path = mount.path().to_owned();
         let sync = move || match volume {
-            Some(root) => match write_index(&root.into_inner()) {
-                Err(error) if has_new_files || error.kind() != ErrorKind::ReadOnlyFilesystem => {
+            Some(root) => match write_index(root.get()) {
+                Err(error) if has_changes || error.kind() != ErrorKind::ReadOnlyFilesystem => {
                     let text = format!("LTFS cannot write the tape's index: {error}");
                     Err(io::Error::other(text))
                 }
@@ -235,6 +236,7 @@ mod tests {
             }
         }
         before_mounting.commit(true).await.unwrap_err();
+        drop(before_mounting);
 
         let session = store.begin_session().await.unwrap();
         assert!(!has_attribute(dir.path(), SYNC).unwrap());

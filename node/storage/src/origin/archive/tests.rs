@@ -5,6 +5,8 @@ use node_base::runtime::now;
 use protocol::time::Span;
 
 use super::*;
+use crate::archive::manifest::Indexes;
+use crate::origin::Headers;
 use crate::origin::fake_store::{Behaviour, FakeStore, keys};
 
 const KEY: &str = "Küste 4/A+B 100%.mov";
@@ -149,7 +151,8 @@ async fn a_missing_folder_is_an_outage_and_is_never_created() {
             error.is_outage() && !error.to_string().contains("origin"),
             "{error}"
         );
-        assert!(origin.put("a", Bytes::new()).await.unwrap_err().is_outage());
+        let own = origin.put(".reelmesh/a", Bytes::new()).await;
+        assert!(own.unwrap_err().is_outage());
         assert!(origin.size(KEY).await.unwrap_err().is_outage());
         assert!(!path.exists());
         std::fs::create_dir(&path).unwrap();
@@ -287,4 +290,48 @@ async fn an_empty_folder_makes_way_for_a_file_that_keeps_its_time() {
     let modified = path.metadata().unwrap().modified().unwrap();
     let since_epoch = modified.duration_since(std::time::UNIX_EPOCH).unwrap();
     assert_eq!(since_epoch.as_millis(), 2000);
+}
+
+#[tokio::test]
+async fn no_write_replaces_an_original_without_a_permit() {
+    let dir = tempfile::tempdir().unwrap();
+    let origin = in_folder(dir.path());
+    let file = dir.path().join("source");
+    std::fs::write(&file, "several parts").unwrap();
+    let headers = Headers {
+        content_type: "video/mp4",
+        cache_control: "no-cache",
+    };
+
+    for key in ["Coast/A001/a.mov", ".reelmesh/found/0/a.mov"] {
+        origin.put_stream(key, 3, bytes("one"), None).await.unwrap();
+
+        origin.put(key, Bytes::new()).await.unwrap_err();
+        origin
+            .put_with(key, Bytes::new(), headers)
+            .await
+            .unwrap_err();
+        origin.create(key, Bytes::new(), headers).await.unwrap_err();
+        origin
+            .replace(key, Bytes::new(), headers, None)
+            .await
+            .unwrap_err();
+        origin.put_file(key, &file, headers).await.unwrap_err();
+        origin.adopt(key, &file).await.unwrap_err();
+        origin.delete(key).await.unwrap_err();
+        assert_eq!(origin.get(key, 99).await.unwrap(), "one");
+    }
+}
+
+#[tokio::test]
+async fn a_cold_index_is_skipped_and_not_taken_for_a_damaged_one() {
+    let store = FakeStore::start(Behaviour::default());
+    let origin = open_small(&store.archive(""));
+    let key = ".reelmesh/folders/Coast/A001/0001.json";
+    origin.put(key, "{}".into()).await.unwrap();
+    store.set_class(key, "GLACIER");
+
+    let indexes = Indexes::read(&origin, "Coast/A001").await.unwrap();
+    assert_eq!(indexes.cold, [key]);
+    assert!(indexes.damaged.is_empty());
 }
