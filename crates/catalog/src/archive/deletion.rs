@@ -5,7 +5,7 @@
 //! file can cancel it.
 
 use protocol::Record;
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, ProjectId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
@@ -30,6 +30,10 @@ pub struct Deletion {
     pub is_done: bool,
     #[since(5)]
     pub stage: DeletionStage,
+    /// The project that the video was deleted from, which can differ from the folder's. `None` for
+    /// the spare file of a video that still exists, and below format level 5.
+    #[since(5)]
+    pub project: Option<ProjectId>,
 }
 
 /// The progress of a deletion that isn't done. Append only.
@@ -115,6 +119,8 @@ impl Catalog {
             DeletionStage::Immediate
         };
 
+        let project = self.level.records_deletions().then_some(file.project);
+
         for copy in &archival.copies {
             let is_retained = self
                 .archive(&copy.archive)
@@ -127,6 +133,7 @@ impl Catalog {
                 is_written: copy.state != CopyState::Unwritten,
                 is_done: is_retained,
                 stage,
+                project,
             });
             let is_empty = !self.archive_index().names.contains_key(&copy.folder);
             if let Some(folder) = self.archive_folder(copy.folder).filter(|_| is_empty) {

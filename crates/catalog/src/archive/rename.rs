@@ -345,6 +345,7 @@ impl Catalog {
             is_written: true,
             is_done: false,
             stage,
+            project: None,
         });
     }
 }

@@ -91,6 +91,19 @@ impl Catalog {
         Some(&self.manifests.get(&card)?.get(path)?.entry)
     }
 
+    /// The folders that a client has reported as empty, unless a file has replaced them or a parent.
+    pub fn empty_folders(&self, card: CardId) -> impl Iterator<Item = &str> {
+        self.manifest(card)
+            .filter(|record| record.entry.is_folder)
+            .map(|record| record.entry.path.as_str())
+            .filter(move |&path| {
+                let parents = path.match_indices('/').map(|(end, _)| &path[..end]);
+                !parents
+                    .chain([path])
+                    .any(|folder| self.has_card_path(card, folder))
+            })
+    }
+
     /// The hash that a client has reported for a path, with or without a manifest.
     pub fn expected_hash(&self, card: CardId, path: &str) -> Option<BlobHash> {
         let listed = self.manifest_entry(card, path).and_then(|entry| entry.hash);

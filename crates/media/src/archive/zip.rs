@@ -23,11 +23,13 @@ const MADE_BY: u16 = 3 << 8 | VERSION_LARGE;
 const FLAGS: u16 = 1 << 3 | 1 << 11;
 /// External file attributes: a regular file with mode 0644.
 const ATTRIBUTES: u32 = 0o100_644 << 16;
+/// A folder with mode 0755, and the MS-DOS directory attribute.
+const FOLDER_ATTRIBUTES: u32 = (0o040_755 << 16) | 0x10;
 
 /// A file in an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The file's path in the archive, at most 65535 bytes long.
+    /// The file's path in the archive, at most 65535 bytes long. A folder's path ends with `/`.
     pub path: String,
     pub size_bytes: u64,
     pub modified_at: Timestamp,
@@ -73,6 +75,11 @@ impl Entry {
             large.push(offset);
         }
         let extra = self.extra(&large);
+        let attributes = if self.path.ends_with('/') {
+            FOLDER_ATTRIBUTES
+        } else {
+            ATTRIBUTES
+        };
         Writer::new(b"PK\x01\x02")
             .u16(MADE_BY)
             .put(&self.common(checksum, self.size_bytes))
@@ -80,7 +87,7 @@ impl Entry {
             .u16(short(extra.len()))
             // Comment length, disk number and internal attributes are all zero.
             .put(&[0; 6])
-            .u32(ATTRIBUTES)
+            .u32(attributes)
             .u32(clipped(offset))
             .put(self.path.as_bytes())
             .put(&extra)

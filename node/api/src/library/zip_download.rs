@@ -225,6 +225,11 @@ pub(crate) async fn of_card(
                 .iter()
                 .map(|path| on_card(path, 0, Content::Text(Bytes::new()))),
         );
+        files.extend(
+            catalog
+                .empty_folders(id)
+                .map(|path| on_card(path, 0, Content::Folder)),
+        );
         Ok::<_, Error>((card.name.clone(), files))
     })?;
     if let Some(folder) = &query.folder {
@@ -263,7 +268,8 @@ async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String,
             Some(error) => return Err(error),
         }
     }
-    if files.is_empty() && !missing.is_empty() {
+    let is_folder = |file: &File| matches!(file.content, Content::Folder);
+    if files.iter().all(is_folder) && !missing.is_empty() {
         let (_, error) = missing.remove(0);
         let others = missing
             .iter()
@@ -293,7 +299,7 @@ async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
         },
         // This finds known damage too. The stream reads nothing until it is polled.
         Content::Original(_) => file.content.open(api, file.size_bytes, None).await.err(),
-        Content::Text(_) | Content::Proxy(_) => None,
+        Content::Folder | Content::Text(_) | Content::Proxy(_) => None,
     };
     (file, error)
 }
@@ -339,6 +345,8 @@ struct File {
 
 #[derive(Debug, Clone)]
 enum Content {
+    /// An empty folder of a card.
+    Folder,
     Text(Bytes),
     Original(VideoId),
     /// A folder of frames, which [`check`] loads.
@@ -423,6 +431,7 @@ impl Content {
                 let (frames, frame) = found.ok_or_else(|| Error::original_not_found(*id))?;
                 Ok(stream::iter([Ok(frames.read(&frame).await?)]).boxed())
             }
+            Self::Folder => Ok(stream::empty().boxed()),
             Self::Text(text) => Ok(stream::iter([Ok(text.clone())]).boxed()),
             Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
             Self::Proxy(key) => {
@@ -451,7 +460,7 @@ async fn answer(
             Content::Original(video) | Content::Sequence(video, _) => {
                 Some(AuditCommand::Original { video })
             }
-            Content::Text(_) | Content::Proxy(_) => None,
+            Content::Folder | Content::Text(_) | Content::Proxy(_) => None,
         });
         let originals: Vec<AuditCommand> = originals.collect();
         let recorded = stream::iter(originals).map(|audit| audit_log::record(api, caller, audit));
@@ -473,6 +482,7 @@ async fn archive(api: &Api, name: &str, mut files: Vec<File>) -> Response {
     }));
     for (file, path) in files.iter_mut().zip(paths) {
         file.path = match file.content {
+            Content::Folder => format!("{path}/"),
             Content::Proxy(_) => format!("{PROXIES}/{path}"),
             Content::Text(_) | Content::Original(_) | Content::Sequence(..) => path,
         };

@@ -235,22 +235,32 @@ impl View<'_> {
     fn archived(&self, deletion: &Deletion) -> Option<PendingDeletion> {
         let folder = self.catalog.archive_folder(deletion.folder)?;
         let path = format!("{}/{}", folder.path(), deletion.name);
+        let item = self.item("file", folder.project, &path, deletion.size_bytes);
+
+        // The video may have been moved to a restricted project after it was archived.
+        let is_visible = match deletion.project {
+            Some(project) => self.sees(project),
+            None => self.catalog.projects().all(|project| self.sees(project.id)),
+        };
 
         Some(PendingDeletion {
+            name: item.name.filter(|_| is_visible),
             archive: Some(folder.archive.clone()),
             due_at: self.catalog.end_of_notice(deletion),
-            ..self.item("file", folder.project, &path, deletion.size_bytes)
+            ..item
         })
     }
 
-    fn item(&self, kind: &str, project: ProjectId, name: &str, size_bytes: u64) -> PendingDeletion {
+    fn sees(&self, project: ProjectId) -> bool {
         // A project that has been removed may have been restricted.
         let exists = project == ProjectId::LIBRARY || self.catalog.project(project).is_some();
-        let is_visible = exists && sees(self.catalog, self.access, project);
+        exists && sees(self.catalog, self.access, project)
+    }
 
+    fn item(&self, kind: &str, project: ProjectId, name: &str, size_bytes: u64) -> PendingDeletion {
         PendingDeletion {
             kind: kind.to_owned(),
-            name: is_visible.then(|| name.to_owned()),
+            name: self.sees(project).then(|| name.to_owned()),
             size_bytes,
             ..PendingDeletion::default()
         }

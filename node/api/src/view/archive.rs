@@ -83,9 +83,14 @@ fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
         .iter()
         .filter_map(|file| Some((state(file, None)?, *file)));
     let count = states.clone().count();
-    let (state, worst) = states.max_by_key(|(state, _)| *state)?;
-    let names: BTreeSet<&str> = worst
-        .archive_copies()
+    let (state, worst) = states.clone().max_by_key(|(state, _)| *state)?;
+    let affected = states.filter(|(other, _)| *other == state);
+    let affected_count = affected.clone().count();
+    let is_mixed = affected_count < files.len();
+    let share = format!("{affected_count} of its {} files", files.len());
+
+    let names: BTreeSet<&str> = affected
+        .flat_map(|(_, file)| file.archive_copies())
         .map(|it| it.archive.as_str())
         .collect();
     let noun = if names.len() == 1 {
@@ -98,6 +103,9 @@ fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
     let is_cold = files.iter().any(|file| file.is_cold());
     let mut sentences = vec![match state {
         ArchiveState::Copied => format!("Stored on the nodes and in {place}."),
+        ArchiveState::Archived if is_mixed => {
+            format!("Partly archived, with {share} only in {place}.")
+        }
         ArchiveState::Archived => format!("Stored only in {place}."),
         ArchiveState::Waiting => {
             let reason = wait(catalog.wait_before_freeing(worst).as_ref());
@@ -110,13 +118,12 @@ fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
         }
         ArchiveState::Damaged => format!("A copy in {place} is damaged or missing."),
     }];
+    if is_mixed && state != ArchiveState::Archived {
+        sentences.push(format!("This applies to {share}."));
+    }
     if is_cold && state != ArchiveState::Restoring {
         let text = "It is in cold storage, so renders and downloads need a restore first.";
         sentences.push(text.to_owned());
-    }
-    if count < files.len() {
-        let total = files.len();
-        sentences.push(format!("This applies to {count} of its {total} files."));
     }
     Some(ArchivalSummary {
         state,

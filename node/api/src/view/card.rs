@@ -102,6 +102,7 @@ pub(crate) fn contents(
             .collect(),
         others: shown(sorted.others),
         missing_files: all_files.saturating_sub(files.len() as u64),
+        empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
     }
 }
 

@@ -8,13 +8,14 @@ use protocol::http::access::users::{
     Me, Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
 };
 use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
 use reqwest::Method;
 
 use super::token::Quota;
 use super::users::{find_user, print};
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
-use crate::{Error, Kind, Shared, examples, table};
+use crate::{Error, Kind, Shared, examples, progress, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -523,7 +524,18 @@ async fn set(
     let path = format!("/projects/{}", project.id);
     let project: Project = client.send_json(Method::PATCH, &path, change).await?;
     print(shared, &project, || done.replace("{}", &project.name));
+    if let Some(notice) = lock_notice(change, project.locked_until) {
+        progress::confirm(shared, &notice);
+    }
     Ok(())
+}
+
+/// Says when a lock that `change` has set ends. The node's date, `until`, can differ from the request's.
+fn lock_notice(change: &ProjectChange, until: Option<Timestamp>) -> Option<String> {
+    let until = table::time(change.locked_until.and(until)?);
+    Some(format!(
+        "Its originals can't be deleted permanently until {until}."
+    ))
 }
 
 /// Returns the id of a member, or of a user or group that can become one.
@@ -551,6 +563,19 @@ mod tests {
         assert_eq!(pools.unwrap(), ["night", "cloud"]);
         let typo = changed_pools(names("night"), &[], &names("nihgt"));
         assert_eq!(typo.unwrap_err().kind(), Kind::NotFound);
+    }
+
+    #[test]
+    fn setting_a_lock_shows_the_end_that_the_node_reports() {
+        let until = Timestamp::from_millis(86_400_000);
+        let lock = ProjectChange {
+            locked_until: Some(Timestamp::default()),
+            ..ProjectChange::default()
+        };
+
+        let notice = lock_notice(&lock, Some(until)).unwrap();
+        assert!(notice.contains(&table::time(until)), "{notice}");
+        assert_eq!(lock_notice(&sealed(true), Some(until)), None);
     }
 
     #[test]

@@ -140,6 +140,12 @@ impl Folder {
         Ok(path.is_some_and(|path| path.with_extension("PART").exists()))
     }
 
+    /// Creates the folder `name`, which is a relative path. It stays even if it gets no files.
+    pub(crate) fn create_subfolder(&self, name: &str) -> Result<(), Error> {
+        let path = self.path(name)?;
+        fs::create_dir_all(&path).map_err(cannot_write(&path))
+    }
+
     /// Starts writing the file `name`, which is a relative path.
     pub(crate) fn stage(&self, name: &str) -> Result<Part, Error> {
         Part::staged(&self.path(name)?, 0o666, Rc::clone(&self.folders))

@@ -49,7 +49,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
 
     match args.action.unwrap_or(Action::Ls) {
-        Action::Ls => list(shared, &client, "To delete from").await,
+        Action::Ls => list(shared, &client, false).await,
         Action::Resume {
             confirm_time,
             keep_files,
@@ -66,7 +66,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn list(shared: &Shared, client: &Client, fate: &str) -> Result<(), Error> {
+async fn list(shared: &Shared, client: &Client, keep_files: bool) -> Result<(), Error> {
     let deletions: Deletions = client.fetch("/deletions", &[]).await?;
     if shared.json {
         println!("{}", crate::json!(&deletions));
@@ -91,14 +91,29 @@ async fn list(shared: &Shared, client: &Client, fate: &str) -> Result<(), Error>
         );
     }
 
-    print("Expired in the trash", &deletions.expired);
-    print(
-        "Expiring with --confirm-time",
-        &deletions.expiring_if_confirmed,
-    );
-    print(&format!("{fate} nodes"), &deletions.on_nodes);
-    print(&format!("{fate} archives"), &deletions.in_archives);
+    for (title, items) in sections(&deletions, keep_files) {
+        print(title, items);
+    }
     Ok(())
+}
+
+/// The lists with their titles. `--keep-files` doesn't keep the items that expire in the trash.
+const fn sections(deletions: &Deletions, keep_files: bool) -> [(&'static str, &DeletionList); 4] {
+    let (nodes, archives) = if keep_files {
+        ("To keep on nodes", "To keep in archives")
+    } else {
+        ("To delete from nodes", "To delete from archives")
+    };
+
+    [
+        ("Expired in the trash", &deletions.expired),
+        (
+            "Expiring with --confirm-time",
+            &deletions.expiring_if_confirmed,
+        ),
+        (nodes, &deletions.on_nodes),
+        (archives, &deletions.in_archives),
+    ]
 }
 
 async fn resume(
@@ -107,12 +122,7 @@ async fn resume(
     request: ResumeDeletions,
     yes: bool,
 ) -> Result<(), Error> {
-    let fate = if request.keep_files {
-        "To keep in"
-    } else {
-        "To delete from"
-    };
-    list(shared, client, fate).await?;
+    list(shared, client, request.keep_files).await?;
     if !yes {
         require_confirmation(if request.confirm_time {
             "Confirm the time, and resume deletions?"
@@ -201,5 +211,46 @@ fn duration(seconds: u64) -> String {
         172_800.. => table::count(seconds / 86_400, "day"),
         7_200.. => table::count(seconds / 3600, "hour"),
         _ => table::count(seconds / 60, "minute"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn kept_files_are_not_listed_as_deleted() {
+        let items = |total| DeletionList {
+            total,
+            ..DeletionList::default()
+        };
+        let deletions = Deletions {
+            holds: Vec::new(),
+            time_of_day: Timestamp::default(),
+            has_clock_jumped: false,
+            unconfirmed_seconds: 0,
+            expired: items(1),
+            expiring_if_confirmed: items(2),
+            on_nodes: items(3),
+            in_archives: items(4),
+        };
+        let listed =
+            |keep_files| sections(&deletions, keep_files).map(|(title, list)| (title, list.total));
+
+        assert_eq!(
+            listed(true),
+            [
+                ("Expired in the trash", 1),
+                ("Expiring with --confirm-time", 2),
+                ("To keep on nodes", 3),
+                ("To keep in archives", 4)
+            ]
+        );
+        assert_eq!(
+            listed(false)[2..],
+            [("To delete from nodes", 3), ("To delete from archives", 4)]
+        );
     }
 }

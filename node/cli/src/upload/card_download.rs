@@ -113,6 +113,7 @@ pub(super) async fn fetch(
             });
         }
     }
+    create_empty_folders(&bars, &target, card);
     check_available(unavailable, files(card).count())?;
     listed.sort_by(|one, other| one.path.cmp(&other.path));
     let changed = earlier.changed(&listed);
@@ -135,6 +136,18 @@ pub(super) async fn fetch(
         ),
     );
     Ok(())
+}
+
+/// A failure is only a warning, because all footage can be downloaded without these folders.
+fn create_empty_folders(bars: &Bars, target: &Folder, card: &CardContents) {
+    for path in &card.empty_folders {
+        if let Err(error) = target.create_subfolder(path) {
+            bars.say(&format!(
+                "Warning: {}",
+                table::printable(&error.to_string())
+            ));
+        }
+    }
 }
 
 /// The error for a file that the cluster already knows to be unreachable or lost.
@@ -351,6 +364,18 @@ fn cannot_read(path: &Path, error: &io::Error) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn empty_folders_are_kept_and_stay_inside_the_download() {
+        let dir = tempfile::tempdir().unwrap();
+        let target = Folder::new(&dir.path().join("A001"), false);
+
+        target.create_subfolder("M4ROOT/SUB").unwrap();
+        assert!(target.create_subfolder("../SUB").is_err());
+        drop(target);
+
+        assert!(dir.path().join("A001/M4ROOT/SUB").is_dir());
+    }
 
     /// The second checksum file must record whether files have changed, which requires the hash
     /// algorithm of the first.

@@ -185,6 +185,7 @@ fn warn_if_incomplete(bars: &Bars, card: &CardContents) {
 fn keep_folder(card: &mut CardContents, folder: &str) -> Result<(), Error> {
     let is_inside = |file: &CardFile| is_in_folder(&file.path, folder);
     card.others.retain(is_inside);
+    card.empty_folders.retain(|path| is_in_folder(path, folder));
     card.recordings.retain_mut(|recording| {
         recording.parts.retain(is_inside);
         recording.sidecars.retain(is_inside);

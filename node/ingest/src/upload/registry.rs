@@ -272,6 +272,14 @@ impl Handle {
         &self.inner.catalogue
     }
 
+    /// Reads originals from this node or its peers.
+    pub(crate) fn originals(&self) -> blob::Fetcher {
+        match &self.inner.peers {
+            Some(peers) => peers.originals.clone(),
+            None => blob::Fetcher::alone(self.inner.blobs.clone(), self.catalogue().clone()),
+        }
+    }
+
     pub fn inner(&self) -> &Inner {
         &self.inner
     }

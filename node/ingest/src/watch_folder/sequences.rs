@@ -2,9 +2,10 @@
 //!
 //! This runs beside the import of ordinary files, so that a large file doesn't delay new frames.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
@@ -12,7 +13,9 @@ use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
-use protocol::id::VideoId;
+use node_storage::sequence::Reader;
+use protocol::id::{BlobHash, VideoId};
+use protocol::sequence::list::FrameList;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;
 use protocol::upload::FileState;
@@ -31,8 +34,6 @@ use crate::upload::registry::Handle;
 /// A pack takes no further frames once it has this size, or this many.
 const PACK_BYTES: u64 = 256 << 20;
 const PACK_FRAMES: usize = 5_000;
-/// Number of frames that are moved away in one poll.
-const MOVES_AT_ONCE: usize = 10_000;
 
 const DISCONNECTED: &str = "Image sequences can't be imported while this node is disconnected. They will be imported when it reconnects.";
 
@@ -46,6 +47,8 @@ pub(super) struct Sequences {
     folder: RenderFolder,
     /// `None` until the records have been read.
     sent: Option<BTreeMap<Key, Sent>>,
+    /// The sequences whose frames are being moved away, which changes their folders.
+    moving: BTreeSet<Key>,
     /// The problems that this task has added to the status.
     problems: Vec<String>,
 }
@@ -64,6 +67,7 @@ impl Sequences {
             handle: handle.clone(),
             status: status.clone(),
             sent: None,
+            moving: BTreeSet::new(),
             problems: Vec::new(),
         })
     }
@@ -150,6 +154,7 @@ impl Sequences {
         key: &Key,
         now: Timestamp,
     ) -> Result<Progress, String> {
+        let is_moving = self.moving.remove(key);
         let sent = self.sent.as_ref().and_then(|all| all.get(key));
         let is_sent = move |number: FrameNumber, state: FileState| {
             let before = sent.and_then(|it| it.frames.get(&number));
@@ -177,7 +182,7 @@ impl Sequences {
                     "{path} is larger than {limit} GiB, so it was skipped."
                 ));
             }
-            let cleaned = self.clean_up(key).await?;
+            let cleaned = self.clean_up(key, is_moving).await?;
             return Ok(if checked == Progress::Done {
                 cleaned
             } else {
@@ -241,10 +246,10 @@ impl Sequences {
     }
 
     /// Once a sequence has stopped changing, forgets its deleted frames and moves the others away.
-    async fn clean_up(&mut self, key: &Key) -> Result<Progress, String> {
+    async fn clean_up(&mut self, key: &Key, is_moving: bool) -> Result<Progress, String> {
         let tracker = &self.folder.shots[key].tracker;
         let sent = self.sent.as_ref().and_then(|all| all.get(key));
-        let Some(mut sent) = sent.filter(|_| tracker.is_quiet()).cloned() else {
+        let Some(mut sent) = sent.filter(|_| is_moving || tracker.is_quiet()).cloned() else {
             return Ok(Progress::Done);
         };
         let count = sent.frames.len();
@@ -262,7 +267,12 @@ impl Sequences {
         if !self.options.put_away || files.is_empty() {
             return Ok(Progress::Done);
         }
-        self.put_away(key, video, files).await
+
+        let progress = self.put_away(key, video, files).await?;
+        if progress == Progress::More {
+            self.moving.insert(key.clone());
+        }
+        Ok(progress)
     }
 
     /// Moves uploaded frames to the folder for imported files. Damaged frames stay.
@@ -284,28 +294,14 @@ impl Sequences {
         if is_pending {
             return Ok(Progress::More);
         }
+
+        let reader = Reader::new(self.handle.originals());
+        let stored = Box::pin(reader.list(video)).await.map_err(|error| {
+            format!("Its frames can't be verified, so they weren't moved away: {error}.")
+        })?;
+
         let (root, key) = (self.options.path.clone(), key.clone());
-        let moved = blocking(move || -> io::Result<usize> {
-            // /proc lists paths with all symbolic links resolved.
-            let (root, writing) = (root.canonicalize()?, folder::being_written());
-            let files = files
-                .into_iter()
-                .map(|(number, state)| (root.join(key.path(number)), state));
-            let files = files.filter(|(path, state)| {
-                !writing.contains(path) && render_folder::check(path, *state) == Check::Complete
-            });
-            let mut files = files.take(MOVES_AT_ONCE);
-            files.try_fold(0, |count, (path, _)| {
-                folder::put_away(&path).map(|_| count + 1)
-            })
-        });
-        match moved.await {
-            Ok(MOVES_AT_ONCE) => Ok(Progress::More),
-            Ok(_) => Ok(Progress::Done),
-            Err(error) => Err(format!(
-                "Its frames were imported, but could not be moved away: {error}."
-            )),
-        }
+        blocking(move || move_verified(&root, &key, &files, &stored)).await
     }
 
     /// If the disk fails, the change still applies until the next restart.
@@ -319,5 +315,91 @@ impl Sequences {
         written.map_err(|error| {
             format!("The record of its imported frames cannot be written: {error}.")
         })
+    }
+}
+
+/// Moves `files` away for the time of one poll, and fails at the first whose hash isn't in `stored`.
+/// That frame isn't uploaded again, because the stored one may be newer. Blocks on the disk.
+fn move_verified(
+    root: &Path,
+    key: &Key,
+    files: &[(FrameNumber, FileState)],
+    stored: &FrameList,
+) -> Result<Progress, String> {
+    let failed = |error: io::Error| {
+        format!("Its frames were imported, but could not be moved away: {error}.")
+    };
+    // /proc lists paths with all symbolic links resolved.
+    let root = root.canonicalize().map_err(failed)?;
+    let writing = folder::being_written();
+    let began = Instant::now();
+
+    for &(number, state) in files {
+        let path = root.join(key.path(number));
+        let is_unchanged = || render_folder::check(&path, state) == Check::Complete;
+        if writing.contains(&path) || !is_unchanged() {
+            continue;
+        }
+
+        let hash = hash_file(&path).map_err(failed)?;
+        if !is_unchanged() {
+            continue;
+        }
+        if stored.get(number).and_then(|frame| frame.hash) != Some(hash) {
+            return Err(format!(
+                "{} doesn't match the stored frame, so the remaining frames weren't moved away. To import them again, update their modification times with `touch`.",
+                key.path(number)
+            ));
+        }
+
+        folder::put_away(&path).map_err(failed)?;
+        if began.elapsed() > POLL_BUDGET {
+            return Ok(Progress::More);
+        }
+    }
+
+    Ok(Progress::Done)
+}
+
+fn hash_file(path: &Path) -> io::Result<BlobHash> {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update_reader(File::open(path)?)?;
+    Ok(hasher.finalize().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use node_storage::blob::in_place::state;
+    use protocol::sequence::list::{Frame, Location};
+
+    use super::*;
+
+    #[test]
+    fn only_a_frame_with_the_stored_hash_is_moved() {
+        let good = render_folder::sample_png(9);
+        let mut faulty = good.clone();
+        faulty[45] ^= 1;
+        let key = Key {
+            folder: String::new(),
+            pattern: "a.####.png".parse().unwrap(),
+        };
+
+        for (content, is_moved) in [(Some(&good), true), (Some(&faulty), false), (None, false)] {
+            let dir = tempfile::tempdir().unwrap();
+            let path = dir.path().join("a.1001.png");
+            std::fs::write(&path, &good).unwrap();
+            let files = [(1001, state(&path.metadata().unwrap()))];
+            let mut stored = FrameList::new(key.pattern.clone());
+            stored.merge(content.map(|bytes| Frame {
+                number: 1001,
+                size_bytes: bytes.len() as u64,
+                hash: Some(BlobHash::of(bytes)),
+                location: Location::Packed { pack: 0, offset: 0 },
+            }));
+
+            let result = move_verified(dir.path(), &key, &files, &stored);
+
+            assert_eq!((result.is_ok(), path.exists()), (is_moved, !is_moved));
+        }
     }
 }

@@ -55,6 +55,9 @@ pub struct CardContents {
     /// were deleted, or are in a project that the client can't see.
     #[serde(default)]
     pub missing_files: u64,
+    /// Paths of the folders that were empty in an upload of the card.
+    #[serde(default)]
+    pub empty_folders: Vec<String>,
 }
 
 /// One camera recording with all of its files.

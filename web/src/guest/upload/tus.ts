@@ -56,17 +56,20 @@ export function request(
 const isTemporary = (status: number) => [0, 408, 409, 423, 429, 502, 503, 504].includes(status);
 const offsetOf = (xhr: XMLHttpRequest) => Number(xhr.getResponseHeader("upload-offset"));
 
-/** Resolves when the node has the whole file. `resumeUrl` is the URL of an earlier attempt. */
+/**
+ * Resolves when the node has the whole file. `resumeUrl` is the URL of an earlier attempt, whose data may have come
+ * from a faulty copy. The node discards an upload that doesn't match the result of `hashing`.
+ */
 export async function sendFile(
   link: string,
   file: File,
+  hashing: Promise<string | null>,
   resumeUrl: string | null,
   signal: AbortSignal,
   report: (change: Partial<Transfer>) => void,
 ): Promise<void> {
   let url = resumeUrl;
-  // The earlier data may have come from a faulty copy. The node then discards the upload at its end.
-  const hashing = resumeUrl ? hashOf(file) : null;
+  let isHashSent = false;
   for (let failures = 0; ; failures += 1) {
     // Throws if the file can no longer be read, which a request would report as a network error.
     await file.slice(0, 1).arrayBuffer();
@@ -74,10 +77,19 @@ export async function sendFile(
     const isResumed = url !== null;
     try {
       let offset = url ? offsetOf(await request("HEAD", url, { signal })) : 0;
+      // The earlier attempt is complete, but may have had another file.
+      if (url === resumeUrl && offset >= file.size && !isHashSent) [url, offset] = [null, 0];
       url ??= await create(link, file);
       report({ url, sentBytes: offset, isReconnecting: false });
       while (offset < file.size) {
-        const hash = offset + CHUNK_BYTES >= file.size ? await hashing : null;
+        const isLast = offset + CHUNK_BYTES >= file.size;
+        const hash = isLast ? await hashing : null;
+        if (isLast && !hash && url === resumeUrl) {
+          // Nothing can verify the earlier data.
+          await request("DELETE", url, { signal });
+          return sendFile(link, file, hashing, null, signal, report);
+        }
+        isHashSent ||= hash !== null;
         const response = await request("PATCH", url, {
           headers: {
             "upload-offset": offset,
@@ -104,12 +116,13 @@ export async function sendFile(
   }
 }
 
-/** `null` if the file can't be hashed. */
-function hashOf(file: File): Promise<string | null> {
+/** `null` if the file can't be hashed, or once `signal` is aborted. */
+export async function hashOf(file: File, signal: AbortSignal): Promise<string | null> {
   const worker = new Worker(new URL("../../upload/queue/hash.worker.ts", import.meta.url), {
     type: "module",
   });
-  return new Promise<string | null>((resolve) => {
+  return await new Promise<string | null>((resolve) => {
+    signal.addEventListener("abort", () => resolve(null));
     worker.onmessage = ({ data }: MessageEvent<HashResult>) => resolve(data.hash);
     worker.onerror = () => resolve(null);
     worker.postMessage({ id: 0, file } satisfies HashRequest);

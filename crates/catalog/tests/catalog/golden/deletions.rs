@@ -106,6 +106,7 @@ pub(super) fn check_records(golden: &mut Golden) {
             is_written: true,
             is_done: false,
             stage,
+            project: Some(ProjectId::LIBRARY),
         };
         golden.check(&format!("archive_deletion_{name}"), &deletion);
     }

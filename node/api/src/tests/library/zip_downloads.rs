@@ -1,7 +1,7 @@
 //! Tests of ZIP archives: names, contents and errors.
 
 use protocol::http::library::video::ArchiveSummary;
-use protocol::http::upload::card::Card;
+use protocol::http::upload::card::{Card, CardContents};
 
 use crate::tests::*;
 
@@ -142,4 +142,22 @@ async fn a_card_is_downloaded_with_its_folders() {
     assert_eq!(files(&only.body), files(&path.body));
     let missing = node.get(&folder("CLI")).await;
     missing.check_problem(409, "no_files");
+}
+
+#[tokio::test]
+async fn a_card_is_downloaded_with_its_empty_folders() {
+    let node = Node::new().await;
+    let body = r#"{"key": "A001/1", "name": "A001", "path": "INDEX", "video": null}"#;
+    let card: Card = node.json(Method::POST, "/api/v1/cards", body).await.json();
+    let body = r#"{"key": "A001/1", "files": [], "empty_folders": ["INDEX/OLD", "M4ROOT/SUB"]}"#;
+    node.json(Method::POST, "/api/v1/cards/manifest", body)
+        .await;
+
+    let path = format!("/api/v1/cards/{}", card.id);
+    let contents: CardContents = node.get(&path).await.json();
+    assert_eq!(contents.empty_folders, ["M4ROOT/SUB"]);
+
+    let zip = node.get(&format!("{path}/archive")).await;
+    let names: Vec<String> = files(&zip.body).into_iter().map(|(name, _)| name).collect();
+    assert_eq!(names, ["A001/INDEX", "A001/M4ROOT/SUB/"]);
 }

@@ -1,15 +1,43 @@
 //! Tests listing and resuming deletions.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::access::users::{ChangeProject, SignIn, UserCommand};
 use catalog::deletion::{DeletionCommand, Doubt};
+use coordinator::raft;
 use protocol::cluster::alert::Alert;
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::storage::deletions::Deletions;
+use protocol::id::{ClusterId, NodeId};
+use protocol::time::Timestamp;
+use testkit::cluster::render_node;
+use testkit::commands;
+use uuid::Uuid;
 
 use crate::tests::Node;
-use crate::tests::access::users::test_project;
+use crate::tests::access::users::{secret, test_project, user};
+
+const RESUME: &str = "/api/v1/deletions/resume";
+const HOUR_MS: i64 = 3_600_000;
+
+async fn with_admin(catalog: raft::Handle) -> Node {
+    let node = Node::with(tempfile::tempdir().unwrap(), catalog);
+    node.users(commands::create_user(user("admin"), "admin", true))
+        .await;
+    node.users(UserCommand::SignIn(SignIn {
+        credential: secret("admin").hash(),
+        user: user("admin"),
+        label: "test".to_owned(),
+        valid_until: Timestamp::from_millis(i64::MAX / 2),
+        ..Default::default()
+    }))
+    .await;
+    node
+}
 
 async fn with_deleted_video() -> Node {
     let (node, video) = Node::studio().await;
@@ -70,4 +98,76 @@ async fn the_files_of_a_restricted_project_are_listed_without_their_names() {
     .await;
 
     assert_eq!(list(&node).await.on_nodes.items[0].name, None);
+}
+
+#[tokio::test]
+async fn keeping_the_files_cancels_the_listed_deletions() {
+    let node = with_deleted_video().await;
+
+    for (body, total) in [("{}", 1), (r#"{"keep_files": true}"#, 0)] {
+        let answer = node.by("admin", "POST", RESUME, body).await;
+        assert_eq!(answer.status.as_u16(), 204);
+        assert_eq!(list(&node).await.on_nodes.total, total);
+    }
+}
+
+#[tokio::test]
+async fn deletions_cannot_be_resumed_while_the_clock_has_jumped() {
+    static NOW_MS: AtomicI64 = AtomicI64::new(0);
+    let clock = || Timestamp::from_millis(NOW_MS.load(Ordering::Relaxed));
+    // An in-memory catalogue follows every jump.
+    let dir = tempfile::tempdir().unwrap();
+    let options = raft::Options {
+        cluster: Some(ClusterId::from_uuid(Uuid::from_u128(7 << 76))),
+        ..raft::Options::new(dir.path().join("raft"), NodeId(1), Arc::new(clock))
+    };
+    let (catalog, _service) = raft::open(options, raft::NoPeers).await.unwrap();
+    let member = commands::announce(catalog::cluster::node::Node {
+        version: "0.1.0 (levels 1-2)".to_owned(),
+        ..render_node(NodeId(1))
+    });
+    catalog.propose(Caller::Node, member).await.unwrap();
+    catalog.raise_level(FormatLevel::SECOND).await.unwrap();
+    let node = with_admin(catalog).await;
+    assert!(!list(&node).await.has_clock_jumped);
+
+    NOW_MS.store(5 * 24 * HOUR_MS, Ordering::Relaxed);
+
+    assert!(list(&node).await.has_clock_jumped);
+    let answer = node.by("admin", "POST", RESUME, "{}").await;
+    answer.check_problem(409, "clock_jumped");
+}
+
+#[tokio::test]
+async fn a_lock_that_confirming_the_time_would_end_is_listed_first() {
+    static NOW_MS: AtomicI64 = AtomicI64::new(0);
+    let clock = || Timestamp::from_millis(NOW_MS.load(Ordering::Relaxed));
+    let node = with_admin(raft::Handle::in_memory_at(NodeId(1), Arc::new(clock))).await;
+    node.users(commands::create_project(test_project(), "Coast"))
+        .await;
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
+        locked_until: Some(Timestamp::from_millis(HOUR_MS)),
+        ..ChangeProject::default()
+    }))
+    .await;
+    for at_ms in [0, 2 * HOUR_MS] {
+        NOW_MS.store(at_ms, Ordering::Relaxed);
+        let tick = Command::Deletion(DeletionCommand::Tick);
+        node.catalog.propose(Caller::Node, tick).await.unwrap();
+    }
+
+    let preview = list(&node).await;
+    assert_eq!(preview.unconfirmed_seconds, 7200);
+    let lock = &preview.expiring_if_confirmed.items[0];
+    assert_eq!(
+        (lock.kind.as_str(), lock.name.as_deref()),
+        ("lock", Some("Coast"))
+    );
+
+    for (body, total) in [("{}", 1), (r#"{"confirm_time": true}"#, 0)] {
+        let answer = node.by("admin", "POST", RESUME, body).await;
+        assert_eq!(answer.status.as_u16(), 204);
+        assert_eq!(list(&node).await.expiring_if_confirmed.total, total);
+    }
 }

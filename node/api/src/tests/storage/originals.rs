@@ -398,3 +398,57 @@ async fn only_administrators_import_an_archive() {
         answer.check_problem(status, code);
     }
 }
+
+#[tokio::test]
+async fn a_deletion_hides_the_path_of_a_file_that_was_moved_to_a_restricted_project() {
+    let studio = Studio::new(false).await;
+    let (node, video) = (&studio.node, studio.video);
+    studio.archive_and_free().await;
+
+    let project = protocol::id::ProjectId::derived(protocol::time::Timestamp::from_millis(1), 9, 2);
+    let manager = crate::tests::access::users::user("manager");
+    let role = Some(protocol::role::AccessLevel::Manager);
+    node.users(testkit::commands::create_project(project, "Secret"))
+        .await;
+    node.users(testkit::commands::set_member(project, manager, role))
+        .await;
+    node.users(testkit::commands::move_video(video, project))
+        .await;
+    let delete = Command::DeleteVideo { video };
+    node.catalog.propose(Caller::Node, delete).await.unwrap();
+
+    for is_sealed in [false, true] {
+        node.users(UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(is_sealed),
+            ..ChangeProject::default()
+        }))
+        .await;
+
+        let deletions = studio.get("admin", "/deletions").await;
+        let item = &deletions["in_archives"]["items"][0];
+        assert_eq!(item["archive"], "vault");
+        assert_eq!(item["name"].is_null(), is_sealed);
+    }
+}
+
+#[tokio::test]
+async fn a_partly_archived_card_says_how_many_files_have_left_the_nodes() {
+    let studio = Studio::new(false).await;
+    let node = &studio.node;
+    let add = async |path: &str, video: VideoId| {
+        let body = json!({ "key": "A001/1", "name": "A001", "path": path, "video": video });
+        node.succeed("manager", "POST", "/cards", body).await["archive"]["detail"].clone()
+    };
+    add("1.mov", studio.video).await;
+    studio.archive_and_free().await;
+
+    let (other, _) = fixture::probed(&node.catalog, 2, "2.mov", b"other").await;
+    node.users(testkit::commands::move_video(other, test_project()))
+        .await;
+
+    assert_eq!(
+        add("2.mov", other).await,
+        "Partly archived, with 1 of its 2 files only in the archive vault."
+    );
+}
