@@ -83,6 +83,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_start_without_room_for_a_snapshot_releases_the_reserve() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join(RESERVE_FILE);
+        fs::write(&path, "reserve").unwrap();
+
+        // A sparse snapshot of the disk's size makes any disk too full.
+        let (_, total_bytes) = disk_space(dir.path()).unwrap();
+        fs::create_dir(dir.path().join("snap")).unwrap();
+        let snapshot = File::create(dir.path().join("snap/1")).unwrap();
+        snapshot.set_len(total_bytes).unwrap();
+
+        release_if_full(dir.path());
+        assert!(!path.exists());
+    }
+
+    #[test]
     fn released_space_is_taken_back_only_when_there_is_more() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join(RESERVE_FILE);

@@ -1,5 +1,6 @@
 //! `reelmesh found`: lists, imports or deletes the originals that a node has set aside.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -8,7 +9,7 @@ use node_cli::found::Upload;
 use node_cli::{Error, Kind, Shared, examples, require_confirmation, table};
 use node_storage::blob::labels::{Entry, SequencePart};
 use node_storage::gate::found::{self, Original};
-use protocol::id::{BlobHash, CardId};
+use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::upload::card::CardLocation;
 use serde_json::json;
 
@@ -115,10 +116,19 @@ async fn import_all(
         print(shared, &originals);
     }
 
-    // Oldest first, so that newer frames and card files replace older ones again.
+    // Oldest first, so that newer frames and card files replace older ones again. Subtitle files need
+    // the new IDs of their videos, so they come last.
     originals.sort_by_key(|original| {
         let pack = pack_of(original).map(|part| (part.id, part.pack));
-        (pack, original.uses.iter().map(|entry| entry.id).max())
+        let is_attached = original
+            .uses
+            .iter()
+            .any(|entry| !entry.attached_to.is_empty());
+        (
+            is_attached,
+            pack,
+            original.uses.iter().map(|entry| entry.id).max(),
+        )
     });
     // A verification reads a whole sequence, so its packs are imported together.
     let batches = originals.chunk_by(|one, next| {
@@ -128,8 +138,9 @@ async fn import_all(
     });
 
     let mut failed = 0;
+    let mut new_ids = BTreeMap::new();
     for batch in batches {
-        match Box::pin(import(shared, batch, fallback)).await {
+        match Box::pin(import(shared, batch, fallback, &mut new_ids)).await {
             Ok(()) => remove(shared, batch, "imported")?,
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) => {
@@ -152,6 +163,7 @@ async fn import(
     shared: &Shared,
     originals: &[Original],
     fallback: Option<&str>,
+    new_ids: &mut BTreeMap<VideoId, VideoId>,
 ) -> Result<(), Error> {
     let mut uploads = Vec::new();
 
@@ -170,7 +182,7 @@ async fn import(
         );
     }
 
-    Box::pin(node_cli::found::import(shared, &uploads, fallback)).await
+    Box::pin(node_cli::found::import(shared, &uploads, fallback, new_ids)).await
 }
 
 fn pack_of(original: &Original) -> Option<&SequencePart> {
@@ -196,6 +208,8 @@ fn upload_by_label(original: &Original, hash: BlobHash, entry: &Entry) -> Upload
             .sequence
             .clone()
             .map(|part| (part.pattern, part.folder)),
+        former_id: Some(entry.sequence.as_ref().map_or(entry.id, |part| part.id)),
+        attached_to: entry.attached_to.clone(),
     }
 }
 
@@ -213,6 +227,8 @@ fn upload_by_name(original: &Original, hash: BlobHash) -> Upload {
         is_restricted: false,
         card: on_card.map(|(card, path)| location(CardId::of_key(card), card, path)),
         sequence: None,
+        former_id: None,
+        attached_to: BTreeMap::new(),
     }
 }
 

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::process::Command;
 
 use super::download_all::single_node;
-use super::eventually;
 use super::sequences::{run, write_frame};
+use super::{eventually, reelmesh, write_video};
 
 /// Replaces the catalogue in the folder `to`.
-fn copy_catalogue(from: &Path, to: &Path) {
+pub(super) fn copy_catalogue(from: &Path, to: &Path) {
     for name in ["raft", "snap"] {
         fs::create_dir_all(to.join(name)).expect("created");
         fs::remove_dir_all(to.join(name)).expect("removed");
@@ -23,7 +23,7 @@ fn copy_catalogue(from: &Path, to: &Path) {
     }
 }
 
-/// The number of label files of card files and packs.
+/// The number of label files of card files, packs and attached subtitle files.
 fn count_labels(blobs: &Path) -> usize {
     let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
 
@@ -35,7 +35,10 @@ fn count_labels(blobs: &Path) -> usize {
                 .is_some_and(|extension| extension == "json")
         })
         .filter_map(|path| fs::read_to_string(path).ok())
-        .filter(|label| label.contains("A001") || label.contains(".tar"))
+        .filter(|label| {
+            let is_attached = label.contains("attached_to") && label.contains("\"final.srt\"");
+            is_attached || label.contains("A001") || label.contains(".tar")
+        })
         .count()
 }
 
@@ -46,6 +49,9 @@ fn a_card_and_a_shot_are_imported_after_a_rollback() {
     let [data, saved, card, shot] = ["a", "saved", "A001", "render"].map(|name| cluster.path(name));
     fs::create_dir(&card).unwrap();
     fs::write(card.join("INDEX.XML"), "<index/>").unwrap();
+    write_video(card.join("a.mov").to_str().unwrap(), "320x180", 1);
+    let subtitles = cluster.path("final.srt");
+    fs::write(&subtitles, "1\n00:00:00,100 --> 00:00:00,900\nHallo\n").unwrap();
     write_frame(&shot, 1001, 10);
     write_frame(&shot, 1002, 20);
 
@@ -55,23 +61,42 @@ fn a_card_and_a_shot_are_imported_after_a_rollback() {
     eventually("the node is ready", || cluster.fetch(0, "/readyz"));
     run(&url, 0, "upload", Some(&card));
     run(&url, 0, "upload --sequences", Some(&shot));
+    run(
+        &url,
+        0,
+        "transcripts import --language de a.mov",
+        Some(&subtitles),
+    );
     eventually("the labels and the revision are written", || {
         let blobs = data.join("blobs");
-        (count_labels(&blobs) == 2 && blobs.join("revision.json").exists()).then_some(())
+        (count_labels(&blobs) == 4 && blobs.join("revision.json").exists()).then_some(())
     });
 
     cluster.machines[0].kill();
     copy_catalogue(&saved, &data);
     cluster.start(0, None);
     let found = || run(&url, 0, "found --data-dir", Some(&data)).len();
-    eventually("both originals are set aside", || {
-        (found() == 2).then_some(())
+    eventually("the originals are set aside", || {
+        (found() == 4).then_some(())
     });
+
+    let out = cluster.path("out");
+    let output = reelmesh(&[
+        "extract",
+        data.to_str().unwrap(),
+        "-o",
+        out.to_str().unwrap(),
+    ]);
+    let warning = String::from_utf8_lossy(&output.stderr);
+    assert!(warning.contains("Not extracted: 4 files"), "{warning}");
 
     run(&url, 2, "found purge --data-dir", Some(&data));
     run(&url, 0, "found import --data-dir", Some(&data));
     assert_eq!(found(), 0);
     assert_eq!(run(&url, 0, "cards ls", None)[0]["name"], "A001");
+    let transcripts = run(&url, 0, "transcripts ls a.mov", None);
+    assert_eq!(transcripts[0]["filename"], "final.srt");
+    assert_eq!(transcripts[0]["language"], "de");
     eventually("the shot has its frames", || {
         let videos = run(&url, 0, "ls", None);
         videos

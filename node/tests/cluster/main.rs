@@ -7,6 +7,7 @@ mod found;
 mod pool;
 mod recovery;
 mod sequences;
+mod take_over;
 
 use std::fmt::Write as _;
 use std::fs;

@@ -11,7 +11,8 @@ use protocol::name::{folded, portable};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::set::{FrameSet, RANGES_MAX};
 use protocol::time::Timestamp;
-use protocol::upload::card::{CardLocation, PATH_BYTES_MAX, check_path};
+use protocol::upload::card::{CardLocation, PATH_BYTES_MAX, Rules, check_path};
+use protocol::upload::document::is_card_document;
 
 use super::folder::storable;
 use super::index::name_hash;
@@ -179,7 +180,7 @@ impl Catalog {
                 {
                     continue;
                 }
-                if self.has_missed_move(request, folder, file) {
+                if self.has_missed_move(request, Some(folder), file) {
                     self.repeat_move(context, file.video, project);
                     if self.recorded_copy(folder, file).is_some() {
                         continue;
@@ -288,7 +289,8 @@ impl Catalog {
         let name = file.name();
         let reconciles = self.level().reconciles_archives();
         if let Some(id) = folder.filter(|_| reconciles) {
-            if self.recorded_copy(id, file).is_some() && self.has_missed_move(request, id, file) {
+            if self.recorded_copy(id, file).is_some() && self.has_missed_move(request, folder, file)
+            {
                 return Ok(());
             }
             self.check_name_to_import(id, file)?;
@@ -487,12 +489,15 @@ impl Catalog {
         self.put_video(context, video);
         self.import_card_path(context, request, Some(id), card_path);
         self.record_arrival(id, file.blake3);
-        self.detect_document(context, id);
 
         let current = slot.and_then(|slot| self.file_at(&slot));
         let is_replaced = file.is_replaced || current.is_some_and(|current| current != id);
+        let goes_to_trash = is_replaced && self.is_only_for_its_card(file);
+        if !goes_to_trash {
+            self.detect_document(context, id);
+        }
+
         if let Ok(mut video) = self.video_or_refuse(id) {
-            let goes_to_trash = is_replaced && !file.is_media && video.is_media();
             video.is_stored_only |= goes_to_trash;
             video.archival = Some(Box::new(archival));
             self.store_original(context, video, file.blake3, Vec::new());
@@ -507,6 +512,17 @@ impl Catalog {
         for folder in file.source_folders.iter().rev().cloned() {
             drop(self.change_sequence(context, SequenceCommand::AddFolder { video: id, folder }));
         }
+    }
+
+    /// Whether `file` is of no use without its card, unlike a part of a spanned recording, a document
+    /// or a subtitle file. Its name alone would make a camera's XML file a document.
+    fn is_only_for_its_card(&self, file: &FileInfo) -> bool {
+        let path = file.card_path.as_ref().unwrap_or(&file.path);
+
+        !(file.is_media
+            || Rules::at(self.level()).is_video(path)
+            || is_card_document(path)
+            || self.stores_only(&file.filename))
     }
 
     /// Adds a file or an empty file to the folder's card, unless a newer upload has its path.

@@ -116,10 +116,10 @@ impl Catalog {
     }
 
     /// Whether `file` has moved to a restricted project, and this catalogue has missed that.
-    pub(super) fn has_missed_move(
+    pub fn has_missed_move(
         &self,
         request: &ImportFiles,
-        folder: FolderId,
+        folder: Option<FolderId>,
         file: &FileInfo,
     ) -> bool {
         let indexed = &request.folder;
@@ -131,13 +131,15 @@ impl Catalog {
                     .is_none_or(|project| !project.is_sealed)
         };
         // The indexes lack the moves of older releases, and those that are still queued.
-        let can_be_behind = self.recorded_copy(folder, file).is_some()
-            && (self
-                .archive_folder(folder)
-                .is_some_and(|folder| folder.project == indexed.project)
-                || self
-                    .outdated_folder(folder)
-                    .is_some_and(|folder| folder.has_moves));
+        let can_be_behind = folder.is_some_and(|folder| {
+            self.recorded_copy(folder, file).is_some()
+                && (self
+                    .archive_folder(folder)
+                    .is_some_and(|folder| folder.project == indexed.project)
+                    || self
+                        .outdated_folder(folder)
+                        .is_some_and(|folder| folder.has_moves))
+        });
 
         self.level().reconciles_archives()
             && self.has_users()

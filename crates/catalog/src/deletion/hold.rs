@@ -35,13 +35,17 @@ pub enum Doubt {
     #[error("the time went from {} to {} while the cluster was down", .0.from, .0.to)]
     LongGap(Gap) = 3,
     #[error(
-        "a copy of this cluster announced the deletion of files in the archive {0} that are still in use. It was cancelled"
+        "files in the archive {0} that are still in use were deleted by a clone of this cluster, or before its data folder was rolled back. Their deletion was cancelled"
     )]
     ForeignDeletion(String) = 4,
     #[error(
         "a copy of this cluster cancelled a deletion in the archive {0}, because it needs the file"
     )]
     DeletionCancelled(String) = 5,
+    #[error(
+        "files in the archive {0} were deleted before this cluster took it over, but the recovered catalogue still has them. Their deletion was cancelled; delete them again if you don't need them"
+    )]
+    DeletionBeforeTakeover(String) = 6,
 }
 
 /// An administrator's decision about the held deletions.

@@ -20,6 +20,7 @@ use protocol::http::problem::Problem;
 use protocol::http::storage::import::{ArchiveImport, ImportArchive};
 use protocol::id::BlobHash;
 use protocol::name::is_same;
+use protocol::time::Timestamp;
 use tokio::time::Instant;
 
 use super::take_over::check_owner;
@@ -32,10 +33,11 @@ use crate::state::Api;
 /// works for longer if the listing is slow.
 const WORK_FOR: Duration = Duration::from_secs(5);
 const WORK_PER_LISTING: u32 = 4;
-/// Number of reasons in a response.
+/// Number of reasons in a response, and of changes.
 const ERRORS_LISTED: usize = 20;
 /// Number of missing files among them, and of deleted ones.
 const MISSING_LISTED: u64 = 5;
+const COLD_WITHOUT_INDEX: &str = "it has no index, and is in cold storage; restore it with the provider's tools, and import again";
 /// The catalogue requires an XXH64, but doesn't store it.
 pub(super) const UNKNOWN_XXH64: &str = "0000000000000000";
 
@@ -48,6 +50,16 @@ pub(super) struct Import<'a> {
     pub(super) announcements: Announcements,
     until: Instant,
     result: ArchiveImport,
+}
+
+/// The effect of importing a file.
+#[derive(Clone, Copy)]
+enum Change {
+    Add,
+    /// The catalogue has the file, but not this copy of it.
+    Relink,
+    /// The catalogue has missed its move to a restricted project.
+    Move,
 }
 
 /// Import the originals in an archive
@@ -122,6 +134,9 @@ pub(crate) async fn import_archive(
             Box::pin(import.indexed_files(&step, &indexes)).await?;
         } else {
             Box::pin(import.unindexed_files(&step, path, &indexes)).await?;
+            if let Some(index) = indexes.newest() {
+                Box::pin(import.card_attributes(&index.folder)).await;
+            }
         }
     }
     Ok(Json(import.result))
@@ -179,21 +194,23 @@ impl Import<'_> {
         Ok(())
     }
 
-    async fn index(&mut self, mut index: Index, indexes: &Indexes) -> Result<(), Error> {
-        let none = ImportFiles {
+    pub(super) fn empty_part(&self, folder: FolderInfo, recorded_at: Timestamp) -> ImportFiles {
+        ImportFiles {
             archive: self.request.archive.clone(),
-            folder: index.folder,
-            recorded_at: index.recorded_at,
+            folder,
+            recorded_at,
             files: Vec::new(),
             empty: Vec::new(),
-        };
+        }
+    }
+
+    async fn index(&mut self, mut index: Index, indexes: &Indexes) -> Result<(), Error> {
+        let none = self.empty_part(index.folder, index.recorded_at);
         index.files.sort_by_key(|file| Reverse(file.uploaded_at));
         for files in index.files.chunks(IMPORTED_AT_ONCE) {
             let mut part = none.clone();
             part.files = files.to_vec();
-            if !self.request.dry_run {
-                Box::pin(self.correct_names(&part, indexes)).await?;
-            }
+            Box::pin(self.correct_names(&part, indexes)).await?;
             self.files(part).await?;
         }
         let empty: Vec<String> = index
@@ -216,20 +233,22 @@ impl Import<'_> {
     }
 
     /// Follows the renames that a newer catalogue has made.
-    async fn correct_names(&self, part: &ImportFiles, indexes: &Indexes) -> Result<(), Error> {
-        let catalog = &self.api.catalog;
+    async fn correct_names(&mut self, part: &ImportFiles, indexes: &Indexes) -> Result<(), Error> {
+        let api = self.api;
+        let catalog = &api.catalog;
+        let dry_run = self.request.dry_run;
         let folder = self.folder_id(part).ok().flatten();
         let Some(folder) = folder.filter(|_| catalog.level().reconciles_archives()) else {
             return Ok(());
         };
 
-        for file in &part.files {
+        for (file, check) in part.files.iter().zip(self.check(part)) {
             let name = file.name();
             let key = format!("{}/{name}", part.folder_path());
 
             let eviction = catalog
                 .read(|all| all.eviction_for(folder, file, &|name| indexes.get(name).is_some()));
-            if let Some((rename, is_written)) = eviction {
+            if let Some((rename, is_written)) = eviction.filter(|_| !dry_run) {
                 // The index can be the one that is wrong, so only a hash takes a name from a written copy.
                 if !is_written || self.has_contents(&key, file).await {
                     self.rename(rename).await?;
@@ -242,7 +261,15 @@ impl Import<'_> {
                     .size(&key)
                     .await
                     .map_err(|error| unreadable(&error))?;
-                if size_bytes == Some(file.size_bytes) {
+                if size_bytes != Some(file.size_bytes) {
+                    continue;
+                }
+
+                if check != Err(Skip::Hidden) {
+                    self.result.relinked.add_file(file.size_bytes);
+                    self.list_change(&key, &format!("renamed from {}", rename.from));
+                }
+                if !dry_run {
                     self.rename(rename).await?;
                 }
             }
@@ -269,10 +296,10 @@ impl Import<'_> {
         size_bytes: u64,
     ) -> Option<(BlobHash, String)> {
         match manifest::checksums(self.store, key, size_bytes).await {
-Ok(Some(checksums)) => return Some(checksums),
-Ok(None) => self.fail(key, &"it has no index, and is in cold storage; restore it with the provider's tools, and import again"),
-Err(error) => self.fail(key, &error),
-}
+            Ok(Some(checksums)) => return Some(checksums),
+            Ok(None) => self.fail(key, &COLD_WITHOUT_INDEX),
+            Err(error) => self.fail(key, &error),
+        }
         None
     }
 
@@ -320,16 +347,19 @@ Err(error) => self.fail(key, &error),
                 Some(_) => self.fail(&key, &"its size differs from that in the index"),
             }
         }
+
+        let changes = self.changes(&part);
         let is_applied = !self.request.dry_run && !part.files.is_empty();
         if is_applied {
             self.propose(part.clone()).await?;
         }
-        for (file, check) in part.files.iter().zip(self.check(&part)) {
+        for ((file, change), check) in part.files.iter().zip(changes).zip(self.check(&part)) {
+            let key = format!("{folder}/{}", file.name());
             if !is_applied || check == Err(Skip::Known) {
-                self.count(file, &part.folder.project_name);
+                self.count(&key, file, change, &part.folder.project_name);
             } else {
                 let reason = check.err().unwrap_or(Skip::Invalid);
-                self.fail(&format!("{folder}/{}", file.name()), &reason);
+                self.fail(&key, &reason);
             }
         }
         Ok(())
@@ -367,13 +397,50 @@ Err(error) => self.fail(key, &error),
         Ok(())
     }
 
-    fn count(&mut self, file: &FileInfo, project: &str) {
+    /// The change for each file of `part`, which has yet to be imported.
+    fn changes(&self, part: &ImportFiles) -> Vec<Change> {
+        let folder = self.folder_id(part).ok().flatten();
+
+        self.api.catalog.read(|all| {
+            let changes = part
+                .files
+                .iter()
+                .map(|file| match all.original(file.video) {
+                    None => Change::Add,
+                    Some(_) if all.has_missed_move(part, folder, file) => Change::Move,
+                    Some(_) => Change::Relink,
+                });
+            changes.collect()
+        })
+    }
+
+    fn count(&mut self, key: &str, file: &FileInfo, change: Change, project: &str) {
         let result = &mut self.result;
-        result.files += 1;
-        result.size_bytes += file.size_bytes;
-        result.restore_bytes += file.pack.map_or(0, |_| file.size_bytes);
         if !result.projects.iter().any(|name| name == project) {
             result.projects.push(project.to_owned());
+        }
+
+        match change {
+            Change::Add => {
+                result.files += 1;
+                result.size_bytes += file.size_bytes;
+                result.restore_bytes += file.pack.map_or(0, |_| file.size_bytes);
+            }
+            Change::Relink => {
+                result.known += 1;
+                result.relinked.add_file(file.size_bytes);
+            }
+            Change::Move => {
+                result.known += 1;
+                result.moved.add_file(file.size_bytes);
+                self.list_change(key, &format!("moved to the restricted project {project}"));
+            }
+        }
+    }
+
+    fn list_change(&mut self, key: &str, change: &str) {
+        if self.result.changes.len() < ERRORS_LISTED {
+            self.result.changes.push(format!("{key:.2000}: {change}"));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Imports the files in an archive's folder that no index lists, because theirs is lost or damaged.
 
 use catalog::Catalog;
-use catalog::archive::import::{ImportFiles, Skip};
+use catalog::archive::import::Skip;
 use catalog::archive::{DeletionStage, FolderId, Owner};
 use futures::TryStreamExt as _;
 use node_base::listing::stable_files::is_unfinished;
@@ -59,12 +59,17 @@ impl Import<'_> {
             return Ok(());
         }
 
+        let claimed_ms = marker::folder_claimed_ms(self.store, path)
+            .await
+            .map_err(|error| unreadable(&error))?;
         for found in files {
             if self.begins(format!("{step}.{}", BlobHash::of(found.key.as_bytes()))) {
-                let file = describe_file(&folder, &found.key[path.len() + 1..], &found);
+                let file = describe_file(&folder, &found.key[path.len() + 1..], &found, claimed_ms);
                 Box::pin(self.unindexed_file(&folder, &found.key, file, indexes)).await?;
             }
         }
+
+        Box::pin(self.card_attributes(&folder)).await;
         Ok(())
     }
 
@@ -87,9 +92,7 @@ impl Import<'_> {
                 found.size_bytes > 0
                     && indexes.current(name).is_none()
                     && (has_own_history || !manifest::is_in_history(name))
-                    && !name
-                        .split('/')
-                        .any(|part| is_unfinished(part) || SYSTEM_FILES.contains(&part))
+                    && !is_system_path(name)
             })
         });
         files.sort_by_cached_key(|found| BlobHash::of(found.key.as_bytes()));
@@ -104,13 +107,7 @@ impl Import<'_> {
         indexes: &Indexes,
     ) -> Result<(), Error> {
         let name = file.name();
-        let mut part = ImportFiles {
-            archive: self.request.archive.clone(),
-            folder: folder.clone(),
-            recorded_at: file.uploaded_at,
-            files: Vec::new(),
-            empty: Vec::new(),
-        };
+        let mut part = self.empty_part(folder.clone(), file.uploaded_at);
         let id = match self.folder_id(&part) {
             Err(Skip::Hidden) => return Ok(()),
             id => id.ok().flatten(),
@@ -143,6 +140,12 @@ impl Import<'_> {
         part.files.push(file);
         self.files(part).await
     }
+}
+
+/// Whether other software has added `path` to a folder.
+pub(super) fn is_system_path(path: &str) -> bool {
+    path.split('/')
+        .any(|part| is_unfinished(part) || SYSTEM_FILES.contains(&part))
 }
 
 /// Whether the catalogue has a copy or a pending deletion with this name.
@@ -230,7 +233,15 @@ fn describe_folder(
 }
 
 /// Its entry, without its hashes.
-fn describe_file(folder: &FolderInfo, name: &str, found: &Found) -> FileInfo {
+fn describe_file(
+    folder: &FolderInfo,
+    name: &str,
+    found: &Found,
+    claimed_ms: Option<i64>,
+) -> FileInfo {
+    // A card's file has the camera's time, which can be years before its upload. The current time
+    // would let it replace a newer upload on its card.
+    let archived_ms = found.modified_ms.max(claimed_ms.unwrap_or_default());
     let pack = name
         .rsplit('.')
         .nth(1)
@@ -243,7 +254,7 @@ fn describe_file(folder: &FolderInfo, name: &str, found: &Found) -> FileInfo {
         xxh64: UNKNOWN_XXH64.to_owned(),
         video: VideoId::from_uuid(Uuid::now_v7()),
         filename: name.rsplit('/').next().unwrap_or(name).to_owned(),
-        uploaded_at: Timestamp::from_millis(found.modified_ms).min(now()),
+        uploaded_at: Timestamp::from_millis(archived_ms).min(now()),
         is_media: true,
         card_path: matches!(folder.owner, OwnerInfo::Card(_)).then(|| name.to_owned()),
         pack: pack.filter(|_| matches!(folder.owner, OwnerInfo::Sequence(_))),

@@ -6,7 +6,7 @@ use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, prompt, table};
 
-/// Number of errors that are kept.
+/// Number of errors that are kept, and of changes.
 const ERRORS_LISTED: usize = 100;
 const NOT_IMPORTED: &str = "Warning: an archive has no members or roles, and its restrictions and locks can be outdated. Check them in each imported project.";
 
@@ -39,7 +39,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
     let mut total = all_parts(shared, &client, request.clone()).await?;
     if !args.dry_run {
-        if total.is_cold && total.files > 0 && !args.yes {
+        if total.is_cold && !total.projects.is_empty() && !args.yes {
             confirm(&total)?;
         }
         request.dry_run = false;
@@ -58,7 +58,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     outcome(&total)
 }
 
-pub(super) fn fields(total: &ArchiveImport, dry_run: bool) -> [(&'static str, String); 6] {
+pub(super) fn fields(total: &ArchiveImport, dry_run: bool) -> [(&'static str, String); 8] {
     let unless_zero = |number: u64, text: String| if number == 0 { String::new() } else { text };
     let files = |number: u64| unless_zero(number, table::count(number, "file"));
     let restored = format!("{} of image sequences", table::bytes(total.restore_bytes));
@@ -71,16 +71,18 @@ pub(super) fn fields(total: &ArchiveImport, dry_run: bool) -> [(&'static str, St
         ("To restore", unless_zero(total.restore_bytes, restored)),
         ("Projects", table::printable(&total.projects.join(", "))),
         ("Known", files(total.known)),
+        ("Relinked", files(total.relinked.files)),
+        ("Moved", files(total.moved.files)),
         ("Missing", files(total.missing)),
         ("Deleted", files(total.deleted)),
     ]
 }
 
 pub(super) fn print_notices(total: &ArchiveImport) {
-    for error in &total.errors {
-        print_notice(&table::printable(error));
+    for line in total.changes.iter().chain(&total.errors) {
+        print_notice(&table::printable(line));
     }
-    if total.files > 0 {
+    if !total.projects.is_empty() {
         print_notice(NOT_IMPORTED);
     }
 }
@@ -124,6 +126,12 @@ pub(super) async fn all_parts(
         total.size_bytes += part.size_bytes;
         total.restore_bytes += part.restore_bytes;
         total.known += part.known;
+        total.relinked.files += part.relinked.files;
+        total.relinked.bytes += part.relinked.bytes;
+        total.moved.files += part.moved.files;
+        total.moved.bytes += part.moved.bytes;
+        total.changes.extend(part.changes);
+        total.changes.truncate(ERRORS_LISTED);
         total.missing += part.missing;
         total.deleted += part.deleted;
         total.failed += part.failed;

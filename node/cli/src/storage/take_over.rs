@@ -115,7 +115,10 @@ fn print(shared: &Shared, report: &Report) {
     ];
     fields.extend(import::fields(&report.import, dry_run));
     if dry_run {
-        let bytes = report.verification.archive_bytes + report.import.size_bytes;
+        let bytes = report.verification.archive_bytes
+            + report.import.size_bytes
+            + report.import.relinked.bytes
+            + report.import.moved.bytes;
         fields.push(("To verify", format!("up to {}", table::bytes(bytes))));
     }
 

@@ -1,6 +1,6 @@
 //! Uploads originals that a node has set aside, into their projects, cards and sequences.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -11,8 +11,10 @@ use protocol::http::access::users::Project;
 use protocol::http::library::sequence::OpenedSequence;
 use protocol::http::storage::originals::OriginalSelection;
 use protocol::http::storage::verify::{Verification, VerifyOriginals};
+use protocol::http::transcript::{SubtitleAttachment, Transcript};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::CardLocation;
+use reqwest::Method;
 use serde_json::json;
 
 use super::known_nodes::KnownNodes;
@@ -20,9 +22,9 @@ use super::{reported, send};
 use crate::access::login;
 use crate::access::projects::find_project;
 use crate::client::Client;
-use crate::progress::{Bars, Progress};
+use crate::progress::{Bars, Progress, print_notice};
 use crate::storage::verify::{start, wait};
-use crate::{Error, Kind, Shared};
+use crate::{Error, Kind, Shared, table};
 
 /// One use of an original.
 #[derive(Debug)]
@@ -36,14 +38,20 @@ pub struct Upload {
     pub card: Option<CardLocation>,
     /// For a pack of frames, the pattern and the folder of its sequence.
     pub sequence: Option<(String, String)>,
+    /// The former ID of its video or sequence, if that is known.
+    pub former_id: Option<VideoId>,
+    /// For a subtitle file, the former IDs of its videos, each with its language.
+    pub attached_to: BTreeMap<VideoId, Option<String>>,
 }
 
 /// Uploads files in order. Succeeds only if the cluster has then read an intact copy of each.
-/// `fallback` is the project for those that can't return to their own.
+/// `fallback` is the project for those that can't return to their own. `new_ids` collects the new
+/// ID for each former one.
 pub async fn import(
     shared: &Shared,
     uploads: &[Upload],
     fallback: Option<&str>,
+    new_ids: &mut BTreeMap<VideoId, VideoId>,
 ) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let nodes = KnownNodes::find(shared, None).await?;
@@ -52,7 +60,10 @@ pub async fn import(
         let mut videos = BTreeSet::new();
         for upload in uploads {
             let project = project_of(&client, upload, fallback).await?;
-            videos.insert(Box::pin(store(shared, &client, &nodes, upload, project)).await?);
+            let video = Box::pin(store(shared, &client, &nodes, upload, project)).await?;
+            videos.insert(video);
+            new_ids.extend(upload.former_id.map(|former| (former, video)));
+            Box::pin(attach(&client, upload, video, new_ids)).await;
         }
 
         for video in videos {
@@ -142,6 +153,30 @@ async fn store(
         return Err(Error::new(Kind::Failed, "the stored file has another hash"));
     }
     Ok(sequence.unwrap_or(finished.video))
+}
+
+/// Attaches a subtitle file again. A failure is only a warning, because the file itself is stored.
+async fn attach(
+    client: &Client,
+    upload: &Upload,
+    file: VideoId,
+    new_ids: &BTreeMap<VideoId, VideoId>,
+) {
+    for (former, language) in &upload.attached_to {
+        let video = new_ids.get(former).unwrap_or(former);
+        let path = format!("/videos/{video}/transcripts/{file}");
+        let body = SubtitleAttachment {
+            language: language.clone(),
+        };
+
+        let attached: Result<Transcript, Error> = client.send_json(Method::PUT, &path, &body).await;
+        if let Err(error) = attached {
+            print_notice(&table::printable(&format!(
+                "Warning: attach {} with `reelmesh transcripts attach VIDEO {file}`. It could not be attached to its former video: {error}",
+                upload.filename
+            )));
+        }
+    }
 }
 
 async fn verify(client: &Client, video: VideoId) -> Result<(), Error> {

@@ -166,6 +166,17 @@ pub async fn folder_owner(store: &Origin, path: &str) -> Result<Option<Owner>, o
     )
 }
 
+/// When the folder at `path` was first used, in milliseconds since 1970 by the store's clock.
+///
+/// # Errors
+/// The store fails.
+pub async fn folder_claimed_ms(store: &Origin, path: &str) -> Result<Option<i64>, origin::Error> {
+    let listing = store.walk(&format!("{OWN_FOLDER}/folders/{path}"))?;
+    let files: Vec<origin::Found> = listing.try_collect().await?;
+
+    Ok(files.iter().map(|file| file.modified_ms).min())
+}
+
 fn owner_text(owner: &Owner) -> String {
     match owner {
         Owner::Card(id) => format!("card {id}"),

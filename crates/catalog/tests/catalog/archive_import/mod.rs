@@ -250,6 +250,35 @@ fn the_newest_upload_gets_a_cards_path_in_any_order() {
 }
 
 #[test]
+fn only_a_replaced_sidecar_file_goes_to_the_trash() {
+    for (path, is_trashed) in [
+        ("INDEX.XML", true),
+        ("PRIVATE/STATUS.TXT", true),
+        ("report.pdf", false),
+        ("a.srt", false),
+        ("part-2.mov", false),
+    ] {
+        let mut world = cluster();
+        let current = FileInfo {
+            filename: path.rsplit('/').next().unwrap().to_owned(),
+            ..file(1, path)
+        };
+        let replaced = FileInfo {
+            filename: current.filename.clone(),
+            number: 2,
+            is_replaced: true,
+            ..file(2, path)
+        };
+        import_file(&mut world, current);
+        import_file(&mut world, replaced);
+
+        let all = &world.catalog;
+        assert_eq!(all.trashed(video_id(2)).is_some(), is_trashed, "{path}");
+        assert_eq!(all.video(video_id(2)).is_none(), is_trashed, "{path}");
+    }
+}
+
+#[test]
 fn a_pack_with_a_reused_number_stays_the_newest() {
     let mut world = cluster();
     let mut request = card();
@@ -317,8 +346,17 @@ fn a_restored_catalogue_repeats_a_move_to_a_restricted_project() {
     before.folder.project = ProjectId::LIBRARY;
     before.folder.is_sealed = false;
     import(&mut world, &before);
+    let after = card();
+    let folder = world.catalog.folder_to_import(None, &after).unwrap();
+    let would_move = |world: &World| {
+        world
+            .catalog
+            .has_missed_move(&after, folder, &after.files[0])
+    };
 
-    import(&mut world, &card());
+    assert!(would_move(&world));
+    import(&mut world, &after);
+    assert!(!would_move(&world));
 
     let video = world.catalog.video(video_id(1)).unwrap();
     assert_eq!(

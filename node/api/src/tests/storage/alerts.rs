@@ -149,3 +149,26 @@ async fn only_administrators_get_alerts() {
         .await;
     assert_eq!(create.status, 403);
 }
+
+#[tokio::test]
+async fn an_original_that_was_set_aside_raises_an_alert() {
+    let node = Node::new().await;
+    let found = node.data.path().join("found");
+    std::fs::create_dir(&found).unwrap();
+    std::fs::write(found.join("a.mov"), "a").unwrap();
+
+    let stop = tokio_util::sync::CancellationToken::new();
+    let (own, _) = watch::channel(Vec::new());
+    tokio::spawn(crate::cluster::alerts::run(node.api.clone(), own, stop));
+
+    for _ in 0..1000 {
+        let page: Page<Alert> = node.get("/api/v1/alerts").await.json();
+        let mut listed = page.items.iter();
+        if let Some(alert) = listed.find(|alert| alert.name == "ReelmeshOriginalsFound") {
+            assert!(alert.summary.ends_with("set aside: 1."), "{alert:?}");
+            return;
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+    }
+    panic!("the alert was never raised");
+}

@@ -9,6 +9,7 @@ pub mod service;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::sequence::pack::PackState;
+use catalog::transcript::Basis;
 use protocol::id::{BlobHash, CardId, ClusterId, ProjectId, VideoId};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +44,9 @@ pub struct Entry {
     /// Whether the project is restricted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_restricted: bool,
+    /// For a subtitle file, the videos that a user has attached it to, each with its language.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub attached_to: BTreeMap<VideoId, Option<String>>,
 }
 
 /// The image sequence that a pack or a frame list belongs to.
@@ -161,6 +166,11 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             is_restricted: catalog
                 .project(video.project)
                 .is_some_and(|project| project.is_sealed),
+            attached_to: catalog
+                .attachments_of_file(video.id)
+                .filter(|attachment| attachment.basis == Basis::Request && !attachment.is_removed)
+                .map(|attachment| (attachment.video, attachment.language.clone()))
+                .collect(),
         };
         if video.slots.is_empty() {
             entries.push(entry(None));

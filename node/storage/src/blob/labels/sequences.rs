@@ -208,6 +208,7 @@ mod tests {
             }),
             is_in_trash: false,
             is_restricted: false,
+            attached_to: [].into(),
         };
         let label = Label { files: vec![entry] };
         store.write_label(&hash, &label).unwrap();

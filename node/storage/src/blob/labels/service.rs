@@ -150,7 +150,15 @@ impl Labeller {
             let is_used = |hash: &BlobHash| catalog.originals_of_blob(hash).next().is_some();
             let adopted = self.adopted.extract_if(.., is_used).take(BATCH);
             let videos = std::iter::from_fn(|| self.videos.pop_first()).take(BATCH);
-            let changed = videos.filter_map(|id| catalog.original(id)?.blob);
+            // Attaching a subtitle file changes only its video.
+            let changed = videos
+                .flat_map(|id| {
+                    catalog
+                        .attachments(id)
+                        .map(|attachment| attachment.file)
+                        .chain([id])
+                })
+                .filter_map(|id| catalog.original(id)?.blob);
             adopted.chain(changed).collect()
         });
         let mut has_more = batch.len() >= BATCH || !self.videos.is_empty();

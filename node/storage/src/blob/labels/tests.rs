@@ -102,6 +102,7 @@ fn labelled(
         sequence: None,
         is_in_trash: false,
         is_restricted: false,
+        attached_to: [].into(),
     };
     let label = Label { files: vec![entry] };
     store.write_label(&hash, &label).unwrap();

@@ -11,7 +11,7 @@ use protocol::time::Timestamp;
 use tracing::debug;
 
 use super::staging::run;
-use crate::origin::{Origin, folder};
+use crate::origin::{Error, Origin, folder};
 
 impl Origin {
     pub(crate) async fn set_modified(&self, key: &str, at: Timestamp) {
@@ -39,6 +39,20 @@ impl Origin {
     pub(crate) async fn create_empty_folder(&self, key: &str) {
         self.change_path(key, |path| durable::create_dir_all(path, 0o777))
             .await;
+    }
+
+    /// The empty folders below `key`, relative to it; `None` in a bucket, which keeps no attributes.
+    ///
+    /// # Errors
+    /// The folder can't be read.
+    pub async fn empty_folders(&self, key: &str) -> Result<Option<Vec<String>>, Error> {
+        let (Some(mount), Some(path)) = (&self.inner.folder, self.path_on_mount(key)) else {
+            return Ok(None);
+        };
+
+        run(mount, key, move || list_empty_folders(&path))
+            .await
+            .map(Some)
     }
 
     /// Removes the folder at `key` if it contains only folders.
@@ -70,6 +84,26 @@ impl Origin {
         let mount = self.inner.folder.as_ref()?;
         Some(mount.path().join(self.path(key).ok()?.as_ref()))
     }
+}
+
+/// Blocks.
+fn list_empty_folders(root: &Path) -> io::Result<Vec<String>> {
+    let mut empty = Vec::new();
+    let mut folders = vec![PathBuf::new()];
+
+    while let Some(folder) = folders.pop() {
+        let entries = fs::read_dir(root.join(&folder))?.collect::<io::Result<Vec<_>>>()?;
+        if entries.is_empty() && folder.file_name().is_some() {
+            empty.extend(folder.to_str().map(str::to_owned));
+        }
+
+        for entry in entries {
+            if entry.file_type()?.is_dir() {
+                folders.push(folder.join(entry.file_name()));
+            }
+        }
+    }
+    Ok(empty)
 }
 
 /// Fails at the first file or symbolic link. Blocks.

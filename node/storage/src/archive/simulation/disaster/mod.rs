@@ -331,7 +331,9 @@ fn event_of(command: &Command) -> Option<&'static str> {
         Command::Deletion(DeletionCommand::Release) => "end of notice",
         Command::Archive(ArchiveCommand::Deleted(..)) => "deletion",
         Command::Deletion(DeletionCommand::Hold(Doubt::StorageAhead { .. })) => "rollback",
-        Command::Deletion(DeletionCommand::Hold(Doubt::ForeignDeletion(_))) => "foreign deletion",
+        Command::Deletion(DeletionCommand::Hold(
+            Doubt::ForeignDeletion(_) | Doubt::DeletionBeforeTakeover(_),
+        )) => "foreign deletion",
         _ => return None,
     })
 }
