@@ -308,6 +308,15 @@ groups:
         annotations:
           summary: "Originals whose copy in the archive {{ $labels.subject }} is damaged or missing: {{ $value }}."
           description: "Check the storage. Run reelmesh originals verify --archive NAME --dry-run to list them. Then restore them from a cold archive, upload them again, or put the files back and verify them."
+      - alert: ReelmeshArchiveRewritten
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveRewritten"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Originals in the archive {{ $labels.subject }} whose ETag has changed since they were verified: {{ $value }}."
+          description: "They were overwritten or re-encrypted, and don't count as copies. Run reelmesh originals verify --archive NAME, which downloads the archive's files."
       - alert: ReelmeshArchiveChecksOverdue
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveChecksOverdue"}) > 0

@@ -252,7 +252,7 @@ impl Tally {
                 self.at_risk
             )
         } else if self.expected.is_none() {
-            "The uploader didn't report how many files the card has. Upload it again with a current client to check it.".to_owned()
+            "Files may be missing, because the card was recovered or its uploader didn't report a file count. If you still have the card, upload it again to check it.".to_owned()
         } else if self.copies.is_none() {
             return (true, "It has only empty files.".to_owned());
         } else {
@@ -322,7 +322,7 @@ mod tests {
             let (is_safe, detail) = assess(change);
             assert!(!is_safe && detail.starts_with(start), "{detail}");
         };
-        check(|it| it.expected = None, "The uploader didn't report");
+        check(|it| it.expected = None, "Files may be missing");
         check(
             |it| it.expected = Some(4),
             "Only 3 of its 4 files are stored",

@@ -98,8 +98,12 @@ pub(crate) async fn process(
     if !new.is_empty() {
         for deletion in &new {
             let key = batch.key(&deletion.name);
-            let text =
-                serde_json::json!({ "path": key, "announced_at": cluster.now() }).to_string();
+            let text = serde_json::json!({
+                "path": key,
+                "announced_at": cluster.now(),
+                "cluster": cluster.id().to_string(),
+            })
+            .to_string();
             store
                 .put(&announcement_key(&key, &deletion.blob), text.into())
                 .await?;
@@ -430,7 +434,8 @@ pub(crate) async fn cancel_foreign_deletions(
         return Ok(keys.len());
     }
 
-    let mut held = None;
+    let mut doubts = Vec::new();
+    let mut held: anyhow::Result<()> = Ok(());
     for key in &keys {
         // One of this cluster's own deletions may have ended since the listing.
         if !needs_any(cluster, archive, std::slice::from_ref(key)).await?
@@ -439,15 +444,31 @@ pub(crate) async fn cancel_foreign_deletions(
             continue;
         }
 
-        if held.is_none() {
-            let hold = DeletionCommand::Hold(Doubt::ForeignDeletion(archive.clone()));
-            held = Some(cluster.propose(Command::Deletion(hold)).await);
+        let author = announced_by(&target.store, key).await;
+        let doubt = if author.is_some_and(|id| id != cluster.id().to_string()) {
+            Doubt::DeletionBeforeTakeover(archive.clone())
+        } else {
+            Doubt::ForeignDeletion(archive.clone())
+        };
+        if !doubts.contains(&doubt) {
+            doubts.push(doubt.clone());
+            let hold = Command::Deletion(DeletionCommand::Hold(doubt));
+            held = cluster.propose(hold).await.and(held);
         }
         target.store.delete(key).await?;
     }
 
-    held.transpose()?;
+    held?;
     Ok(keys.len())
+}
+
+/// The ID of the cluster that wrote an announcement. A restore changes that ID, and cloning doesn't.
+/// `None` if it can't be read, which must not prevent its cancellation.
+async fn announced_by(store: &Origin, key: &str) -> Option<String> {
+    let bytes = marker::get(store, key).await.ok()??;
+    let announcement: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
+
+    announcement["cluster"].as_str().map(str::to_owned)
 }
 
 /// Asks the leader, because a stale replica would take this cluster's deletions for foreign ones.

@@ -163,6 +163,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         is_written: true,
         is_done: false,
         stage: DeletionStage::Immediate,
+        project: None,
     });
     let parked = Job {
         id: job_id(),

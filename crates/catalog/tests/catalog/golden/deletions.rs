@@ -80,6 +80,10 @@ pub(super) fn check_records(golden: &mut Golden) {
         ("storage_ahead", hold(ahead)),
         ("clock_jump", hold(Doubt::ClockJump(at_ms(6)))),
         ("long_gap", hold(Doubt::LongGap(gap))),
+        (
+            "before_takeover",
+            hold(Doubt::DeletionBeforeTakeover("nas".to_owned())),
+        ),
         ("foreign", hold(Doubt::ForeignDeletion("nas".to_owned()))),
         (
             "cancelled",

@@ -167,10 +167,12 @@ impl Cluster<'_> {
         for archive in self.catalog.archives().filter(|archive| archive.is_used) {
             let name = &archive.name;
             let damaged = self.catalog.damaged_in_archive(name);
+            let rewritten = self.catalog.rewritten_in_archive(name);
             let overdue = self.catalog.overdue_checks(archive, self.now);
             let is_configured = self.catalog.is_archive_configured(archive);
 
             found.add("ReelmeshArchiveDamaged", name, damaged as u64);
+            found.add("ReelmeshArchiveRewritten", name, rewritten as u64);
             found.add("ReelmeshArchiveChecksOverdue", name, overdue as u64);
             found.add("ReelmeshArchiveNotConfigured", name, !is_configured);
         }

@@ -384,7 +384,7 @@ async fn archiving_needs_format_level_4() {
 }
 
 #[tokio::test]
-async fn only_administrators_import_an_archive() {
+async fn only_administrators_import_or_take_over_an_archive() {
     let node = Studio::new(false).await.node;
     for (role, archive, status, code) in [
         ("manager", "vault", 403, "forbidden"),
@@ -393,9 +393,10 @@ async fn only_administrators_import_an_archive() {
         ("admin", "vault", 409, "archive_not_readable"),
     ] {
         let body = json!({ "archive": archive, "dry_run": true }).to_string();
-        let path = "/api/v1/originals/import";
-        let answer = node.by(role, "POST", path, &body).await;
-        answer.check_problem(status, code);
+        for path in ["/api/v1/originals/import", "/api/v1/originals/take-over"] {
+            let answer = node.by(role, "POST", path, &body).await;
+            answer.check_problem(status, code);
+        }
     }
 }
 
@@ -451,4 +452,31 @@ async fn a_partly_archived_card_says_how_many_files_have_left_the_nodes() {
         add("2.mov", other).await,
         "Partly archived, with 1 of its 2 files only in the archive vault."
     );
+}
+
+#[tokio::test]
+async fn a_backup_is_pending_until_an_online_archive_has_the_copy() {
+    for is_cold in [false, true] {
+        let studio = Studio::new(is_cold).await;
+        let is_pending = || {
+            studio.node.catalog.read(|all| {
+                let video = all.video(studio.video).unwrap();
+                all.safety(video, &|_| true).unwrap().is_backup_pending
+            })
+        };
+        assert!(!is_pending());
+
+        let policy = r#"{"name":"Backup","archive":"vault","keep_local":true}"#;
+        let path = "/api/v1/storage/policies";
+        let created = studio.node.by("admin", "POST", path, policy).await;
+        assert!(created.status.is_success());
+        assert_eq!(is_pending(), !is_cold);
+
+        let keep = json!({ "keep_local": true });
+        studio.succeed("manager", "archive", keep).await;
+        assert_eq!(is_pending(), !is_cold);
+
+        studio.report(Finding::Intact).await;
+        assert!(!is_pending());
+    }
 }

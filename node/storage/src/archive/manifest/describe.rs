@@ -234,9 +234,8 @@ fn empty_folders(catalog: &Catalog, owner: &Owner) -> Vec<String> {
     };
 
     catalog
-        .manifest(*card)
-        .filter(|record| record.entry.is_folder)
-        .map(|record| exact_path(&record.entry.path))
+        .empty_folders(*card)
+        .map(exact_path)
         .filter(|path| !is_in_history(path))
         .collect()
 }

@@ -157,3 +157,26 @@ async fn announcements_and_deletions_count_only_once_the_tape_has_an_index() {
     }
     assert_eq!(studio.catalog().pending_deletions().count(), 0);
 }
+
+#[tokio::test]
+async fn a_deletion_from_before_a_restore_is_cancelled_without_blaming_a_clone() {
+    let old = Studio::with_file(CLIP).await;
+    let restored = old.fork();
+    old.delete(1);
+    old.work().await.unwrap();
+
+    // A real restore gives the two clusters different IDs.
+    let key = old.keys(ANNOUNCEMENTS).await.remove(0);
+    let bytes = old.store().get(&key, 1000).await.unwrap();
+    let text = String::from_utf8_lossy(&bytes).replace(&old.id().to_string(), "old");
+    old.store().put(&key, text.into()).await.unwrap();
+
+    cancel_foreign_deletions(&restored, &restored.target)
+        .await
+        .unwrap();
+
+    assert!(restored.keys(ANNOUNCEMENTS).await.is_empty());
+    let catalog = restored.catalog();
+    assert_eq!(catalog.holds().len(), 1);
+    assert!(catalog.is_held_for(&Doubt::DeletionBeforeTakeover(NAS.to_owned())));
+}
