@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog::deletion::{DeletionCommand, Doubt, GAP_FROM, postponed};
+use catalog::deletion::{DeletionCommand, Doubt, GAP_FROM};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 use tokio::time::{Instant, sleep};
@@ -39,17 +39,6 @@ impl Handle {
         let time_of_day = self.time_of_day();
         (self.is_clock_confirmed() && time_of_day.since(self.now()) >= GAP_FROM)
             .then_some(time_of_day)
-    }
-
-    /// Converts a date that a user has chosen into the catalogue's time, which stays ahead if the
-    /// cluster was once started with a fast clock.
-    pub fn catalogue_time(&self, date: Timestamp) -> Timestamp {
-        let lead = self.now().since(self.time_of_day());
-        if lead < GAP_FROM {
-            return date;
-        }
-
-        postponed(date, lead)
     }
 
     /// The command that the leader must propose next, so that only confirmed time counts.

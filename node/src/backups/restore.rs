@@ -405,6 +405,7 @@ mod tests {
         let entry = Entry {
             is_in_trash: false,
             is_restricted: false,
+            locked_until: None,
             attached_to: [].into(),
             name: "a.####.exr.00000005.tar".to_owned(),
             id: VideoId::derived(AT, 99, 2),

@@ -256,7 +256,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
 
     if restored.are_deletions_held {
         println!(
-            "Deletions are held. Review them with `reelmesh deletions`, and then run `reelmesh deletions resume`."
+            "Deletions are held. Review them with `reelmesh deletions` and `reelmesh trash ls`, and then run `reelmesh deletions resume`."
         );
     }
     println!(

@@ -38,7 +38,7 @@ enum Action {
         #[arg(long, value_name = "PROJECT")]
         project: Option<String>,
     },
-    /// Delete them permanently.
+    /// Delete them permanently, except for those of locked projects.
     #[command(after_help = examples!("found purge"))]
     Purge {
         /// Don't ask for confirmation.
@@ -59,32 +59,61 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             )
         })?;
 
+    let mut shared = shared.clone();
+    if shared.to.is_none() && args.machine.config.is_some() {
+        let mut address = node.http;
+        if address.ip().is_unspecified() {
+            address.set_ip(Ipv4Addr::LOCALHOST.into());
+        }
+        shared.to = Some(format!("http://{address}"));
+    }
+
     match args.action.unwrap_or(Action::Ls) {
         Action::Ls => {
-            print(shared, &originals);
+            print(&shared, &originals);
             Ok(())
         }
-        Action::Import { project } => {
-            let mut shared = shared.clone();
-            if shared.to.is_none() && args.machine.config.is_some() {
-                let mut address = node.http;
-                if address.ip().is_unspecified() {
-                    address.set_ip(Ipv4Addr::LOCALHOST.into());
-                }
-                shared.to = Some(format!("http://{address}"));
-            }
-
-            import_all(&shared, originals, project.as_deref()).await
-        }
-        Action::Purge { yes } => {
-            print(shared, &originals);
-            if !yes && !originals.is_empty() {
-                require_confirmation("These may be the only copies. Delete them permanently?")?;
-            }
-
-            remove(shared, &originals, "deleted")
-        }
+        Action::Import { project } => import_all(&shared, originals, project.as_deref()).await,
+        Action::Purge { yes } => purge(&shared, originals, yes).await,
     }
+}
+
+async fn purge(shared: &Shared, originals: Vec<Original>, yes: bool) -> Result<(), Error> {
+    if originals.is_empty() {
+        print(shared, &originals);
+        return Ok(());
+    }
+
+    let (projects, now) = Box::pin(node_cli::found::locks(shared))
+        .await
+        .map_err(|error| {
+            Error::new(
+                error.kind(),
+                format!("cannot check the projects' locks: {error}"),
+            )
+            .hint("start the node, and run `reelmesh login` as an administrator")
+        })?;
+    let (locked, others): (Vec<_>, Vec<_>) = originals
+        .into_iter()
+        .partition(|original| original.is_locked(&projects, now));
+
+    if !others.is_empty() {
+        print(shared, &others);
+        if !yes {
+            require_confirmation("These may be the only copies. Delete them permanently?")?;
+        }
+        remove(shared, &others, "deleted")?;
+    }
+
+    if locked.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "kept {} that a project's lock protects",
+        table::count(locked.len() as u64, "file")
+    );
+    Err(Error::new(Kind::Refused, message)
+        .hint("list them with `reelmesh found`, or recover them with `reelmesh found import`"))
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -97,7 +126,9 @@ fn print(shared: &Shared, originals: &[Original]) {
             println!("{line}");
         }
     } else if originals.is_empty() {
-        println!("No originals have been set aside.");
+        println!(
+            "No originals have been set aside so far. If the node has just started, it is still searching; check again in a minute."
+        );
     } else {
         let rows: Vec<_> = originals
             .iter()

@@ -108,6 +108,11 @@ fn a_card_and_a_shot_are_imported_after_a_rollback() {
     let is_held = || run(&url, 0, "deletions", None)[0]["holds"][0].is_object();
     run(&url, 2, "deletions resume", None);
     assert!(is_held());
-    run(&url, 0, "deletions resume --yes", None);
+    let output = reelmesh(&["--server", &url, "deletions", "resume", "--yes"]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        text.ends_with("resumed.\n") && !text.contains("On hold"),
+        "{text}"
+    );
     assert!(!is_held());
 }

@@ -1,6 +1,7 @@
 // Lists of sentences and errors in the storage dialogs.
 
 import "./storage.css";
+import { quoteCommands } from "../lib/format";
 
 export function Notes({ notes, tone }: { notes: readonly (string | false)[]; tone: "hint" | "warn" }) {
   const texts = [...new Set(notes)].filter((note) => note !== false);
@@ -8,7 +9,7 @@ export function Notes({ notes, tone }: { notes: readonly (string | false)[]; ton
   return (
     <ul className={`storage-notes ${tone}`}>
       {texts.map((text) => (
-        <li key={text}>{text}</li>
+        <li key={text}>{quoteCommands(text)}</li>
       ))}
     </ul>
   );

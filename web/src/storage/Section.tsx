@@ -3,7 +3,7 @@
 import "./storage.css";
 import { usePermissions } from "../access/permissions";
 import type { Video } from "../api/types";
-import { dayAndTime } from "../lib/format";
+import { dayAndTime, quoteCommands } from "../lib/format";
 import { hasOriginal } from "../library/parts";
 import { isArchived } from "../library/search/filter";
 import { ArchiveChip } from "../ui/StateChip";
@@ -28,7 +28,7 @@ export function Section({ video }: { video: Video }) {
     <section className="storage-info" aria-labelledby="storage-info-title">
       <h2 id="storage-info-title">{S.title}</h2>
       <ArchiveChip archive={archive} />
-      {archive && <p>{archive.detail}</p>}
+      {archive && <p>{quoteCommands(archive.detail)}</p>}
       {needsManager && archive?.state !== "restoring" && <p className="hint">{S.coldNeedsManager}</p>}
       {archive?.copies.map(({ archive: name, path, verified_at }) => (
         <p key={`${name} ${path}`} className="hint">

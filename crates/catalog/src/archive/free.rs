@@ -41,7 +41,7 @@ pub enum Wait {
     Copying,
     #[error("no node can read the archive {0}")]
     Unavailable(String),
-    #[error("`cluster.archive_copies` requires {required} archives, and it is in {found}")]
+    #[error("`cluster.archive_copies` requires {required} archives, and it would be in {found}")]
     Archives { found: usize, required: usize },
     #[error("its project excludes the site of the archive {0}, so that copy doesn't count")]
     Excluded(String),

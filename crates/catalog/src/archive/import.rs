@@ -330,7 +330,13 @@ impl Catalog {
                 .slot(file.card_path.as_ref())
                 .and_then(|it| self.file_at(&it));
             let other = other.and_then(|id| self.video(id));
-            if other.is_some_and(|it| it.blob == Some(file.blake3)) {
+            // A file can change and change back. If the last version were skipped, the one in between
+            // would take the path.
+            let is_later_version = reconciles
+                && file.number > 1
+                && !file.is_replaced
+                && other.is_some_and(|other| other.created_at < file.uploaded_at);
+            if !is_later_version && other.is_some_and(|it| it.blob == Some(file.blake3)) {
                 return Err(Skip::Known);
             }
             // A video can do without its card, but a replaced sidecar file has to go to the trash.

@@ -148,6 +148,27 @@ impl Catalog {
             && self.video(file.video).is_some_and(|known| is_open(known))
     }
 
+    /// A warning if the archive shows that a known file was better protected than it is now.
+    pub fn import_warning(
+        &self,
+        request: &ImportFiles,
+        folder: Option<FolderId>,
+        file: &FileInfo,
+    ) -> Option<String> {
+        let known = self.original(file.video)?;
+        let indexed = &request.folder;
+
+        // The trash is never selected for archiving, so a user had probably restored the file.
+        let is_new_copy = folder.is_none_or(|folder| self.recorded_copy(folder, file).is_none());
+        if is_new_copy && !file.is_replaced && self.trashed(file.video).is_some() {
+            return Some("it is in the trash and will expire, but was archived in the changes that the catalogue has lost; see `reelmesh trash ls`".to_owned());
+        }
+
+        let until = indexed.locked_until?;
+        let is_lock_lost = until > self.at && self.locked_until(known) < Some(until);
+        is_lock_lost.then(|| format!("it was locked in the project {} until {until}, and the catalogue has lost that; move it or set the lock again", indexed.project_name))
+    }
+
     pub(super) fn repeat_move(&mut self, context: &mut Context, id: VideoId, to: ProjectId) {
         let pack = self.original(id).and_then(Video::pack);
         let videos = vec![pack.map_or(id, |pack| pack.sequence)];

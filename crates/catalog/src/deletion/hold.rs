@@ -104,6 +104,13 @@ impl Catalog {
         !self.holds().is_empty()
     }
 
+    /// Whether deletions are held because of a restore or a rollback.
+    pub fn has_lost_changes(&self) -> bool {
+        self.holds()
+            .iter()
+            .any(|hold| matches!(hold.doubt, Doubt::Restored | Doubt::StorageAhead { .. }))
+    }
+
     pub fn is_held_for(&self, doubt: &Doubt) -> bool {
         self.holds().iter().any(|hold| hold.doubt.repeats(doubt))
     }

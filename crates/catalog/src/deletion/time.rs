@@ -91,12 +91,17 @@ impl Catalog {
             && (!self.deletions.state.is_ticking || now.since(self.at) >= TICK_EVERY)
     }
 
+    /// False if the catalogue is already ahead of `now`, because its time can't go back.
+    pub fn can_confirm_time(&self, now: Timestamp) -> bool {
+        self.at.since(now) < GAP_FROM
+    }
+
     /// A copy in which the time up to `now` is confirmed, to preview what would expire.
     #[must_use]
     pub fn with_confirmed_time(&self, now: Timestamp) -> Self {
         let mut copy = self.clone();
-        copy.deletions.gaps.clear();
-        copy.at = self.at.max(now);
+        // A refusal changes nothing, so nothing would expire.
+        drop(copy.confirm_time(now));
         copy
     }
 
@@ -125,7 +130,7 @@ impl Catalog {
 
     /// Accepts `now` as the true time, which confirms all gaps.
     pub(super) fn confirm_time(&mut self, now: Timestamp) -> Result<(), Rejection> {
-        if self.at.since(now) >= GAP_FROM {
+        if !self.can_confirm_time(now) {
             return Err(Reason::CatalogueAhead(self.at).into());
         }
 

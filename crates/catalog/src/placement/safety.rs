@@ -61,6 +61,8 @@ pub(crate) struct Assessment<'a> {
     state: SafetyState,
     pub(crate) required: usize,
     available: usize,
+    /// The archives among the available copies.
+    archives: Vec<String>,
     /// The available copies on nodes that will keep them.
     pub(crate) lasting: usize,
     pub(crate) missing_sites: Vec<&'a str>,
@@ -391,6 +393,7 @@ impl Catalog {
             state,
             required,
             available,
+            archives: archives.into_iter().cloned().collect(),
             lasting,
             missing_sites,
             is_single_copy: state == SafetyState::Safe
@@ -423,17 +426,19 @@ impl Catalog {
             let names: Vec<&str> = nodes.map(|node| node.name.as_str()).collect();
             names.join(", ")
         };
-        let archives = holding.archives.join(", ");
-        let in_archives = match (holding.intact.is_empty(), holding.archives.len()) {
+        let listed = if found.state == SafetyState::Unreachable {
+            &holding.archives
+        } else {
+            &found.archives
+        };
+        let archives = listed.join(", ");
+        let in_archives = match (holding.intact.is_empty(), listed.len()) {
             (_, 0) => String::new(),
             (true, 1) => format!(" in the archive {archives}"),
             (true, _) => format!(" in the archives {archives}"),
             (false, _) => format!(", counting the archives ({archives}),"),
         };
-        let has = format!(
-            "The original has {}{in_archives}",
-            verified_copies(found.available)
-        );
+        let copies = verified_copies(found.available);
         let leaving = if found.lasting < found.available {
             " Copies on workers, on draining nodes and at excluded sites don't count."
         } else {
@@ -454,7 +459,7 @@ impl Catalog {
                     let place = in_archives.trim_end_matches(',');
                     format!("The original has only 1 copy{place}.{leaving}")
                 }
-                None => format!("{}.", has.trim_end_matches(',')),
+                None => format!("The original has {copies}{}.", in_archives.trim_end_matches(',')),
             },
             SafetyState::AtRisk if !holding.rewritten.is_empty() => format!(
                 "The original's ETag has changed in these archives, so it doesn't count there: {}. Run `reelmesh originals verify --include-archives` for it.",
@@ -465,7 +470,7 @@ impl Catalog {
                     sites if sites.is_empty() => sites,
                     sites => format!(" Required sites without a copy online: {sites}."),
                 };
-                format!("{has} online and needs {}.{sites}{leaving}", found.required)
+                format!("The original has {copies} online{in_archives} and needs {}.{sites}{leaving}", found.required)
             }
             SafetyState::Unreachable if holding.intact.is_empty() => {
                 format!("No online node can read the original{in_archives}.")

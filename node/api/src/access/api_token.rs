@@ -17,6 +17,7 @@ use tracing::warn;
 
 use super::session::new_secret;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
@@ -32,14 +33,17 @@ pub(crate) async fn create(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
+    clock: ClientClock,
     Json(request): Json<CreateApiToken>,
 ) -> Result<(StatusCode, Json<NewApiToken>), Error> {
+    clock.check_future("The token's expiry", request.access.valid_until)?;
+
     let secret = new_secret()?;
     let create = AccessCommand::CreateToken(api_token::CreateApiToken {
         token: secret.hash(),
         name: request.name.clone(),
         quota_bytes: request.quota_bytes,
-        scope: scope(request.access),
+        scope: scope(request.access, clock),
     });
     api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
@@ -57,10 +61,11 @@ pub(crate) async fn limit(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
+    clock: ClientClock,
     Path(name): Path<String>,
     Json(request): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
-    let scope = scope(request);
+    let scope = scope(request, clock);
     let set = AccessCommand::SetScope(api_token::SetScope { name, scope });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -68,14 +73,14 @@ pub(crate) async fn limit(
 
 /// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
 /// older nodes understand it too.
-fn scope(request: TokenAccess) -> Option<api_token::Scope> {
+fn scope(request: TokenAccess, clock: ClientClock) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,
         valid_until,
     } = request;
     (projects.is_some() || valid_until.is_some()).then_some(api_token::Scope {
         projects,
-        valid_until,
+        valid_until: valid_until.map(|date| clock.stored(date)),
     })
 }
 
@@ -116,7 +121,11 @@ pub(crate) async fn replace_secret(
 /// List API tokens with their usage
 #[utoipa::path(get, path = "/api/v1/api-tokens", tag = "access",
     responses((status = 200, body = Page<ApiToken>), (status = 403, body = Problem)))]
-pub(crate) async fn list(State(api): State<Api>, _: Local) -> Result<Json<Page<ApiToken>>, Error> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    _: Local,
+    clock: ClientClock,
+) -> Result<Json<Page<ApiToken>>, Error> {
     let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
         let tokens = catalog.api_tokens().map(|token| ApiToken {
             name: token.name.clone(),
@@ -127,7 +136,7 @@ pub(crate) async fn list(State(api): State<Api>, _: Local) -> Result<Json<Page<A
                 .scope()
                 .map_or_else(TokenAccess::default, |scope| TokenAccess {
                     projects: scope.projects.clone(),
-                    valid_until: scope.valid_until,
+                    valid_until: scope.valid_until.map(|date| clock.shown(date)),
                 }),
         });
         tokens.collect()

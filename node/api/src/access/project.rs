@@ -25,6 +25,7 @@ use protocol::role::AccessLevel;
 use super::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
@@ -34,15 +35,17 @@ use crate::state::Api;
 fn shown(
     catalog: &Catalog,
     access: &Access,
+    clock: ClientClock,
     project: &catalog::access::users::Project,
 ) -> Option<Project> {
     let level = access.0.level(project.id);
     (level.is_some() || catalog.manages(&access.0, project.id))
-        .then(|| described(catalog, project, level))
+        .then(|| described(catalog, clock, project, level))
 }
 
 fn described(
     catalog: &Catalog,
+    clock: ClientClock,
     project: &catalog::access::users::Project,
     level: Option<AccessLevel>,
 ) -> Project {
@@ -75,7 +78,7 @@ fn described(
         editors_share: project.editors_share,
         is_sealed: project.is_sealed,
         is_closed: project.is_closed,
-        locked_until: catalog.end_of_lock(project),
+        locked_until: catalog.end_of_lock(project).map(|end| clock.shown(end)),
         used_bytes: catalog.bytes_in_project(project.id),
         quota_bytes: project.quota_bytes,
         copies: project.copies,
@@ -88,24 +91,29 @@ fn described(
     }
 }
 
-fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
+fn found(api: &Api, access: &Access, clock: ClientClock, id: ProjectId) -> Result<Project, Error> {
     let found = api.catalog.read(|catalog| {
         let project = catalog.project(id)?;
-        shown(catalog, access, project)
+        shown(catalog, access, clock, project)
     });
     found.ok_or_else(|| Error::project_not_found(id))
 }
 
 /// The response to a change, with the caller's role after it. The change may have removed that
 /// role, for example when an administrator seals a project.
-fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<Json<Project>, Error> {
+fn changed(
+    api: &Api,
+    access: &Access,
+    clock: ClientClock,
+    id: ProjectId,
+) -> Result<Json<Project>, Error> {
     let found = api.catalog.read(|catalog| {
         let now = access
             .0
             .account
             .map(|account| catalog.permissions(&account));
         let level = now.as_ref().unwrap_or(&access.0).level(id);
-        Some(described(catalog, catalog.project(id)?, level))
+        Some(described(catalog, clock, catalog.project(id)?, level))
     });
     found.map(Json).ok_or_else(|| Error::project_not_found(id))
 }
@@ -118,11 +126,15 @@ async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), 
 /// List the projects that you can see, by name
 #[utoipa::path(get, path = "/api/v1/projects", tag = "projects",
     responses((status = 200, body = Page<Project>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<Project>> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    clock: ClientClock,
+) -> Json<Page<Project>> {
     let mut items: Vec<Project> = api.catalog.read(|catalog| {
         let projects = catalog.projects();
         projects
-            .filter_map(|project| shown(catalog, &access, project))
+            .filter_map(|project| shown(catalog, &access, clock, project))
             .collect()
     });
     items.sort_by_cached_key(|project| (natural_key(&project.name), project.created_at));
@@ -141,13 +153,14 @@ pub(crate) async fn create(
     caller: Caller,
     _: Local,
     access: Access,
+    clock: ClientClock,
     Json(new): Json<NewProject>,
 ) -> Result<(StatusCode, Json<Project>), Error> {
     let project = ProjectId::from_uuid(crate::server::idempotency_header::new_id());
     let name = new.name.trim().to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;
-    found(&api, &access, project).map(|project| (StatusCode::CREATED, Json(project)))
+    found(&api, &access, clock, project).map(|project| (StatusCode::CREATED, Json(project)))
 }
 
 /// Get a project with its members
@@ -157,9 +170,10 @@ pub(crate) async fn create(
 pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
+    clock: ClientClock,
     Id(id): Id<ProjectId>,
 ) -> Result<Json<Project>, Error> {
-    found(&api, &access, id).map(Json)
+    found(&api, &access, clock, id).map(Json)
 }
 
 /// Change a project
@@ -170,10 +184,17 @@ pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    clock: ClientClock,
     Id(project): Id<ProjectId>,
     Json(change): Json<ProjectChange>,
 ) -> Result<Json<Project>, Error> {
-    found(&api, &access, project)?;
+    let old = found(&api, &access, clock, project)?;
+    // A client may send back the date that it has read, even that of an expired lock.
+    let lock = change
+        .locked_until
+        .filter(|date| Some(*date) != old.locked_until);
+    clock.check_future("The end of the lock", lock)?;
+
     if change.pools.is_some() {
         require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
     }
@@ -193,9 +214,7 @@ pub(crate) async fn change(
         editors_share: change.editors_share,
         is_sealed: change.is_sealed,
         is_closed: change.is_closed,
-        locked_until: change
-            .locked_until
-            .map(|date| api.catalog.catalogue_time(date)),
+        locked_until: lock.map(|date| clock.stored(date)),
         quota_bytes: change.quota_bytes,
         copies: change.copies,
         share: change.share,
@@ -204,7 +223,7 @@ pub(crate) async fn change(
         sites,
     });
     propose(&api, caller, change).await?;
-    changed(&api, &access, project)
+    changed(&api, &access, clock, project)
 }
 
 /// Remove an empty project
@@ -215,9 +234,10 @@ pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    clock: ClientClock,
     Id(project): Id<ProjectId>,
 ) -> Result<StatusCode, Error> {
-    found(&api, &access, project)?;
+    found(&api, &access, clock, project)?;
     propose(&api, caller, UserCommand::RemoveProject { project }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -247,13 +267,14 @@ pub(crate) async fn add_member(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    clock: ClientClock,
     Path((project, name)): Path<(ProjectId, String)>,
     Query(expected): Query<Expected>,
     Json(MemberLevel { level }): Json<MemberLevel>,
 ) -> Result<Json<Project>, Error> {
     let level = Some(level);
     set_member(&api, caller, &access, project, &name, level, &expected).await?;
-    changed(&api, &access, project)
+    changed(&api, &access, clock, project)
 }
 
 /// Remove a member from a project
@@ -280,7 +301,7 @@ async fn set_member(
     level: Option<AccessLevel>,
     expected: &Expected,
 ) -> Result<(), Error> {
-    found(api, access, project)?;
+    found(api, access, ClientClock::of_cluster(api), project)?;
     let member = member(api, name)?;
     let set = SetMember {
         project,
@@ -330,6 +351,7 @@ pub(crate) async fn take_videos(
     responses((status = 200, body = MovePreview), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn preview_move(
     State(api): State<Api>,
+    clock: ClientClock,
     access: Access,
     Id(to): Id<ProjectId>,
     Json(Moved { videos }): Json<Moved>,
@@ -364,13 +386,13 @@ pub(crate) async fn preview_move(
                 .stringouts_showing(&plan.videos)
                 .map(|stringout| losing(stringout.id.to_string(), &stringout.name))
                 .collect(),
-            locked_until: plan.locked_until,
+            locked_until: plan.locked_until.map(|end| clock.shown(end)),
         }
     })))
 }
 
 fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> Result<(), Error> {
-    found(api, access, to)?;
+    found(api, access, ClientClock::of_cluster(api), to)?;
     api.catalog.read(|catalog| {
         videos
             .iter()

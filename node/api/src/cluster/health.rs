@@ -234,7 +234,7 @@ fn clocks(api: &Api) -> Vec<String> {
     let (due_now, now) = (api.catalog.now(), api.catalog.time_of_day());
     if due_now.since(now) > AHEAD_MAX {
         warnings.push(format!(
-            "The catalogue's time ({due_now}) is in the future, because the cluster previously followed an incorrect clock. Uploads, tokens and jobs still work, but new entries are dated in the future."
+            "The catalogue's time ({due_now}) is ahead of the clock ({now}). If the clock is behind, correct it. Otherwise the cluster once ran with a fast clock: uploads, tokens and jobs still work, but new entries are dated in the future."
         ));
     }
     warnings

@@ -21,6 +21,7 @@ use crate::access::permissions::{Access, check_synced};
 use crate::access::session::new_secret;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
@@ -89,6 +90,7 @@ pub(crate) async fn create(
         "" => name,
         title => title.to_owned(),
     };
+    let site = LinkContext::of(&api, &access, &headers);
     let create = ShareCommand::Create(Box::new(CreateShare {
         share: id,
         secret: secret()?,
@@ -96,7 +98,7 @@ pub(crate) async fn create(
         welcome: super::comment::text(&new.welcome),
         items,
         password: hashed(&api, new.password).await?,
-        ends_at: new.ends_at,
+        ends_at: new.ends_at.map(|date| site.clock.stored(date)),
         comments: new.comments,
         approvals: new.approvals,
         downloads: new.download.into_iter().collect(),
@@ -104,7 +106,6 @@ pub(crate) async fn create(
     }));
     let caller = caller.in_project(api.catalog.node(), project);
     api.catalog.propose(caller, Command::Share(create)).await?;
-    let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, Json(share)))
 }
@@ -160,7 +161,9 @@ pub(crate) async fn change(
         welcome: change.welcome.as_deref().map(super::comment::text),
         items,
         password,
-        ends_at: change.ends_at,
+        ends_at: change
+            .ends_at
+            .map(|end| end.map(|date| site.clock.stored(date))),
         is_ended: change.ended,
         comments: change.comments,
         approvals: change.approvals,
@@ -287,6 +290,7 @@ pub(crate) fn secret() -> Result<ShareSecret, Error> {
 struct LinkContext {
     access: Access,
     origin: String,
+    clock: ClientClock,
     now: Timestamp,
 }
 
@@ -295,6 +299,7 @@ impl LinkContext {
         Self {
             access: access.clone(),
             origin: origin_for_guests(api, headers),
+            clock: ClientClock::of(api, headers),
             now: api.catalog.now(),
         }
     }
@@ -333,7 +338,7 @@ impl LinkContext {
             items: share.items.iter().map(item).collect(),
             videos: (timelines.len() + videos.len()) as u64,
             has_password: share.password.is_some(),
-            ends_at: share.ends_at,
+            ends_at: share.ends_at.map(|date| self.clock.shown(date)),
             ended_at: share.ended_at,
             is_open: catalog.open_share(share.id, self.now).is_some(),
             comments: share.comments,

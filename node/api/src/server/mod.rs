@@ -3,6 +3,7 @@
 pub(crate) mod acceptor;
 pub(crate) mod allowed_hosts;
 mod base_path;
+pub(crate) mod client_clock;
 pub(crate) mod connection_limit;
 pub(crate) mod cookie;
 pub(crate) mod cors;

@@ -133,6 +133,10 @@ impl View<'_> {
         if has_clock_jumped {
             unconfirmed_ms += time_of_day.since(self.now).as_millis();
         }
+        // Clients offer to confirm this time, which would be refused.
+        if !catalog.can_confirm_time(time_of_day) {
+            unconfirmed_ms = 0;
+        }
 
         let holds = catalog.holds().iter().map(|hold| DeletionHold {
             reason: sentence(&hold.doubt),

@@ -313,9 +313,20 @@ impl Import<'_> {
         }
 
         let (checks, folder) = (self.check(&part), part.folder_path());
+        let folder_id = self.folder_id(&part).ok().flatten();
         let mut new = Vec::new();
         for (file, check) in std::mem::take(&mut part.files).into_iter().zip(checks) {
             let key = format!("{folder}/{}", file.name());
+            if matches!(check, Ok(()) | Err(Skip::Known)) {
+                let warning = self
+                    .api
+                    .catalog
+                    .read(|all| all.import_warning(&part, folder_id, &file));
+                if let Some(warning) = warning {
+                    self.list_change(&format!("Warning: {key}"), &warning);
+                }
+            }
+
             match check {
                 Ok(()) | Err(Skip::NameTaken) if self.is_deleted_elsewhere(&part, &key, &file) => {
                     self.count_deleted(&key, &"another catalogue has deleted it permanently; to keep it, run `reelmesh originals import --include-deleted`");

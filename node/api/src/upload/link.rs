@@ -29,6 +29,7 @@ use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
 use crate::html::escaped;
 use crate::review::{comment, review_link};
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
@@ -65,7 +66,8 @@ pub(crate) async fn create_link(
     Json(new): Json<NewUploadLink>,
 ) -> Result<(StatusCode, Json<UploadLink>), Error> {
     let project = access.project(&api.catalog, new.project)?;
-    check_limits(&api, Some(new.expires_at), Some(new.limit_bytes))?;
+    let expires_at = ClientClock::of(&api, &headers).stored(new.expires_at);
+    check_limits(&api, Some(expires_at), Some(new.limit_bytes))?;
     let id = UploadLinkId::from_uuid(new_id());
     let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
         id,
@@ -73,7 +75,7 @@ pub(crate) async fn create_link(
         project,
         title: new.title.trim().to_owned(),
         message: comment::text(&new.message),
-        expires_at: new.expires_at,
+        expires_at,
         limit_bytes: new.limit_bytes,
     }));
     propose(&api, caller, &access, create).await?;
@@ -93,12 +95,15 @@ pub(crate) async fn change_link(
     Json(change): Json<UploadLinkChange>,
 ) -> Result<Json<UploadLink>, Error> {
     check_visible(&api, &access, id)?;
-    check_limits(&api, change.expires_at, change.limit_bytes)?;
+    let expires_at = change
+        .expires_at
+        .map(|date| ClientClock::of(&api, &headers).stored(date));
+    check_limits(&api, expires_at, change.limit_bytes)?;
     let change = UploadLinkCommand::Change(Box::new(ChangeUploadLink {
         id,
         title: change.title.map(|title| title.trim().to_owned()),
         message: change.message.as_deref().map(comment::text),
-        expires_at: change.expires_at,
+        expires_at,
         limit_bytes: change.limit_bytes,
         is_disabled: change.is_disabled,
     }));
@@ -128,6 +133,7 @@ pub(crate) async fn page(
     Path(link): Path<String>,
     headers: HeaderMap,
 ) -> Response {
+    let clock = ClientClock::of_cluster(&api);
     let link = open_link(&api.catalog, &link);
     let upload = api.catalog.read(|catalog| {
         let link = link.as_ref()?;
@@ -136,7 +142,7 @@ pub(crate) async fn page(
         let sender = sender.as_deref().and_then(|name| name.split('@').next());
         Some(json!({
             "title": link.title, "message": link.message, "sender": sender,
-            "expires_at": link.expires_at, "limit_bytes": link.limit_bytes,
+            "expires_at": clock.shown(link.expires_at), "limit_bytes": link.limit_bytes,
             "studio": branding::studio(catalog), "logo_url": branding::logo_url(catalog),
         }))
     });
@@ -232,6 +238,7 @@ fn one(
 /// The links that the caller can manage, newest first.
 fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
     let (origin, now) = (origin_for_guests(api, headers), api.catalog.now());
+    let clock = ClientClock::of(api, headers);
     let mut links: Vec<UploadLink> = api.catalog.read(|catalog| {
         let files = files_by_account(catalog);
         let links = catalog.upload_links();
@@ -245,7 +252,7 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
                 title: link.title.clone(),
                 message: link.message.clone(),
                 project: link.project,
-                expires_at: link.expires_at,
+                expires_at: clock.shown(link.expires_at),
                 limit_bytes: link.limit_bytes,
                 used_bytes: catalog.account(&account).map_or(0, |it| it.used_bytes),
                 files: files.len() as u64,

@@ -210,6 +210,11 @@ impl Endpoint {
         let url = format!("{}/api/v1{}", self.base, request.path);
         let mut sent = self.http.request(request.method.clone(), url);
         sent = sent.query(request.query);
+        // The node's clock may be wrong, and dates such as the end of a lock refer to this one.
+        sent = sent.header(
+            "reelmesh-client-time",
+            node_base::runtime::now().to_string(),
+        );
         if let Some(token) = token {
             sent = sent.bearer_auth(token);
         }

@@ -6,7 +6,9 @@ use protocol::http::storage::deletions::{
 use reqwest::Method;
 
 use crate::client::Client;
-use crate::{Error, Shared, examples, progress, require_confirmation, table};
+use crate::{Error, Shared, examples, require_confirmation, table};
+
+const IF_CONFIRMED: &str = "Expiring with --confirm-time";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -49,7 +51,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
 
     match args.action.unwrap_or(Action::Ls) {
-        Action::Ls => list(shared, &client, false).await,
+        Action::Ls => list(shared, &client, None).await,
         Action::Resume {
             confirm_time,
             keep_files,
@@ -66,7 +68,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn list(shared: &Shared, client: &Client, keep_files: bool) -> Result<(), Error> {
+async fn list(
+    shared: &Shared,
+    client: &Client,
+    resume: Option<ResumeDeletions>,
+) -> Result<(), Error> {
     let deletions: Deletions = client.fetch("/deletions", &[]).await?;
     if shared.json {
         println!("{}", crate::json!(&deletions));
@@ -76,23 +82,34 @@ async fn list(shared: &Shared, client: &Client, keep_files: bool) -> Result<(), 
     if deletions.holds.is_empty() {
         println!("Deletions are not on hold.");
     }
+    let label = if resume.is_some() {
+        "Hold to end, in place"
+    } else {
+        "On hold"
+    };
     for hold in &deletions.holds {
         println!(
-            "On hold since {}. {}",
+            "{label} since {}. {}",
             table::time(hold.since),
             table::printable(&hold.reason)
         );
     }
-    if deletions.unconfirmed_seconds > 0 {
+    if deletions.unconfirmed_seconds > 0 && resume.is_none_or(|request| !request.confirm_time) {
         println!(
             "Unconfirmed time: {}. The cluster's clock says {}; if that is correct, `reelmesh deletions resume --confirm-time` makes it count.",
             duration(deletions.unconfirmed_seconds),
             deletions.time_of_day
         );
     }
+    if resume.is_some_and(|request| request.confirm_time) {
+        println!("Time to confirm: {}.", deletions.time_of_day);
+    }
 
+    let keep_files = resume.is_some_and(|request| request.keep_files);
     for (title, items) in sections(&deletions, keep_files) {
-        print(title, items);
+        if title != IF_CONFIRMED || items.total > 0 {
+            print(title, items);
+        }
     }
     Ok(())
 }
@@ -107,10 +124,7 @@ const fn sections(deletions: &Deletions, keep_files: bool) -> [(&'static str, &D
 
     [
         ("Expired in the trash", &deletions.expired),
-        (
-            "Expiring with --confirm-time",
-            &deletions.expiring_if_confirmed,
-        ),
+        (IF_CONFIRMED, &deletions.expiring_if_confirmed),
         (nodes, &deletions.on_nodes),
         (archives, &deletions.in_archives),
     ]
@@ -122,7 +136,7 @@ async fn resume(
     request: ResumeDeletions,
     yes: bool,
 ) -> Result<(), Error> {
-    list(shared, client, request.keep_files).await?;
+    list(shared, client, Some(request)).await?;
     if !yes {
         require_confirmation(if request.confirm_time {
             "Confirm the time, and resume deletions?"
@@ -134,7 +148,7 @@ async fn resume(
     client
         .change(Method::POST, "/deletions/resume", &request)
         .await?;
-    progress::confirm(shared, "Deletions have been resumed.");
+    print_result(shared, "Deletions have been resumed.");
     Ok(())
 }
 
@@ -167,7 +181,7 @@ async fn purge(
             &PurgeDeletions { archive },
         )
         .await?;
-    progress::confirm(shared, "The files are being deleted in the background.");
+    print_result(shared, "The files are being deleted in the background.");
     Ok(())
 }
 
@@ -191,6 +205,13 @@ fn print(title: &str, list: &DeletionList) {
         println!("and {more} more");
     }
     println!();
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print_result(shared: &Shared, text: &str) {
+    if !shared.json {
+        println!("{text}");
+    }
 }
 
 fn row(item: &PendingDeletion) -> [String; 5] {

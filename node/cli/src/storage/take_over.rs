@@ -132,7 +132,9 @@ fn print(shared: &Shared, report: &Report) {
         verify::print(&report.verification);
     }
     if takeover.deletions_held {
-        print_notice("Deletions are held. Review them with `reelmesh deletions`.");
+        print_notice(
+            "Warning: deletions are held, and the catalogue may lack later locks, moves and restores from the trash. Check `reelmesh trash ls`, `reelmesh projects ls` and `reelmesh deletions` before you resume.",
+        );
     } else if pending.files > 0 {
         print_notice(
             "Warning: the pending deletions will be carried out. List them with `reelmesh deletions`.",

@@ -4,15 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, now};
 use node_base::upload_client::Source;
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::library::sequence::OpenedSequence;
+use protocol::http::storage::deletions::Deletions;
 use protocol::http::storage::originals::OriginalSelection;
 use protocol::http::storage::verify::{Verification, VerifyOriginals};
 use protocol::http::transcript::{SubtitleAttachment, Transcript};
 use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::time::{Span, Timestamp};
 use protocol::upload::card::CardLocation;
 use reqwest::Method;
 use serde_json::json;
@@ -75,6 +77,22 @@ pub async fn import(
 
     nodes.close().await;
     result
+}
+
+/// The names of the locked projects, and the cluster's time without its unconfirmed part.
+pub async fn locks(shared: &Shared) -> Result<(Vec<String>, Timestamp), Error> {
+    let client = Client::new(shared)?;
+    let deletions: Deletions = client.fetch("/deletions", &[]).await?;
+    let projects: Page<Project> = client.fetch("/projects", &[]).await?;
+
+    let confirmed =
+        deletions.time_of_day.min(now()) - Span::from_secs(deletions.unconfirmed_seconds);
+    let locked = projects
+        .items
+        .into_iter()
+        .filter(|project| project.locked_until > Some(confirmed))
+        .map(|project| project.name);
+    Ok((locked.collect(), confirmed))
 }
 
 /// Returns `None` in a cluster without users, which has no projects.

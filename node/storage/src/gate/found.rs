@@ -9,6 +9,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use protocol::id::BlobHash;
+use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::Permit;
@@ -52,6 +53,17 @@ impl Original {
 
     pub fn path(&self) -> PathBuf {
         self.root.join(self.name())
+    }
+
+    /// Whether it belongs to one of `locked_projects`, or its label has a lock that runs at `now`.
+    /// The catalogue may have lost that lock together with the file.
+    pub fn is_locked(&self, locked_projects: &[String], now: Timestamp) -> bool {
+        locked_projects
+            .iter()
+            .any(|project| self.name().starts_with(project))
+            || self.uses.iter().any(|entry| {
+                entry.locked_until > Some(now) || locked_projects.contains(&entry.project)
+            })
     }
 
     /// Reads the file under each of its names, and returns its hash. Blocks on the disk.
@@ -136,6 +148,32 @@ pub fn list(blobs: &Path) -> io::Result<Vec<Original>> {
 /// Moves an original out of the store, and returns its new path. It goes to `folder`, unless that
 /// is on another disk, which may be too small for it.
 pub(super) fn set_aside(store: &Store, hash: &BlobHash, folder: &Path) -> io::Result<PathBuf> {
+    let files = Label::read(&store.path(hash))?.files;
+    let path = link(store, hash, folder, files)?;
+
+    store.remove(hash, Permit(())).map_err(io::Error::other)?;
+    Ok(path)
+}
+
+/// Sets aside files that the catalogue has lost, although it has others with the same contents. The
+/// original stays in the store for those.
+pub(crate) fn set_aside_uses(
+    store: &Store,
+    hash: &BlobHash,
+    files: Vec<Entry>,
+) -> io::Result<PathBuf> {
+    // The sweep holds this lock while it writes to the same folder.
+    let _closed = store.entrance();
+    let [folder, _] = roots(store.root());
+    link(store, hash, &folder, files)
+}
+
+fn link(
+    store: &Store,
+    hash: &BlobHash,
+    folder: &Path,
+    mut files: Vec<Entry>,
+) -> io::Result<PathBuf> {
     let blob = store.path(hash);
     let root = if is_on_other_disk(&blob, folder) {
         store.root().join(INSIDE_STORE)
@@ -143,14 +181,22 @@ pub(super) fn set_aside(store: &Store, hash: &BlobHash, folder: &Path) -> io::Re
         folder.to_owned()
     };
 
-    let mut paths = named_folder::add(&blob, hash, &root, Method::Link)?;
+    // Other uses of the original may have been set aside before.
+    if let Ok(bytes) = fs::read(record_path(&root, hash))
+        && let Ok(mut earlier) = serde_json::from_slice::<Record>(&bytes)
+    {
+        earlier.files.retain(|entry| !files.contains(entry));
+        files.append(&mut earlier.files);
+    }
+
+    let mut paths = named_folder::add(&blob, hash, &files, &root, Method::Link)?;
     let names = paths
         .iter()
         .filter_map(|path| path.strip_prefix(&root).ok());
     let record = Record {
         hash: *hash,
         names: names.map(Path::to_owned).collect(),
-        files: Label::read(&blob)?.files,
+        files,
     };
     durable::create_dir_all(&root.join(RECORDS), 0o777)?;
     durable::replace(
@@ -159,7 +205,6 @@ pub(super) fn set_aside(store: &Store, hash: &BlobHash, folder: &Path) -> io::Re
         0o666,
     )?;
 
-    store.remove(hash, Permit(())).map_err(io::Error::other)?;
     Ok(paths.swap_remove(0))
 }
 

@@ -112,6 +112,11 @@ impl LocalFile {
     }
 }
 
+/// The revision beside the originals in `store`, or 0 if it can't be read. Blocks on the disk.
+pub(crate) fn of_store(store: &Store, cluster: ClusterId) -> u64 {
+    std::fs::read(store.root().join(FILE)).map_or(0, |bytes| decode(&bytes, cluster))
+}
+
 /// Holds deletions if the archive `name` is ahead of the catalogue. Otherwise raises its revision
 /// to `own`.
 pub(crate) async fn check_archive(

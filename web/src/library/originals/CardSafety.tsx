@@ -2,6 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
+import { quoteCommands } from "../../lib/format";
 import { ArchiveChip, Chip } from "../../ui/StateChip";
 import { fetchCard } from "./api";
 import { COPIES } from "./copyStrings";
@@ -40,9 +41,9 @@ export function CardStatus({ isSafe, label, detail, archive = null }: CardStatus
       <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
         {label ?? (isSafe ? COPIES.safeToErase : COPIES.keepCard)}
       </Chip>
-      <span className="hint">{detail}</span>
+      <span className="hint">{quoteCommands(detail)}</span>
       <ArchiveChip archive={archive} />
-      {archive && <span className="hint">{archive.detail}</span>}
+      {archive && <span className="hint">{quoteCommands(archive.detail)}</span>}
     </span>
   );
 }

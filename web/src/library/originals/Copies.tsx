@@ -2,6 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { UNNAMED_SITE, type SafetyState, type Video } from "../../api/types";
+import { quoteCommands } from "../../lib/format";
 import { FACTS } from "../video-info/factStrings";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { COPIES } from "./copyStrings";
@@ -44,7 +45,7 @@ export function Copies({ video: { id, original, copies } }: { video: Video }) {
       {original && original.state !== "external" && (
         <>
           <SafetyStatus original={original} />
-          <p className="hint">{original.detail}</p>
+          <p className="hint">{quoteCommands(original.detail)}</p>
         </>
       )}
       {copies.map(({ node, site, is_offline }) => (

@@ -276,3 +276,18 @@ fn a_copy_with_another_etag_is_not_damaged_but_counts_only_once_it_is_read() {
     cluster.report(Finding::Intact);
     assert_eq!(cluster.safety(1), SafetyState::Safe);
 }
+
+#[test]
+fn a_missing_archive_is_not_named_as_online() {
+    let mut cluster = Cluster::newest();
+    cluster.configure(|settings| settings.archive_copies = Some(2));
+    cluster.archive(1, "nas");
+    cluster.archive(1, "tape");
+    cluster.must(mount("nas", None));
+
+    let safety = cluster.catalog().safety(cluster.video(1), &|_| true);
+    assert_eq!(
+        safety.unwrap().detail,
+        "The original has 1 verified copy online in the archive tape and needs 2."
+    );
+}

@@ -386,3 +386,54 @@ fn no_project_gets_the_reserved_folder() {
     let folder = world.catalog.folders_in_archive("nas").next().unwrap();
     assert!(folder.path().starts_with("reelmesh/"));
 }
+
+#[test]
+fn a_file_that_changed_back_stays_the_current_one() {
+    let one = file(1, "STATUS.BIN");
+    let two = FileInfo {
+        number: 2,
+        uploaded_at: at_ms(2),
+        ..file(2, "STATUS.BIN")
+    };
+    let one_again = FileInfo {
+        number: 3,
+        uploaded_at: at_ms(3),
+        video: video_id(3),
+        ..one.clone()
+    };
+
+    for files in [[&one, &one_again, &two], [&one, &two, &one_again]] {
+        let mut world = cluster();
+        for file in files {
+            import_file(&mut world, file.clone());
+        }
+
+        let (_, current) = world.catalog.files_of_card(card_id(1)).next().unwrap();
+        assert_eq!(current.blob, Some(blob(1)));
+        assert!(world.catalog.trashed(video_id(2)).is_some());
+    }
+}
+
+#[test]
+fn an_import_warns_of_a_lost_lock_and_a_lost_restore_from_the_trash() {
+    let mut world = cluster();
+    let mut request = card();
+    import(&mut world, &request);
+    apply(
+        &mut world,
+        Command::Trash(TrashCommand::Put { video: video_id(1) }),
+    );
+    let all = &world.catalog;
+    let folder = all.folder_to_import(None, &request).unwrap();
+    assert_eq!(
+        all.import_warning(&request, folder, &request.files[0]),
+        None
+    );
+
+    let warning = all.import_warning(&request, None, &request.files[0]);
+    assert!(warning.unwrap().contains("trash ls"));
+
+    request.folder.locked_until = Some(at_ms(5000));
+    let warning = all.import_warning(&request, folder, &request.files[1]);
+    assert!(warning.unwrap().contains("locked in the project Spring"));
+}

@@ -24,18 +24,24 @@ use crate::editing::colour_transform;
 use crate::playback::grants::{self, GuestGrant};
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::playback::offline::Location;
+use crate::server::client_clock::ClientClock;
 use crate::state::Api;
 use crate::view;
 
 /// The current contents of the review link.
 pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
     let (now, location) = (api.catalog.time_of_day(), api.live.location());
+    let ends_at = guest
+        .share
+        .ends_at
+        .map(|date| ClientClock::of_cluster(api).shown(date));
+
     api.catalog.read(|catalog| {
         let share = &guest.share;
         let visit = catalog.visit(share.id, guest.id);
         let videos = catalog.shared_by_name(share).into_iter();
         let videos = videos.filter_map(|(id, clip)| {
-            let grant = grants::for_guests(api, catalog, id, now, share.ends_at);
+            let grant = grants::for_guests(api, catalog, id, now, ends_at);
             video(catalog, location, guest, id, clip, grant.as_ref())
         });
         let timelines = catalog.shared_timelines(share).into_iter();
@@ -48,7 +54,7 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
             comments: share.comments,
             approvals: share.approvals,
             download: share.downloads.iter().copied().collect(),
-            ends_at: share.ends_at,
+            ends_at,
             name: visit.map_or_else(String::new, |visit| visit.name.clone()),
             sender: sender.map(|user| public_name(user.shown(), false)),
             studio: crate::access::branding::studio(catalog),

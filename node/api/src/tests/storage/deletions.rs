@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
+use axum::http::Method;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, SignIn, UserCommand};
@@ -14,6 +15,7 @@ use protocol::http::Page;
 use protocol::http::storage::deletions::Deletions;
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
+use serde_json::{Value, json};
 use testkit::cluster::render_node;
 use testkit::commands;
 use uuid::Uuid;
@@ -170,4 +172,86 @@ async fn a_lock_that_confirming_the_time_would_end_is_listed_first() {
         assert_eq!(answer.status.as_u16(), 204);
         assert_eq!(list(&node).await.expiring_if_confirmed.total, total);
     }
+}
+
+const fn day(number: i64) -> Timestamp {
+    Timestamp::from_millis(number * 24 * HOUR_MS)
+}
+
+/// A node whose catalogue has jumped to day 365, and whose clock now shows `clock_day`.
+async fn after_fast_clock(clock_day: i64) -> Node {
+    let today = Arc::new(AtomicI64::new(0));
+    let shared = Arc::clone(&today);
+    let clock = move || day(shared.load(Ordering::Relaxed));
+    let node = with_admin(raft::Handle::in_memory_at(NodeId(1), Arc::new(clock))).await;
+    node.users(commands::create_project(test_project(), "Coast"))
+        .await;
+
+    for number in [0, 365, clock_day] {
+        today.store(number, Ordering::Relaxed);
+        let tick = Command::Deletion(DeletionCommand::Tick);
+        node.catalog.propose(Caller::Node, tick).await.unwrap();
+    }
+    node
+}
+
+#[tokio::test]
+async fn a_lock_has_its_duration_whatever_the_clocks_say() {
+    let path = format!("/api/v1/projects/{}", test_project());
+    let token = format!("Bearer {}", secret("admin"));
+
+    // The node's clock is ahead, corrected, and behind.
+    for (clock_day, client_day) in [(365, 0), (0, 0), (0, 365)] {
+        let node = after_fast_clock(clock_day).await;
+        let time = day(client_day).to_string();
+        let headers = [
+            ("content-type", "application/json"),
+            ("authorization", token.as_str()),
+            ("reelmesh-client-time", time.as_str()),
+        ];
+        let body = json!({ "locked_until": day(client_day + 90) });
+
+        let shown: Value = node
+            .call(Method::PATCH, &path, &headers, &body.to_string())
+            .await
+            .json();
+
+        assert_eq!(shown["locked_until"], body["locked_until"]);
+        let end = node
+            .catalog
+            .read(|all| all.end_of_lock(all.project(test_project())?));
+        assert!((day(455)..day(456)).contains(&end.unwrap()), "{end:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_lock_that_would_protect_nothing_is_refused() {
+    let node = after_fast_clock(365).await;
+    let path = format!("/api/v1/projects/{}", test_project());
+    let body = json!({ "locked_until": day(90) }).to_string();
+
+    let answer = node.by("admin", "PATCH", &path, &body).await;
+    answer.check_problem(409, "date_in_past");
+}
+
+#[tokio::test]
+async fn links_and_tokens_work_after_a_fast_clock_is_corrected() {
+    let node = after_fast_clock(0).await;
+    assert_eq!(list(&node).await.unconfirmed_seconds, 0);
+
+    let body =
+        json!({ "title": "a", "project": test_project(), "expires_at": day(14), "limit_bytes": 1 });
+    let link: Value = node
+        .by("admin", "POST", "/api/v1/upload-links", &body.to_string())
+        .await
+        .json();
+    assert_eq!(link["is_open"], true, "{link}");
+
+    let body = json!({ "name": "z", "access": { "valid_until": day(30) } });
+    node.by("admin", "POST", "/api/v1/api-tokens", &body.to_string())
+        .await;
+    let end = node
+        .catalog
+        .read(|all| all.named_token("z").ok()?.scope()?.valid_until);
+    assert!((day(395)..day(396)).contains(&end.unwrap()), "{end:?}");
 }

@@ -19,6 +19,7 @@ use catalog::library::video::Video;
 use catalog::sequence::pack::PackState;
 use catalog::transcript::Basis;
 use protocol::id::{BlobHash, CardId, ClusterId, ProjectId, VideoId};
+use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// The contents of a label file.
@@ -44,6 +45,9 @@ pub struct Entry {
     /// Whether the project is restricted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_restricted: bool,
+    /// The end of its deletion lock, in the catalogue's time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locked_until: Option<Timestamp>,
     /// For a subtitle file, the videos that a user has attached it to, each with its language.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub attached_to: BTreeMap<VideoId, Option<String>>,
@@ -83,6 +87,20 @@ impl Label {
         }
     }
 
+    /// The videos and card files that `current` lacks, without those in the trash.
+    fn missing_from(&self, current: &[Entry]) -> Vec<Entry> {
+        self.files
+            .iter()
+            .filter(|old| !old.is_in_trash && old.sequence.is_none())
+            .filter(|old| {
+                !current
+                    .iter()
+                    .any(|new| new.replaces(old) && !new.is_on_other_card(old))
+            })
+            .cloned()
+            .collect()
+    }
+
     /// Replaces the entries of `cluster` with `current`. Entries of other clusters are kept unless
     /// they are duplicates, because a restored catalogue can be older than they are.
     fn updated(&self, cluster: ClusterId, current: &[Entry]) -> Self {
@@ -103,6 +121,14 @@ impl Label {
 }
 
 impl Entry {
+    /// Cards often have the same name. A card's ID changes only when it moves to another project.
+    fn is_on_other_card(&self, old: &Self) -> bool {
+        let has_moved = self.id == old.id && self.project != old.project;
+        let cards = self.card.as_ref().zip(old.card.as_ref());
+
+        !has_moved && cards.is_some_and(|(new, old)| new.id != old.id)
+    }
+
     /// Whether this is the same use as `old`, or the same file uploaded again.
     fn replaces(&self, old: &Self) -> bool {
         match (&self.card, &old.card) {
@@ -166,6 +192,7 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             is_restricted: catalog
                 .project(video.project)
                 .is_some_and(|project| project.is_sealed),
+            locked_until: catalog.locked_until(video),
             attached_to: catalog
                 .attachments_of_file(video.id)
                 .filter(|attachment| attachment.basis == Basis::Request && !attachment.is_removed)

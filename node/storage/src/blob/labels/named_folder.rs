@@ -43,7 +43,7 @@ impl CurrentFiles {
         *current = file.max(*current);
     }
 
-    fn is_replaced(&self, hash: &BlobHash, entry: &Entry) -> bool {
+    fn is_replaced(&self, hash: &BlobHash, entries: &[Entry], entry: &Entry) -> bool {
         let current = self.0.get(&Self::name(entry));
         current.is_some_and(|(.., current)| current != hash)
     }
@@ -73,7 +73,7 @@ pub(super) fn extract(
     current: &CurrentFiles,
 ) -> io::Result<Vec<PathBuf>> {
     verify(blob, hash)?;
-    add_beside(blob, hash, root, method, current)
+    add_beside(blob, hash, &Label::read(blob)?.files, root, method, current)
 }
 
 pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
@@ -84,28 +84,29 @@ pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
     Ok(())
 }
 
-/// Durably adds the original at `blob` to `root` under each of its names, or under its hash if it
-/// has no label. Returns at least one path.
+/// Durably adds the original at `blob` to `root` under the name of each entry, or under its hash if
+/// there are none. Returns at least one path.
 pub(crate) fn add(
     blob: &Path,
     hash: &BlobHash,
     root: &Path,
     method: Method,
 ) -> io::Result<Vec<PathBuf>> {
-    add_beside(blob, hash, root, method, &CurrentFiles::default())
+    add_beside(blob, hash, entries, root, method, &CurrentFiles::default())
 }
 
 /// Like [`add`], but leaves the names of other `current` files free.
 fn add_beside(
     blob: &Path,
     hash: &BlobHash,
+    entries: &[Entry],
     root: &Path,
     method: Method,
     current: &CurrentFiles,
 ) -> io::Result<Vec<PathBuf>> {
     durable::create_dir_all(root, 0o777)?;
     let mut targets = Vec::new();
-    for entry in &Label::read(blob)?.files {
+    for entry in entries {
         targets.push((target(root, entry)?, current.is_replaced(hash, entry)));
     }
     if targets.is_empty() {

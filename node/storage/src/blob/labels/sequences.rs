@@ -108,7 +108,8 @@ impl Shot {
             let index = index.and_then(|file| pack::index(file, |it| self.pattern.number_of(it)));
             // Files that aren't frames are only recovered with the whole pack.
             if !index.as_ref().is_ok_and(|index| index.ignored.files == 0) {
-                let paths = named_folder::add(blob, hash, root, method);
+                let paths = Label::read(blob)
+                    .and_then(|label| named_folder::add(blob, hash, &label.files, root, method));
                 results.push((*hash, blob.clone(), paths));
             }
             match index {
@@ -208,6 +209,7 @@ mod tests {
             }),
             is_in_trash: false,
             is_restricted: false,
+            locked_until: None,
             attached_to: [].into(),
         };
         let label = Label { files: vec![entry] };

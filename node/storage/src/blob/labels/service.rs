@@ -20,6 +20,7 @@ use tracing::warn;
 
 use super::entries;
 use crate::blob::{Error, Store};
+use crate::gate::{found, revision};
 
 /// Time between two checks for changes.
 const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -106,11 +107,16 @@ pub(super) struct Labeller {
     /// The originals that the current scan has not reached yet.
     unscanned: Vec<BlobHash>,
     needs_scan: bool,
-    /// Fingerprint of the projects' names and restrictions.
+    /// Fingerprint of the projects' names, restrictions and locks.
     projects: u64,
     /// Fingerprints of each original's hash and of the entries on disk. With them, only the first
     /// scan reads the label files.
     written: BTreeMap<u64, u64>,
+    /// The revision that the labels on disk reflect, until the catalogue has reached it. The replica
+    /// either catches up, or is found to be rolled back.
+    awaited_revision: Option<u64>,
+    /// Whether this process has seen a restored or rolled-back catalogue.
+    has_lost_changes: bool,
 }
 
 impl Labeller {
@@ -118,6 +124,8 @@ impl Labeller {
         store.start_labelling(cluster);
         Self {
             projects: view.read(project_names),
+            awaited_revision: Some(revision::of_store(&store, cluster)),
+            has_lost_changes: false,
             view,
             store,
             cluster,
@@ -135,6 +143,16 @@ impl Labeller {
     pub(super) fn step(&mut self, changes: Changes) -> Result<bool, Error> {
         self.videos.extend(changes.videos);
         self.needs_scan |= changes.needs_scan;
+
+        let (reached, has_lost_changes) = self
+            .view
+            .read(|catalog| (catalog.revision(), catalog.has_lost_changes()));
+        self.has_lost_changes |= has_lost_changes;
+        self.needs_scan |= self
+            .awaited_revision
+            .take_if(|awaited| *awaited <= reached)
+            .is_some();
+
         if changes.has_access_changed {
             let projects = self.view.read(project_names);
             self.needs_scan |= std::mem::replace(&mut self.projects, projects) != projects;
@@ -196,9 +214,23 @@ impl Labeller {
         {
             return Ok(());
         }
-        self.written.remove(&key);
+        let is_first = self.written.remove(&key).is_none();
         let old = self.store.label(hash)?;
-        let new = old.updated(self.cluster, &current);
+        let mut new = old.updated(self.cluster, &current);
+
+        // The sweep doesn't find a lost file whose contents the catalogue knows from another one.
+        let missing = old.missing_from(&current);
+        if is_first && !missing.is_empty() {
+            if self.awaited_revision.is_some() {
+                return Ok(());
+            }
+            if self.has_lost_changes {
+                new.files.retain(|entry| !missing.contains(entry));
+                found::set_aside_uses(&self.store, hash, missing)
+                    .map_err(Error::io("cannot set aside", &self.store.path(hash)))?;
+            }
+        }
+
         if new != old {
             self.store.write_label(hash, &new)?;
         }
@@ -210,7 +242,14 @@ impl Labeller {
 fn project_names(catalog: &Catalog) -> u64 {
     let projects = catalog.projects();
     let names: Vec<_> = projects
-        .map(|project| (project.id, &project.name, project.is_sealed))
+        .map(|project| {
+            (
+                project.id,
+                &project.name,
+                project.is_sealed,
+                project.locked_until,
+            )
+        })
         .collect();
     fingerprint(&names)
 }

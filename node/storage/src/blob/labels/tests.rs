@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::RenameVideo;
+use catalog::deletion::{DeletionCommand, Doubt};
 use catalog::upload::card::{AddFile, CardCommand};
 use coordinator::raft::Handle;
 use protocol::id::NodeId;
@@ -102,6 +103,7 @@ fn labelled(
         sequence: None,
         is_in_trash: false,
         is_restricted: false,
+        locked_until: None,
         attached_to: [].into(),
     };
     let label = Label { files: vec![entry] };
@@ -295,4 +297,52 @@ async fn an_original_that_is_copied_in_without_a_label_is_not_garbage() {
     assert_eq!(removed.unwrap(), garbage);
     let found = unknown.folder.join(copied.to_string());
     assert_eq!(fs::read(found).unwrap(), b"2");
+}
+
+#[tokio::test]
+async fn a_lost_card_file_is_set_aside_although_its_contents_are_known() {
+    let rollback = Doubt::StorageAhead {
+        storage: "node a".to_owned(),
+        revision: 99,
+    };
+
+    for (cluster, doubt) in [(NEW, Doubt::Restored), (OLD, rollback)] {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let hash = labelled(&store, b"a", "Coast", Some(2), "SAME.TXT");
+        let revision = serde_json::json!({ "cluster": OLD, "revision": 99 });
+        fs::write(store.root().join("revision.json"), revision.to_string()).unwrap();
+
+        let mut node = Node::start(dir.path(), cluster).await;
+        node.add_video(1, hash).await;
+        // A rollback is detected only after the start.
+        if cluster == OLD {
+            node.settle(&[]);
+        }
+        node.propose(Command::Deletion(DeletionCommand::Hold(doubt)))
+            .await;
+        node.settle(&[]);
+
+        let found = crate::gate::found::list(store.root()).unwrap();
+        assert_eq!(found[0].name(), Path::new("Coast/A001/SAME.TXT"));
+        found[0].remove().unwrap();
+        assert_eq!(node.names(&hash), ["a.mov"]);
+        assert_eq!(fs::read(store.path(&hash)).unwrap(), b"a");
+    }
+}
+
+#[test]
+fn a_found_file_is_locked_by_its_project_or_its_label() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open(dir.path().join("blobs")).unwrap();
+    let hash = labelled(&store, b"a", "Coast", None, "a.mov");
+    let end = Timestamp::from_millis(5);
+    let mut files = store.label(&hash).unwrap().files;
+    files[0].locked_until = Some(end);
+    crate::gate::found::set_aside_uses(&store, &hash, files).unwrap();
+
+    let found = crate::gate::found::list(store.root()).unwrap();
+    assert!(found[0].is_locked(&[], Timestamp::default()));
+    assert!(found[0].is_locked(&["Coast".to_owned()], end));
+    assert!(!found[0].is_locked(&["Co".to_owned()], end));
 }
