@@ -373,9 +373,13 @@ impl Handle {
                 _ => self.level(),
             };
             let mut encoded = codec::encode_at(level_of(&request), &request);
-            if let Err(codec::Error::NeedsLevel { needed }) = encoded
+            // The error is about the first field that is too new. Later ones can be newer still.
+            let mut reached = None;
+            while let Err(codec::Error::NeedsLevel { needed }) = encoded
+                && reached < Some(needed)
                 && self.wait_for_level(needed).await
             {
+                reached = Some(needed);
                 encoded = codec::encode_at(level_of(&request), &request);
             }
             let encoded = match encoded {

@@ -83,22 +83,22 @@ async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need()
     let (handle, _service) = start(options(dir.path())).await;
     let mut settings = protocol::cluster::settings::Settings::default();
     settings.ladder.av1 = true;
+    settings.archive_copies = Some(2);
     let begin = async {
         let mut announce = announce(1);
         if let Command::AnnounceNode { node } = &mut announce {
-            "0.1.0 (levels 1-2)".clone_into(&mut node.version);
+            "0.2.0 (levels 1-4)".clone_into(&mut node.version);
         }
         handle.propose(Caller::Node, announce).await.expect("new");
-        handle
-            .raise_level(protocol::format_level::FormatLevel::new(2))
-            .await
+        for level in [2, 3, 4].map(protocol::format_level::FormatLevel::new) {
+            handle.raise_level(level).await.expect("supported");
+        }
     };
     // The settings are proposed before the node has announced itself.
-    let (set, raised) = tokio::join!(
+    let (set, ()) = tokio::join!(
         handle.propose(Caller::Node, Command::SetSettings { settings }),
         begin
     );
-    raised.expect("supported");
     set.expect("not refused");
     handle.shutdown().await;
 }

@@ -182,9 +182,14 @@ impl Service {
                 warn!(%error, "the settings in this node's configuration file conflict with the cluster's");
             }
         }
-        let mut record = known.unwrap_or_else(|| Record {
-            cluster: self.cluster,
-            agreed: self.config.clone(),
+        let mut record = known.unwrap_or_else(|| {
+            // A rejected setting isn't agreed, so the next start proposes it again.
+            let mut agreed = self.config.clone();
+            agreed.retain(|key, _| !changed.contains_key(key));
+            Record {
+                cluster: self.cluster,
+                agreed,
+            }
         });
         self.reconcile(&mut record, &self.config);
         self.keep(&record);
@@ -335,6 +340,24 @@ mod tests {
         assert_eq!(heights_after_upgrade(None).await, [1080, 720, 480, 360]);
         let chosen = json!([{ "height": 540, "video_kbps": 2000 }]);
         assert_eq!(heights_after_upgrade(Some(chosen)).await, [540]);
+    }
+
+    #[tokio::test]
+    async fn what_the_first_start_could_not_apply_is_proposed_again() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let machine = Machine::new(&catalog);
+        fs::remove_file(machine.dir.path().join(RECORD)).unwrap();
+        let valid = "[[rule]]\nname = \"Dailies\"\n";
+        let invalid = "[[rule]]\nname = \"Other\"\nproject = \"Missing\"";
+        let rules = || catalog.read(|catalog| catalog.rules().count());
+
+        machine.write(&format!("{valid}{invalid}"));
+        machine.restart().await;
+        assert_eq!(rules(), 0);
+
+        machine.write(valid);
+        machine.restart().await;
+        assert_eq!(rules(), 1);
     }
 
     #[tokio::test]

@@ -407,7 +407,7 @@ async fn a_deletion_hides_the_path_of_a_file_that_was_moved_to_a_restricted_proj
     studio.archive_and_free().await;
 
     let project = protocol::id::ProjectId::derived(protocol::time::Timestamp::from_millis(1), 9, 2);
-    let manager = crate::tests::access::users::user("manager");
+    let manager = access::users::user("manager");
     let role = Some(protocol::role::AccessLevel::Manager);
     node.users(testkit::commands::create_project(project, "Secret"))
         .await;
