@@ -26,6 +26,8 @@ pub(crate) struct ClientClock {
     /// would shorten a converted lock, so dates are left unchanged then.
     lead: Span,
     catalogue_now: Timestamp,
+    /// The catalogue's time without its unconfirmed gaps.
+    confirmed_now: Timestamp,
 }
 
 impl ClientClock {
@@ -51,9 +53,15 @@ impl ClientClock {
             lead.as_millis().div_ceil(MINUTE_MS)
         };
 
+        let confirmed_now = api.catalog.read(|catalog| {
+            let gaps = catalog.gaps();
+            gaps.fold(catalogue_now, |time, gap| time - gap.length())
+        });
+
         Self {
             lead: Span::from_millis(MINUTE_MS).saturating_mul(minutes),
             catalogue_now,
+            confirmed_now,
         }
     }
 
@@ -72,9 +80,11 @@ impl ClientClock {
         }
     }
 
-    /// Refuses a date in a request if it has passed. `subject` starts the error's sentence.
+    /// Refuses a date in a request that has passed only in unconfirmed time, because the client may
+    /// mean the future. `subject` starts the error's sentence.
     pub(crate) fn check_future(self, subject: &str, date: Option<Timestamp>) -> Result<(), Error> {
-        if date.is_none_or(|date| self.stored(date) > self.catalogue_now) {
+        let unconfirmed = self.confirmed_now..self.catalogue_now;
+        if date.is_none_or(|date| !unconfirmed.contains(&self.stored(date))) {
             return Ok(());
         }
 

@@ -232,6 +232,10 @@ async fn a_lock_that_would_protect_nothing_is_refused() {
 
     let answer = node.by("admin", "PATCH", &path, &body).await;
     answer.check_problem(409, "date_in_past");
+
+    let body = json!({ "locked_until": "1969-01-01T00:00:00Z" }).to_string();
+    let answer = node.by("admin", "PATCH", &path, &body).await;
+    assert_eq!(answer.status, 200, "a date that is certainly past");
 }
 
 #[tokio::test]
