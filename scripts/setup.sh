@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 tools=$PWD/target/tools
 PATH=$tools/bin:$PATH
 # CI compiles through Clippy, which must not lint third-party tools.
+own_wrapper=${RUSTC_WORKSPACE_WRAPPER:-}
 unset RUSTC_WORKSPACE_WRAPPER
 
 packages_run=(
@@ -307,6 +308,9 @@ for group in "$@"; do
     older) [ -n "${OLDER:-}" ] || build_previous_release release ;;
     older-debug) [ -n "${OLDER:-}" ] || build_previous_release debug ;;
     # The build of `make test`.
-    rust-tests) cargo test --locked --no-run --tests --workspace --no-default-features --features reelmesh/server ;;
+    rust-tests)
+      RUSTC_WORKSPACE_WRAPPER=$own_wrapper \
+        cargo test --locked --no-run --tests --workspace --no-default-features --features reelmesh/server
+      ;;
   esac
 done
