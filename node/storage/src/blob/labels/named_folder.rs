@@ -43,7 +43,7 @@ impl CurrentFiles {
         *current = file.max(*current);
     }
 
-    fn is_replaced(&self, hash: &BlobHash, entries: &[Entry], entry: &Entry) -> bool {
+    fn is_replaced(&self, hash: &BlobHash, entry: &Entry) -> bool {
         let current = self.0.get(&Self::name(entry));
         current.is_some_and(|(.., current)| current != hash)
     }
@@ -89,6 +89,7 @@ pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
 pub(crate) fn add(
     blob: &Path,
     hash: &BlobHash,
+    entries: &[Entry],
     root: &Path,
     method: Method,
 ) -> io::Result<Vec<PathBuf>> {
