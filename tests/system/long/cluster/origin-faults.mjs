@@ -178,10 +178,10 @@ async function disk() {
   await fill(join(folder, "filler"));
   const created = [];
   let attempts = 0;
-  const createBin = async () => {
+  const createBin = async (suffix = "") => {
     // A refused request may still have been saved, so no name is used twice.
     attempts += 1;
-    const name = `bin ${attempts}`;
+    const name = `bin ${attempts}${suffix}`;
     const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ name }) };
     const response = await fetch(`${node.url}/api/v1/bins`, request);
     if (response.ok) created.push(name);
@@ -193,7 +193,9 @@ async function disk() {
   await until("the reserve file lets the node commit again", commits, 120);
 
   await fill(join(folder, "second-filler"));
-  await until("writes are refused again", async () => (await createBin()).code === "no_space", 120, 5);
+  // The restart has allocated a segment of sled's. Overlong names fill it, because they are logged before they are refused.
+  const padding = "x".repeat(10_000);
+  await until("writes are refused again", async () => (await createBin(padding)).code === "no_space", 120, 5);
   const refusal = await createBin();
   assert.equal(refusal.status, 507);
   assert.match(refusal.detail, /disk of this node is full/);
