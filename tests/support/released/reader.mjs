@@ -9,7 +9,7 @@ const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals
 
 /** Reworded texts: errors, copies, the reason for encoding, and the relink report's notes and some of its values. */
 const REWORDED =
-  /\.(error\.message|original\.detail|safety_detail|encoded_because|rules\[\d+\]\.note|rules\[(8|10)\]\.(original|proxy))$/;
+  /\.(error\.message|(original|archive)\.detail|safety_detail|encoded_because|rules\[\d+\]\.note|rules\[(8|10)\]\.(original|proxy))$/;
 
 /** Reworded values of fields that otherwise hold data. */
 const NEW_WORDING = new Map([
