@@ -15,7 +15,7 @@ set -euo pipefail
 
 python=target/colour/bin/python
 script=tests/support/python/colour_reference.py
-cargo build --locked --package colour --package media --package workspace-features --example convert --example references
+cargo build --locked --tests --workspace --no-default-features --features reelmesh/server --example convert --example references
 examples=${CARGO_TARGET_DIR:-target}/debug/examples
 $python $script compare "$examples/convert" "${PIXELS:-5000}"
 $python $script bake "$examples/convert" "$examples/references"

@@ -9,6 +9,6 @@
 # @covers crates/frames tests/support/python/oiio-requirements.txt
 set -euo pipefail
 
-cargo build --locked --package frames --package workspace-features --example decode
+cargo build --locked --tests --workspace --no-default-features --features reelmesh/server --example decode
 program=${CARGO_TARGET_DIR:-target}/debug/examples/decode
 target/oiio/bin/python tests/support/python/frames_reference.py "$program" ${SAMPLES:+"$SAMPLES"}

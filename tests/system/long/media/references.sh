@@ -19,5 +19,5 @@ if [ "$(cat $folder/packages 2>/dev/null)" != "${packages[*]}" ]; then
   $folder/bin/pip install --quiet --disable-pip-version-check "${packages[@]}"
   echo "${packages[*]}" >$folder/packages
 fi
-cargo build --locked --package media --package workspace-features --example references
+cargo build --locked --tests --workspace --no-default-features --features reelmesh/server --example references
 $folder/bin/python tests/support/python/references.py "${CARGO_TARGET_DIR:-target}/debug/examples/references"
