@@ -130,7 +130,8 @@ impl Clocks {
         let started_at = now - uptime;
         let agrees = |reading: &Timestamp| apart(*reading, started_at) <= TOLERANCE;
 
-        gap.to >= started_at
+        // Until most clocks are known, `now` continues from the last entry, which is before the start.
+        gap.to >= started_at.max(self.own(uptime))
             && state.jumped_to.is_none_or(|jump| gap.from >= jump)
             && agrees(&self.own(uptime))
             && state.heard.values().any(agrees)
@@ -430,6 +431,19 @@ mod tests {
         world.hear(2, 2 * DAY_MS);
         assert_eq!(world.now(0), 2 * DAY_MS);
         assert!(!confirms(0, 2));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quick_restart_does_not_confirm_an_earlier_jump() {
+        let world = World::of(5);
+        let gap = Gap {
+            from: Timestamp::from_millis(NOW_MS - 3 * DAY_MS),
+            to: Timestamp::from_millis(NOW_MS - 9_000),
+        };
+
+        world.hear(2, 0);
+        assert_eq!(world.now(-9_000), -9_000);
+        assert!(!world.clocks.confirms(gap, gap.to));
     }
 
     #[test]
