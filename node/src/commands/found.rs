@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use node_cli::found::Upload;
 use node_cli::{Error, Kind, Shared, examples, require_confirmation, table};
@@ -14,6 +15,10 @@ use protocol::upload::card::CardLocation;
 use serde_json::json;
 
 use super::machine;
+
+/// Limit on the wait for the node's search, which can't begin while the cluster has no leader.
+const SEARCH_TIMEOUT: Duration = Duration::from_mins(1);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Debug, clap::Args)]
 #[command(mut_args(|option| option.global(true)))]
@@ -50,6 +55,8 @@ enum Action {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (_, node) = args.machine.load()?;
     let blobs = node.data_dir.join("blobs");
+    wait_for_search(&blobs).await;
+
     let originals = blobs
         .metadata()
         .and_then(|_| found::list(&blobs))
@@ -75,6 +82,24 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Import { project } => import_all(&shared, originals, project.as_deref()).await,
         Action::Purge { yes } => purge(&shared, originals, yes).await,
+    }
+}
+
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+async fn wait_for_search(blobs: &Path) {
+    if found::is_searching(blobs) {
+        eprintln!("Waiting for the node to finish its search for unknown originals.");
+    }
+
+    let began = Instant::now();
+    while found::is_searching(blobs) {
+        if began.elapsed() >= SEARCH_TIMEOUT {
+            eprintln!(
+                "Warning: the node is still searching, and may set more originals aside. Check `reelmesh status`, and run this command again later."
+            );
+            return;
+        }
+        tokio::time::sleep(POLL_EVERY).await;
     }
 }
 

@@ -105,6 +105,20 @@ impl Original {
     }
 }
 
+/// Makes [`is_searching`] true until the result is dropped, if the file system supports locks.
+pub(super) fn begin_search(store: &Store) -> Option<fs::File> {
+    let folder = fs::File::open(store.root()).ok()?;
+    folder.try_lock_shared().ok()?;
+    Some(folder)
+}
+
+/// Whether a node is searching the store at `blobs` for unknown originals. Until it has finished,
+/// [`list`] can lack files and their labels.
+pub fn is_searching(blobs: &Path) -> bool {
+    fs::File::open(blobs)
+        .is_ok_and(|folder| matches!(folder.try_lock(), Err(fs::TryLockError::WouldBlock)))
+}
+
 /// The number of files that were set aside from the store at `blobs`. Blocks on the disk.
 pub fn count(blobs: &Path) -> io::Result<usize> {
     roots(blobs)
@@ -235,8 +249,12 @@ fn records_in(root: &Path) -> io::Result<Vec<Record>> {
 
     for name in files_in(&folder)? {
         let path = folder.join(name);
-        // The file of a damaged or unfinished record is listed without its label.
-        if let Ok(record) = serde_json::from_slice::<Record>(&fs::read(&path)?)
+        // The file of a damaged or unfinished record is listed without its label. The node can
+        // rename an unfinished one at any moment, so that isn't read.
+        if path
+            .extension()
+            .is_some_and(|extension| extension == "json")
+            && let Ok(record) = serde_json::from_slice::<Record>(&fs::read(&path)?)
             && path == record_path(root, &record.hash)
         {
             records.push((path.metadata()?.modified()?, record));
@@ -321,6 +339,17 @@ mod tests {
         }
         assert_eq!(count(store.root()).unwrap(), 0);
         assert!(!folder.join("zoo").exists());
+    }
+
+    #[test]
+    fn a_search_is_visible_outside_the_store() {
+        let dir = tempfile::tempdir().unwrap();
+        let [busy, idle] = ["a", "b"].map(|name| Store::open(dir.path().join(name)).unwrap());
+
+        let _search = begin_search(&busy).unwrap();
+
+        assert!(is_searching(busy.root()));
+        assert!(!is_searching(idle.root()));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Sweeps this node's originals: deleted ones, unknown ones, and copies that it no longer needs.
 
 use std::collections::BTreeSet;
+use std::fs::File;
 use std::time::{Duration, SystemTime};
 
 use catalog::archive::{FILES_AT_ONCE, Urgency};
@@ -20,7 +21,7 @@ use tracing::{debug, warn};
 use super::gc::{self, UnknownOriginals};
 use super::leader::propose;
 use super::status::{LocalStatus, is_freed, local_status};
-use super::{Permit, revision};
+use super::{Permit, found, revision};
 use crate::archive;
 use crate::blob::Store;
 use crate::blob::replicate::verify;
@@ -52,10 +53,12 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
     let started_at = SystemTime::now();
     if options.catalog.has_no_replica() {
         shutdown
-            .run_until_cancelled(options.sweep_regularly(started_at))
+            .run_until_cancelled(options.sweep_regularly(started_at, None))
             .await;
         return;
     }
+
+    let search = found::begin_search(&options.blobs);
 
     // The replica catches up during the check, and those entries can free originals.
     let effects = options.catalog.effects();
@@ -73,7 +76,7 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
     let work = async {
         tokio::join!(
             revision.keep_updated(),
-            options.sweep_regularly(started_at),
+            options.sweep_regularly(started_at, search),
             free_archived(&options, effects)
         )
     };
@@ -82,7 +85,8 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
 }
 
 impl Options {
-    async fn sweep_regularly(&self, started_at: SystemTime) {
+    /// `search` makes `reelmesh found` wait. It is kept while a full sweep is due.
+    async fn sweep_regularly(&self, started_at: SystemTime, mut search: Option<File>) {
         let mut swept_at = Instant::now();
         let mut was_held = false;
 
@@ -92,6 +96,12 @@ impl Options {
             // free space when it ends.
             let is_held = self.catalog.read(Catalog::are_deletions_held);
             let is_full = swept_at.elapsed() >= EVERY || is_held != was_held;
+            if !is_full {
+                search = None;
+            } else if search.is_none() {
+                search = found::begin_search(&self.blobs);
+            }
+
             if !is_full && self.blobs.frame_lists().recent().is_empty() {
                 continue;
             }
@@ -105,7 +115,7 @@ impl Options {
             let swept = if is_full {
                 swept_at = Instant::now();
                 was_held = is_held;
-                self.sweep_all(started_at).await
+                self.sweep_all(started_at, search.take()).await
             } else {
                 self.sweep_frame_lists().await
             };
@@ -115,9 +125,10 @@ impl Options {
         }
     }
 
-    async fn sweep_all(&self, started_at: SystemTime) -> anyhow::Result<()> {
+    async fn sweep_all(&self, started_at: SystemTime, search: Option<File>) -> anyhow::Result<()> {
         let options = self.clone();
         let surplus = try_blocking(move || options.sweep_store(started_at)).await??;
+        drop(search);
 
         self.confirm_deletions().await?;
         for hash in surplus {
