@@ -7,12 +7,15 @@ use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::archive::ArchiveCommand;
 use catalog::{Catalog, Command};
-use node_storage::archive::{Announcements, marker};
+use node_base::runtime::now;
+use node_storage::archive::{Announcements, Target, marker};
 use node_storage::origin::Origin;
+use protocol::cluster::node_status::StatusReport;
 use protocol::http::problem::Problem;
 use protocol::http::storage::import::{ArchiveTakeover, TakeOverArchive};
 use protocol::http::storage::originals::FileTotal;
-use tokio::time::Instant;
+use protocol::time::Timestamp;
+use tokio::time::{sleep, timeout};
 use tracing::warn;
 
 use super::import::{not_mounted, unreadable};
@@ -84,10 +87,8 @@ pub(crate) async fn take_over_archive(
         warn!(archive = name, previous, "took over an archive");
     }
 
-    let deadline = Instant::now() + NOTICED_WITHIN;
-    while is_blocked(&api, name) && Instant::now() < deadline {
-        tokio::time::sleep(POLL_EVERY).await;
-    }
+    // After the limit, the import and the verification say why the archive can't be used.
+    let _ = timeout(NOTICED_WITHIN, wait_until_writable(&api, target)).await;
     Ok(Json(takeover))
 }
 
@@ -137,21 +138,63 @@ fn pending_deletions(catalog: &Catalog, name: &str) -> FileTotal {
     total
 }
 
-/// Whether an online node still reports that it can't change the archive.
-fn is_blocked(api: &Api, name: &str) -> bool {
+/// Waits until this node, and every other online node that has the archive, can change it.
+async fn wait_until_writable(api: &Api, target: &Target) {
+    while !target.is_writable() {
+        sleep(POLL_EVERY).await;
+    }
+
+    let since = now();
+    while !is_writable_everywhere(api, &target.section.name, since) {
+        sleep(POLL_EVERY).await;
+    }
+}
+
+fn is_writable_everywhere(api: &Api, name: &str, since: Timestamp) -> bool {
     let online = api.live.reachable();
+    let mounted = api
+        .catalog
+        .read(|all| all.archive(name).map(|archive| archive.nodes.clone()))
+        .unwrap_or_default();
     let reports = api.live.vitals.borrow();
 
-    online
-        .iter()
-        .filter_map(|node| reports.get(node))
-        .flat_map(|report| &report.archives)
-        .any(|archive| archive.name == name && archive.is_blocked)
+    mounted.contains(&api.catalog.node())
+        && mounted.intersection(&online).all(|node| {
+            let report = reports.get(node);
+            report.is_some_and(|report| shows_writable(report, name, since))
+        })
+}
+
+/// An older report proves nothing, because its node may not have read the archive's owner by then.
+fn shows_writable(report: &StatusReport, name: &str, since: Timestamp) -> bool {
+    let mut archives = report.archives.iter();
+    report.at > since && !archives.any(|archive| archive.name == name && archive.is_blocked)
 }
 
 #[cfg(test)]
 mod tests {
+    use protocol::cluster::node_status::ArchiveReport;
+
     use super::*;
+
+    #[test]
+    fn only_a_report_from_after_the_takeover_ends_the_wait() {
+        let since = Timestamp::from_millis(10);
+
+        for (at, is_blocked, expected) in [(9, false, false), (11, true, false), (11, false, true)]
+        {
+            let report = StatusReport {
+                at: Timestamp::from_millis(at),
+                archives: vec![ArchiveReport {
+                    name: "nas".to_owned(),
+                    is_blocked,
+                    ..Default::default()
+                }],
+                ..Default::default()
+            };
+            assert_eq!(shows_writable(&report, "nas", since), expected);
+        }
+    }
 
     #[tokio::test]
     async fn an_unauthenticated_remote_client_cannot_use_the_archive_of_another_cluster() {

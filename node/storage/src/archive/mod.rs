@@ -227,7 +227,7 @@ impl Target {
     }
 
     /// Whether this node can read the archive, and its cluster owns it.
-    fn is_writable(&self) -> bool {
+    pub fn is_writable(&self) -> bool {
         let state = self.state();
         state.id.is_some() && state.obstacle.is_none()
     }
