@@ -8,8 +8,9 @@ vi.mock(
   "tus-js-client",
   () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
 );
+const hashes = vi.hoisted(() => new WeakMap<Blob, string>());
 vi.mock("./duplicates", () => ({
-  hashOf: () => ({ id: 0, hash: Promise.resolve(null) }),
+  hashOf: (file: Blob) => ({ id: 0, hash: Promise.resolve(hashes.get(file) ?? null) }),
   findDuplicate: () => ({
     found: Promise.resolve(null),
     headStart: Promise.resolve(),
@@ -146,6 +147,19 @@ async function upload() {
 /** The node of this page, which is configured with another address. */
 const here = { name: "a", role: "voter", draining: false, watches: [], page_url: "http://127.0.0.1:8140" };
 const other = { name: "b", role: "voter", draining: false, watches: null, page_url: "http://127.0.0.1:8150" };
+
+it("skips a file with the name, size and time of a queued one only if their hashes agree", async () => {
+  const { addFiles, sessions } = await import("./queue");
+  const queued = [];
+  for (const content of ["flaw", "flaw", "good"]) {
+    const file = new File([content], "reel.mov", { lastModified: 1 });
+    hashes.set(file, content);
+    addFiles([file]);
+    await vi.advanceTimersByTimeAsync(1);
+    queued.push(sessions().length);
+  }
+  expect(queued).toEqual([1, 1, 2]);
+});
 
 it("counts finished files in the progress of the top bar", async () => {
   const after = await upload();

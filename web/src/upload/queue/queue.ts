@@ -117,10 +117,15 @@ export function sequenceOfSession(key: string): FoundSequence | null {
 export function addFiles(files: Iterable<File>): number {
   let added = 0;
   for (const file of files) {
-    const isQueued = queue.sessions.some(
-      ({ key, phase }) => phase !== "done" && isSameFile(entries.get(key)?.file, file),
+    firstFrames.set(file, typed.firstFrame);
+    const queued = queue.sessions.findLast(
+      ({ key, phase }) => phase !== "done" && looksSame(entries.get(key)?.file, file),
     );
-    if (isQueued) continue;
+    const similar = queued && entries.get(queued.key)?.file;
+    if (similar) {
+      void addIfDifferent(file, similar);
+      continue;
+    }
     const place = placeOf(file);
     if (place && file.size === 0) {
       // Nothing to upload: the card only lists it.
@@ -129,7 +134,6 @@ export function addFiles(files: Iterable<File>): number {
       });
       continue;
     }
-    firstFrames.set(file, typed.firstFrame);
     addFile(file, null);
     added += 1;
   }
@@ -192,9 +196,25 @@ export function clearAll() {
   clearSkipped();
 }
 
-function isSameFile(a: File | undefined, b: File): boolean {
+/** A faulty copy has the name, size and time of its original, so only their hashes tell them apart. */
+async function addIfDifferent(file: File, similar: File): Promise<void> {
+  if (file === similar) return;
+  const [hash, similarHash] = await Promise.all([hashOf(file).hash, hashOf(similar).hash]);
+  if (hash !== null && hash === similarHash) return;
+
+  // The card must expect the newer file, whichever upload finishes last.
+  const place = placeOf(file);
+  if (place) place.isStored = true;
+  await expectRecording(file, hash);
+
+  addFile(file, null);
+  void schedule();
+}
+
+function looksSame(a: File | undefined, b: File): boolean {
   // Cards often contain the same small file in several folders.
-  const isSamePlace = a !== undefined && placeOf(a)?.path === placeOf(b)?.path;
+  const isSamePlace =
+    a !== undefined && placeOf(a)?.name === placeOf(b)?.name && placeOf(a)?.path === placeOf(b)?.path;
   if (a && sequenceOf(a)?.folder !== sequenceOf(b)?.folder) return false;
   return isSamePlace && a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
 }
@@ -460,7 +480,7 @@ async function start(key: string) {
   if (upload.url === null && !sequence) {
     // Resume automatically if an earlier upload of the same file is unfinished.
     const stored = await upload.findPreviousUploads().catch((): PreviousUpload[] => []);
-    const previous = stored.find((each) => !goneUrls.has(localUrl(each) ?? ""));
+    const previous = stored.find((each) => !goneUrls.has(localUrl(each) ?? "") && !isInUse(each.uploadUrl));
     if (!isSending(key)) return;
     if (previous) {
       resumeFrom(upload, entry.file, previous);
@@ -469,7 +489,7 @@ async function start(key: string) {
       });
     } else {
       const url = await findResumable(entry.file);
-      if (url) resumeAt(upload, entry.file, url);
+      if (url && !isInUse(url)) resumeAt(upload, entry.file, url);
       else if (!isUploadForced(key)) await searchDuplicate(key, entry);
       if (!isSending(key)) return;
     }
@@ -477,6 +497,15 @@ async function start(key: string) {
   // With both a URL and an endpoint, tus-js-client would create a new upload after any error, even one of a proxy.
   upload.options.endpoint = upload.url === null ? entry.endpoint : null;
   upload.start();
+}
+
+function idOf(uploadUrl: string | null): string | undefined {
+  return uploadUrl?.split("/").at(-1);
+}
+
+/** Whether a file in the queue has this upload. A similar file that continued it would mix their bytes. */
+function isInUse(uploadUrl: string | null): boolean {
+  return [...entries.values()].some(({ upload }) => idOf(upload.url) === idOf(uploadUrl));
 }
 
 function isSending(key: string): boolean {
@@ -557,10 +586,8 @@ async function searchDuplicate(key: string, entry: Entry) {
 export async function findUnfinished() {
   const storage = defaultOptions.urlStorage;
   const stored = (await storage?.findAllUploads()) ?? [];
-  const idOf = (url: string | null) => url?.split("/").at(-1);
-  const activeIds = new Set([...entries.values()].map(({ upload }) => idOf(upload.url)));
   const found = stored
-    .filter(({ uploadUrl }) => uploadUrl !== null && !activeIds.has(idOf(uploadUrl)))
+    .filter(({ uploadUrl }) => uploadUrl !== null && !isInUse(uploadUrl))
     .map((previous) => ({
       key: previous.urlStorageKey,
       filename: previous.metadata["filename"] ?? UPLOAD.unnamed,
