@@ -47,8 +47,6 @@ export async function request<T>(
   const response = await send(method, path, query, {
     headers: {
       accept: "application/json",
-      // The dates of locks, links and tokens refer to this clock. Other nodes' CORS rules don't allow the header.
-      ...(canMove() ? {} : { "reelmesh-client-time": new Date().toISOString() }),
       ...(body === undefined ? {} : { "content-type": "application/json" }),
       ...(idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey }),
     },

@@ -207,7 +207,8 @@ export async function fetchAnywhere(
     init.signal?.addEventListener("abort", abort, { once: true });
     if (isRepeatable) waiting.add(abort);
     try {
-      return await fetch(at(url), { ...init, signal: request.signal });
+      const target = at(url);
+      return await fetch(target, { ...withClientTime(target, init), signal: request.signal });
     } catch (cause) {
       const isHopeless = !isRepeatable || moves > others.length || init.signal?.aborted;
       if (isHopeless || !(await leave(origin))) throw cause;
@@ -215,6 +216,15 @@ export async function fetchAnywhere(
       waiting.delete(abort);
     }
   }
+}
+
+/** Expiry dates then refer to this browser's clock. Other nodes' CORS rules don't allow the header. */
+function withClientTime(url: string, init: RequestInit): RequestInit {
+  if (!url.startsWith(withBase("/api/"))) return init;
+
+  const headers = new Headers(init.headers);
+  headers.set("reelmesh-client-time", new Date().toISOString());
+  return { ...init, headers };
 }
 
 // Links for downloads were rendered with the address of this page.

@@ -19,6 +19,7 @@ use super::{thumbnail, video};
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
@@ -34,7 +35,7 @@ pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) ->
     }
 }
 
-fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
+fn shown(catalog: &Catalog, clock: ClientClock, trashed: &Trashed) -> TrashedVideo {
     let video = &trashed.video;
     let has_poster =
         video.published.is_some() && video.probe.as_ref().is_some_and(|probe| !probe.is_audio());
@@ -46,7 +47,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
         deleted_by: trashed
             .deleted_by
             .map(|who| audit_log::name_of(catalog, &who)),
-        kept_until: catalog.deadline(trashed.deleted_at, trashed.kept_until),
+        kept_until: clock.shown(catalog.deadline(trashed.deleted_at, trashed.kept_until)),
         project: trashed.video.project,
         held_because: trashed
             .held
@@ -59,12 +60,18 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
 /// List deleted videos that can be restored, newest first
 #[utoipa::path(get, path = "/api/v1/trash", tag = "trash",
     responses((status = 200, body = Page<TrashedVideo>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<TrashedVideo>> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    clock: ClientClock,
+) -> Json<Page<TrashedVideo>> {
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
         let trash = catalog
             .trash()
             .filter(|trashed| can_list(catalog, &access, trashed));
-        trash.map(|trashed| shown(catalog, trashed)).collect()
+        trash
+            .map(|trashed| shown(catalog, clock, trashed))
+            .collect()
     });
     items.sort_by_key(|trashed| std::cmp::Reverse((trashed.deleted_at, trashed.id)));
     Json(Page {

@@ -18,6 +18,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::editing::subclip;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
@@ -31,11 +32,16 @@ use crate::state::Api;
 pub(crate) async fn list_subclips(
     State(api): State<Api>,
     access: Access,
+    clock: ClientClock,
 ) -> Json<Page<TrashedClip>> {
     let mut items: Vec<TrashedClip> = api.catalog.read(|catalog| {
         let clips = catalog.trashed_clips();
         clips.filter_map(|it| shown(catalog, &access, it)).collect()
     });
+    for clip in &mut items {
+        clip.kept_until = clock.shown(clip.kept_until);
+    }
+
     items.sort_by_key(|clip| std::cmp::Reverse((clip.deleted_at, clip.id)));
     Json(Page {
         total: items.len() as u64,

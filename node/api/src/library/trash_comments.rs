@@ -17,6 +17,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::review::comment;
+use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
@@ -29,6 +30,7 @@ use crate::state::Api;
 pub(crate) async fn list_comments(
     State(api): State<Api>,
     access: Access,
+    clock: ClientClock,
 ) -> Json<Page<TrashedComment>> {
     let mut items: Vec<TrashedComment> = api.catalog.read(|catalog| {
         let threads = catalog.trashed_threads();
@@ -36,6 +38,10 @@ pub(crate) async fn list_comments(
             .filter_map(|thread| shown(catalog, &access, thread))
             .collect()
     });
+    for comment in &mut items {
+        comment.kept_until = clock.shown(comment.kept_until);
+    }
+
     items.sort_by_key(|comment| std::cmp::Reverse((comment.deleted_at, comment.id)));
     Json(Page {
         total: items.len() as u64,

@@ -1,4 +1,4 @@
-//! Converts the dates of locks, links and tokens between a client's clock and the catalogue's time.
+//! Converts expiry dates between a client's clock and the catalogue's time.
 //!
 //! The catalogue's time never goes back, so it stays ahead after a start with a fast clock. A client's
 //! "in 90 days" could then be over already.

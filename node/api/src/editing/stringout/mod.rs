@@ -22,6 +22,7 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::server::client_clock::ClientClock;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
@@ -50,6 +51,7 @@ pub(crate) struct ListQuery {
 pub(crate) async fn list_stringouts(
     State(api): State<Api>,
     access: Access,
+    clock: ClientClock,
     Query(query): Query<ListQuery>,
 ) -> Json<Page<Stringout>> {
     let act = if query.trashed {
@@ -75,7 +77,9 @@ pub(crate) async fn list_stringouts(
     let summary = |id| {
         api.catalog.read(|catalog| {
             let stringout = catalog.any_stringout(id)?;
-            Some(view::stringout::summary(catalog, stringout, &needed))
+            let mut summary = view::stringout::summary(catalog, stringout, &needed);
+            summary.kept_until = summary.kept_until.map(|date| clock.shown(date));
+            Some(summary)
         })
     };
     let mut items: Vec<_> = ids.into_iter().filter_map(summary).collect();

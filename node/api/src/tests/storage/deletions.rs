@@ -12,9 +12,10 @@ use coordinator::raft;
 use protocol::cluster::alert::Alert;
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
+use protocol::http::library::trash::TrashedVideo;
 use protocol::http::storage::deletions::Deletions;
 use protocol::id::{ClusterId, NodeId};
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 use serde_json::{Value, json};
 use testkit::cluster::render_node;
 use testkit::commands;
@@ -222,6 +223,32 @@ async fn a_lock_has_its_duration_whatever_the_clocks_say() {
             .read(|all| all.end_of_lock(all.project(test_project())?));
         assert!((day(455)..day(456)).contains(&end.unwrap()), "{end:?}");
     }
+}
+
+#[tokio::test]
+async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
+    let node = with_deleted_video().await;
+    let client_now = node.catalog.now() - Span::from_secs(365 * 24 * 3600);
+    let (token, time) = (
+        format!("Bearer {}", secret("admin")),
+        client_now.to_string(),
+    );
+    let headers = [
+        ("authorization", token.as_str()),
+        ("reelmesh-client-time", time.as_str()),
+    ];
+
+    let trash: Page<TrashedVideo> = node
+        .call(Method::GET, "/api/v1/trash", &headers, "")
+        .await
+        .json();
+
+    let hours_left = trash.items[0]
+        .kept_until
+        .since(client_now)
+        .as_millis()
+        .div_ceil(3_600_000);
+    assert_eq!(hours_left, 30 * 24);
 }
 
 #[tokio::test]
