@@ -281,7 +281,7 @@ impl<'a> Rendered<'a> {
                 {
                     return Err(format!("sides: {sides} instead of {expected}"));
                 }
-                self.same_tones(&heard)
+                same_tones(option(self.expect, "tones"), &frequencies(&heard))
             }),
             _folder: folder,
         }))
@@ -349,7 +349,8 @@ impl<'a> Rendered<'a> {
                 for (number, heard) in tracks.into_iter().zip(&heard) {
                     self.same_track(number, source, heard, false)?;
                 }
-                self.same_tones(&heard)
+                let tones = option(expect, "proxy_tones").or_else(|| option(expect, "tones"));
+                same_tones(tones, &frequencies(&heard))
             }),
             _folder: folder,
         }))
@@ -443,11 +444,10 @@ impl<'a> Rendered<'a> {
         let expected = limited.as_ref().unwrap_or(expected);
         same_audio(self.found, expected, heard).map_err(|what| format!("track {number}: {what}"))
     }
+}
 
-    fn same_tones(self, heard: &[&[f32]]) -> Result<(), String> {
-        let tones: Vec<usize> = heard.iter().map(|heard| frequency(heard)).collect();
-        same_tones(option(self.expect, "tones"), &tones)
-    }
+fn frequencies(tracks: &[&[f32]]) -> Vec<usize> {
+    tracks.iter().map(|track| frequency(track)).collect()
 }
 
 fn counts(shown: usize, expected: u64) -> Result<(), String> {

@@ -66,10 +66,11 @@ fn fact(found: &Probe, name: &str) -> String {
 }
 
 /// Names in an expectation that are test options rather than probe results.
-const OPTIONS: [&str; 8] = [
+const OPTIONS: [&str; 9] = [
     "damaged",
     "refused",
     "tones",
+    "proxy_tones",
     "sides",
     "pictures_of",
     "sound_of",

@@ -216,12 +216,13 @@ pub(super) const EXPORTS: &[Row] = &[
     ),
     (
         // HandBrake marks all audio tracks but the default one as disabled.
+        // The default rendition comes first, but a proxy keeps the track order for relinking.
         false,
         "reported-disabled-audio.mp4",
         small!(
             "out $V $TONE -f lavfi -i sine=880:r=48000 -t 2 -map 0 -map 1 -map 2 $AVC -c:a aac -disposition:a:0 0 -disposition:a:1 default"
         ),
-        "audio=aac/1,aac/1 tones=880,440",
+        "audio=aac/1,aac/1 tones=880,440 proxy_tones=440,880",
     ),
     (
         false,
