@@ -11,7 +11,12 @@ set -euo pipefail
 if [ "${1:-}" = --short ]; then
   shift
   # CI checks each page's accessibility at one width and in one theme, and this size adds the opposite ones.
-  set -- --workers 2 --grep-invert '1440 px, light|360 px, dark' "$@"
+  skipped='1440 px, light|360 px, dark'
+  # Another variant of each of these tests still runs.
+  skipped+='|overflows in the language "fr"|for the role "editor"|exact frames at 25/1|layout shifts at 1440'
+  skipped+='|in Chromium.* a review with the|in Firefox.* a review with the keyboard'
+  set -- --workers 2 --grep-invert "$skipped" "$@"
+  export REELMESH_TEST_SHORT=1
   export REELMESH_TEST_SHARED_MACHINE=1
 fi
 

@@ -7,6 +7,7 @@ import { expect, poll, test } from "../support/fixtures.mjs";
 import { SPACED, UNBROKEN, USER_TEXT } from "../support/long-names.mjs";
 import { findOverflow } from "../support/overflow.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
+import { IS_SHORT } from "../support/size.mjs";
 import { button, dropFiles, navigate, nextPaint, press, selectVideos } from "../support/ui.mjs";
 
 test.use({ seed: "longNames" });
@@ -74,7 +75,7 @@ function tourOf(page) {
   const resize = (width) => page.setViewportSize({ width, height: 900 });
   const settle = () => poll(() => nextPaint(page).then(() => loading.size), "pending requests").toBe(0);
 
-  async function check(name, widths = [1280, 1440, 390]) {
+  async function check(name, widths = IS_SHORT ? [1280, 390] : [1280, 1440, 390]) {
     const dialogCount = await page.locator("dialog[open]").count();
     for (const width of new Set([page.viewportSize().width, ...widths])) {
       await resize(width);

@@ -2,9 +2,10 @@ import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, clusterTest as test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { shownFrame } from "../support/page.mjs";
+import { IS_SHORT } from "../support/size.mjs";
 import { button, download, enter, expectText, heading, menuItem, press, runCommand } from "../support/ui.mjs";
 
-const CLIPS = 30;
+const CLIPS = IS_SHORT ? 7 : 30;
 const SLOW = { timeout: 400_000 };
 
 /** Opens the file chooser with the keyboard. */

@@ -4,6 +4,7 @@ import type { Client } from "../support/client.mjs";
 import { openFirefox } from "../support/firefox.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { IS_SHORT } from "../support/size.mjs";
 import { button, expectText, press } from "../support/ui.mjs";
 
 /** Source `n` numbers its frames from `n` × 1000, so a number identifies the source too. */
@@ -22,6 +23,8 @@ const TYPICAL_ITEMS = "10-50 1002-1044 2011-2091 3001-3034 130-170 1047-1088 303
 const ITEMS = (process.env.TYPICAL ? TYPICAL_ITEMS : SHORT_ITEMS)
   .split(" ")
   .map((range) => range.split("-").map(Number));
+
+const PASSES = IS_SHORT ? ["busy"] : ["playback", "busy"];
 
 const CANVAS = [...SHAPE, ".stringout-screen canvas"];
 
@@ -163,7 +166,7 @@ test("a busy page stays inside the items", { tag: "@long" }, async ({ page, api,
 test("a browser without VideoFrame stays inside the items", { tag: "@long" }, async ({ page, api, node }) => {
   const { open } = await createCuts(page, api, node);
   await page.addInitScript("delete globalThis.VideoFrame");
-  for (const name of ["playback", "busy"]) {
+  for (const name of PASSES) {
     await open();
     if (name === "busy") await keepBusy(page);
     expectOnlyItemFrames(name, await recordPlayback(page));
@@ -178,7 +181,7 @@ test.describe("in Firefox", { tag: "@long" }, () => {
     try {
       const page = await browser.newPage({ viewport });
       const { open } = await createCuts(page, api, node);
-      for (const name of ["playback", "busy"]) {
+      for (const name of PASSES) {
         await open();
         if (name === "busy") await keepBusy(page);
         expectOnlyItemFrames(name, await recordPlayback(page));

@@ -1,6 +1,7 @@
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { scrollThrough } from "../support/scroll.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
+import { IS_SHORT } from "../support/size.mjs";
 import { expectText, expectVideoCount, holdRequests, openLibrary, press } from "../support/ui.mjs";
 
 const ID_PREFIX = "01930000-0000-7000-8000-";
@@ -103,33 +104,34 @@ for (const [view, query, item, maxCells, tag] of [
     await expectVideoCount(page, 1);
   });
 
-test("scrolls through 10,000 videos and restores the position", { tag: "@long" }, async ({ page, api }) => {
+test("scrolls through a big library and restores the position", { tag: "@long" }, async ({ page, api }) => {
+  const total = IS_SHORT ? 1000 : 10_000;
   let count = VIDEO_COUNT;
   const fill = async () => {
-    while (count < 10_000) {
+    while (count < total) {
       count += 1;
       await api.startUpload(`Archive reel ${String(count).padStart(5, "0")}.mp4`);
     }
   };
   await Promise.all(Array.from({ length: 32 }, fill));
 
-  const last = page.locator('.cell[aria-posinset="10000"]');
+  const last = page.locator(`.cell[aria-posinset="${total}"]`);
   for (const query of ["?sort=created_at", "?sort=created_at&view=list"]) {
     await openLibrary(page, query);
     await scrollThrough(page, query);
     await scrollToShare(page, 1);
     await expect(last.locator("a")).toBeVisible();
-    await expect(last).toHaveAttribute("aria-setsize", "10000");
+    await expect(last).toHaveAttribute("aria-setsize", String(total));
     expect(await page.locator(".cell").count()).toBeLessThan(120);
   }
   await last.locator("a").click();
   await page.waitForURL("**/videos/*");
   await page.goBack();
   await expect(last.locator("a")).toBeVisible();
-  await poll(() => page.evaluate(() => scrollY)).toBeGreaterThan(100_000);
+  await poll(() => page.evaluate(() => scrollY)).toBeGreaterThan(total * 10);
 
   await press(page, "/");
-  await page.keyboard.type("reel 04321");
+  await page.keyboard.type(IS_SHORT ? "reel 00432" : "reel 04321");
   await expect(page.locator("a.row")).toHaveCount(1);
 });
 

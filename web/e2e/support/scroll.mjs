@@ -1,8 +1,9 @@
 // Scrolls a page as fast as a wheel can, a turn every frame, and says what it cost.
 
 import assert from "node:assert/strict";
+import { IS_SHORT } from "./size.mjs";
 
-const TURNS = 240;
+const TURNS = IS_SHORT ? 60 : 240;
 /** Of a wheel that is spun. */
 const PIXELS_A_TURN = 180;
 

@@ -3,10 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use super::files::{read, truth};
+use super::files::{read, take_count, truth};
 use super::random::Random;
 use super::scene::{RATE, index, samples, seconds, single};
-use super::take::TAKES;
 
 /// Number of edited videos in a set.
 pub(crate) const EDITED_VIDEOS: usize = 40;
@@ -157,7 +156,7 @@ fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> E
 /// Picks a take that lasts `from` to `to` seconds and is fully covered by its recording.
 fn choose(made: &Path, what: &str, (from, to): (u64, u64), random: &mut Random) -> usize {
     loop {
-        let take = random.below(TAKES);
+        let take = random.below(take_count());
         let bytes = fs::metadata(path(made, take, what)).expect("made").len();
         if (from..to).contains(&(bytes / 32_000)) && truth(made, take).kind != "partly" {
             return take;

@@ -12,6 +12,16 @@ use super::take::{TAKES, Truth, take};
 /// Length of one spoken line in samples: four seconds.
 const LINE: usize = 64_000;
 
+/// Whether this is the short size of the long test.
+pub(crate) fn is_short() -> bool {
+    std::env::var_os("REELMESH_TEST_SHORT").is_some()
+}
+
+/// Number of takes to generate and match. The first ten are all of different kinds.
+pub(crate) fn take_count() -> usize {
+    if is_short() { 10 } else { TAKES }
+}
+
 /// Returns the folder of a set of takes, and regenerates them if the generator code has changed.
 pub(crate) fn takes(set: &str, seed: u64) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -20,7 +30,7 @@ pub(crate) fn takes(set: &str, seed: u64) -> PathBuf {
     // Several test processes use the same set. One generates it while the others wait.
     let lock = fs::File::open(&folder).expect("make long-test ONLY=takes fetches the audio");
     lock.lock().expect("the folder can be locked");
-    let made = folder.join("made");
+    let made = folder.join(if is_short() { "made-short" } else { "made" });
     let code = concat!(include_str!("take.rs"), include_str!("scene.rs"));
     if fs::read_to_string(made.join("code")).is_ok_and(|known| known == code) {
         return made;
@@ -33,7 +43,7 @@ pub(crate) fn takes(set: &str, seed: u64) -> PathBuf {
         music: material(&folder.join("music")),
     };
     fs::create_dir_all(&made).expect("writable");
-    for number in 0..TAKES {
+    for number in 0..take_count() {
         let take = take(number, &material, seed);
         encode(
             &take.recording,

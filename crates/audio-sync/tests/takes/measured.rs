@@ -13,10 +13,10 @@ use audio_sync::{
 use super::edits::{EDITED_VIDEOS, EditedVideo};
 use super::files;
 use super::scene::seconds;
-use super::take::{TAKES, Truth};
+use super::take::Truth;
 
-/// Minimum number of takes that must be matched confidently.
-const FOUND_MIN: usize = 48;
+/// Minimum share of the takes that must be matched confidently. The count is rounded down.
+const FOUND_PERCENT_MIN: usize = 96;
 /// Half a frame at 25 frames a second, in samples.
 const HALF_FRAME: f64 = 320.0;
 
@@ -50,7 +50,7 @@ impl Times {
         let count = |number: usize| u32::try_from(number.max(1)).expect("few");
         println!(
             "{:.2?} for each pair, {:.2?} for each of {} candidates",
-            self.find_candidates / count(TAKES * TAKES),
+            self.find_candidates / count(files::take_count().pow(2)),
             self.check / count(self.candidates),
             self.candidates,
         );
@@ -73,19 +73,22 @@ fn other_takes_are_found() {
 #[ignore = "needs sound and some minutes: make long-test ONLY=takes"]
 fn edited_videos_are_not_confident_matches() {
     measure_edited_videos("one", 1);
-    measure_edited_videos("other", 2);
+    if !files::is_short() {
+        measure_edited_videos("other", 2);
+    }
 }
 
 fn measure(set: &str, seed: u64) {
     let folder = files::takes(set, seed);
+    let takes = files::take_count();
     let hear = |what: &str| -> Vec<Audio> {
         let path = |number| folder.join(format!("{number}-{what}.raw"));
-        (0..TAKES)
+        (0..takes)
             .map(|number| Audio::new(files::read(&path(number))))
             .collect()
     };
     let (videos, recordings) = (hear("video"), hear("recording"));
-    let truths: Vec<Truth> = (0..TAKES)
+    let truths: Vec<Truth> = (0..takes)
         .map(|number| files::truth(&folder, number))
         .collect();
     println!("\nset {set}; + is right, ? is doubtful\n");
@@ -127,15 +130,18 @@ fn measure(set: &str, seed: u64) {
         );
     }
     println!(
-        "{found} of {TAKES} found and sure, {wrong} wrong and sure in {} pairs",
-        TAKES * TAKES
+        "{found} of {takes} found and sure, {wrong} wrong and sure in {} pairs",
+        takes * takes
     );
     times.print();
-    println!(
-        "a minute in ten minutes: {:.2?}",
-        minute_in_ten(&videos, &recordings)
-    );
-    assert!(found >= FOUND_MIN);
+    // The short size has no ten-minute recording.
+    if !files::is_short() {
+        println!(
+            "a minute in ten minutes: {:.2?}",
+            minute_in_ten(&videos, &recordings)
+        );
+    }
+    assert!(found >= takes * FOUND_PERCENT_MIN / 100);
     assert_eq!(wrong, 0);
 }
 

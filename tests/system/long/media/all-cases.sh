@@ -8,14 +8,29 @@
 # @covers crates/colour/src/video crates/worker/src crates/worker/tests/media
 set -euo pipefail
 
-modules=()
+SELECTS_CASES='(is_long_run|_or_all)[(]'
+
+# Prints the tests in a file that select cases, themselves or through a helper in that file.
+tests_with_cases() {
+  # The first pass finds the helpers, and the second prints the tests.
+  awk -v calls="$SELECTS_CASES" -v module="$(sed -E 's#(/mod)?\.rs$#/#; s#/#::#g' <<<"$1")" '
+    /^#\[test\]/ { is_test = 1 }
+    /^}/ { is_test = 0 }
+    match($0, /fn [a-z0-9_]+/) { name = substr($0, RSTART + 3, RLENGTH - 3); next }
+    $0 ~ calls && !is_test { calls = calls "|[^a-z_]" name "[(]" }
+    $0 ~ calls && is_test && NR > FNR { print module name }
+  ' "$1" "$1" | uniq
+}
+
+tests=()
 if [ "${1:-}" = --short ]; then
-  # Only the modules that leave out cases in `make test`. The long tests `acceptance` and `formats` cover those two.
-  mapfile -t modules < <(
+  # Only the tests that leave out cases in `make test`. The long tests `acceptance` and `formats` cover those modules.
+  mapfile -t tests < <(
     cd crates/worker/tests/media
-    grep --recursive --files-with-matches --extended-regexp 'is_long_run|_or_all' |
-      sed -E '/^(main|acceptance|formats)\b/d; s#(/mod)?\.rs$#/#; s#/#::#g'
+    grep --recursive --files-with-matches --extended-regexp "$SELECTS_CASES" |
+      sed -E '/^(main|acceptance|formats)\b/d' |
+      while read -r file; do tests_with_cases "$file"; done
   )
 fi
 
-REELMESH_ALL_CASES=1 tests/support/rust-test.sh --test-threads num-cpus --package worker --test media "${modules[@]}"
+REELMESH_ALL_CASES=1 tests/support/rust-test.sh --test-threads num-cpus --package worker --test media "${tests[@]}"

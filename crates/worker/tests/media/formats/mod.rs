@@ -40,6 +40,17 @@ fn all_videos_are_rendered_as_ffmpeg_reads_them() {
     run(videos.collect(), check_in_subprocess);
 }
 
+/// Every video from a bug report, and a quarter of the others that `make test` leaves out.
+#[test]
+#[ignore = "takes minutes: make long-test ONLY=formats SIZE=short"]
+fn selected_videos_are_rendered_as_ffmpeg_reads_them() {
+    let (mut videos, others): (Vec<_>, Vec<_>) = table::test_videos()
+        .into_iter()
+        .partition(|video| video.name.starts_with("reported-"));
+    videos.extend(others.into_iter().filter(|video| !video.core).step_by(4));
+    run(videos, check_in_subprocess);
+}
+
 /// Random combinations: a few in every `make test`, thousands in `make long-test ONLY=formats SEEDS=0..2000`.
 /// Three in four have the irregularities of real recordings.
 #[test]
