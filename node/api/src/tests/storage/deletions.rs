@@ -227,7 +227,10 @@ async fn a_lock_has_its_duration_whatever_the_clocks_say() {
 
 #[tokio::test]
 async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
-    let node = with_deleted_video().await;
+    let (node, video) = Node::studio().await;
+    let path = format!("/api/v1/videos/{video}");
+    assert_eq!(node.by("admin", "DELETE", &path, "").await.status, 204);
+
     let client_now = node.catalog.now() - Span::from_secs(365 * 24 * 3600);
     let (token, time) = (
         format!("Bearer {}", secret("admin")),
