@@ -1,6 +1,6 @@
 // Watches a film while its upload is under way, in a browser, up to the end.
 //
-//   node tests/system/long/playback/early-playback.mjs PROGRAM [--seconds 60] [--upload 25] [--by command,page,whole]
+//   node tests/system/long/playback/early-playback.mjs PROGRAM [--seconds 60] [--upload 25] [--by command,page,whole,stalled]
 //
 // The film is sent slowly enough to take as many seconds as `upload` says: by the command, and from a page. That of the
 // command lacks some frames, as those of phones do. `whole` is a video without random access, which plays while it renders.
@@ -10,7 +10,7 @@
 // @seconds 110
 // @covers node/api/src/playback/early_playback.rs node/api/src/playback/preview_uploading.rs
 // @covers node/api/src/playback/preview_rendering.rs node/render/src/preview node/src/app/preview.rs
-// @covers node/publish/src/growing_playlists.rs
+// @covers node/publish/src/growing_playlists.rs web/src/playback/streaming
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -24,8 +24,8 @@ import { TestNode } from "../../../support/node.mjs";
 import { run, start } from "../../../support/process.mjs";
 import { pause, until } from "../../../support/wait.mjs";
 
-const usage = "early-playback.mjs PROGRAM [--seconds N] [--upload N] [--by command,page,whole]";
-const [given, program] = readArguments(usage, { seconds: 60, upload: 25, by: "command,page,whole" });
+const usage = "early-playback.mjs PROGRAM [--seconds N] [--upload N] [--by command,page,whole,stalled]";
+const [given, program] = readArguments(usage, { seconds: 60, upload: 25, by: "command,page,whole,stalled" });
 
 const settings = '[limits]\ndisk_reserve = "64MiB"\n';
 const node = await TestNode.create(program, "early", { settings });
@@ -156,8 +156,37 @@ const whole = async () => {
   await page.close();
 };
 
-const ways = { command: [byCommand, 540, "select=mod(n+1\\,9)"], page: [byPage, 640] };
-for (const by of given.by.split(",")) await (by === "whole" ? whole() : watch(by, ...ways[by]));
+/** Play is pressed while the preview has no data, and must still apply when the rendered video replaces it. */
+const stalled = async () => {
+  const name = "stalled.mov";
+  const page = await browser.newPage();
+  const sent = byCommand(await record(name, 740), name);
+  const early = await until("it has a preview", async () => {
+    const found = await video(name);
+    return found?.hls_url ? found : null;
+  }, 60);
+
+  const preview = new URL(".", new URL(early.hls_url, node.url)).href;
+  const isSegment = (url) => url.startsWith(preview) && /\.(mp4|m4s)/.test(url);
+  await page.route((url) => isSegment(url.href), () => {});
+  const requested = page.waitForRequest((request) => isSegment(request.url()));
+  await page.goto(`${node.url}/videos/${early.id}`);
+  await page.locator("video").waitFor();
+  await page.keyboard.press("Space");
+  await requested;
+
+  await sent;
+  await until("it plays", () => page.evaluate(() => document.querySelector("video").currentTime > 1), 90);
+  await page.close();
+};
+
+const ways = {
+  command: () => watch("command", byCommand, 540, "select=mod(n+1\\,9)"),
+  page: () => watch("page", byPage, 640),
+  whole,
+  stalled,
+};
+for (const by of given.by.split(",")) await ways[by]();
 await browser.close();
 await node.stop();
 await node.remove();

@@ -96,6 +96,7 @@ export function useHls(
     const { url, privateId, isPortable, numbering } = latest.current;
     const stopped = new AbortController();
     let hls: Hls | null = null;
+    let isPlayPending = false;
     let update: typeof import("../sequence/update") | null = null;
     let renewal: GrantRenewal | null = null;
     const grantRequest = privateId === null ? null : requestGrant(privateId);
@@ -174,7 +175,11 @@ export function useHls(
           if (element.paused && element.currentTime > 0 && !element.seeking) element.currentTime += 0;
         });
         // Play may have been pressed before the stream was ready.
-        if (resumes) hls.once(Engine.Events.MANIFEST_PARSED, () => void play(element));
+        isPlayPending = resumes === true;
+        hls.once(Engine.Events.MANIFEST_PARSED, () => {
+          if (isPlayPending) void play(element);
+          isPlayPending = false;
+        });
         hls.loadSource(signed(url));
         hls.attachMedia(element);
         // The first segment can take seconds. Until then, the element would report position 0.
@@ -186,7 +191,6 @@ export function useHls(
     return () => {
       stopped.abort();
       renewal?.stop();
-      // Not if the stream is replaced before it has begun.
       if (element.readyState > HTMLMediaElement.HAVE_NOTHING)
         left.current = {
           position: element.currentTime,
@@ -194,6 +198,15 @@ export function useHls(
           numbering,
           level: hls?.loadLevel ?? -1,
           isLevelChosen: hls?.autoLevelEnabled === false,
+        };
+      // The stream hasn't begun, but the user may already have pressed play or chosen a position.
+      else if (hls)
+        left.current = {
+          position: element.currentTime || hls.config.startPosition,
+          isPlaying: isPlayPending || !element.paused,
+          numbering,
+          level: left.current?.level ?? -1,
+          isLevelChosen: left.current?.isLevelChosen ?? false,
         };
       if (loaded.current !== loadedSource) update?.holdImage(element);
       hls?.destroy();
