@@ -37,6 +37,7 @@ const wanted = only.split(",");
 const work = temporaryFolder("players");
 const RATE = { num: 30000, den: 1001 };
 const FRAMES = 900;
+const FIRST_SEGMENT_FRAMES = 60;
 const GROWING_FRAMES = options["growing-frames"];
 const PYTHON = existsSync("/usr/bin/python3") ? "/usr/bin/python3" : "python3";
 /** A player that hangs must not block the test. */
@@ -110,9 +111,12 @@ async function video(base, id) {
 
 /** Runs in the page: a common interface to both players. */
 function harness() {
-  const state = { errors: [], waits: 0 };
+  const state = { errors: [], waits: 0, restarts: 0 };
   const element = document.querySelector("video");
   element.addEventListener("waiting", () => (state.waits += 1));
+  element.addEventListener("seeking", () => {
+    if (element.currentTime < 0.1 && element.played.length > 0) state.restarts += 1;
+  });
   let engine;
   const players = {
     async hlsjs(url, lines) {
@@ -163,6 +167,7 @@ function harness() {
       dropped: element.getVideoPlaybackQuality().droppedVideoFrames,
       sound: element.webkitAudioDecodedByteCount,
       waits: state.waits,
+      restarts: state.restarts,
       errors: state.errors,
     }),
   };
@@ -204,8 +209,9 @@ async function playToEnd(page, kind, rate, limit) {
     window.test.element.playbackRate = rate;
     return window.test.element.play();
   }, rate);
-  await until(`${kind} plays to the end`, async () => {
-    const now = await read(page);
+  let now;
+  await until(() => `${kind} plays to the end, from ${JSON.stringify(now)}`, async () => {
+    now = await read(page);
     if (now.errors.some((error) => /fatal=true|shaka/.test(error))) quiet(kind, now);
     return now.ended;
   }, limit);
@@ -263,7 +269,13 @@ async function growingInBrowser(pages, kind, growing) {
   const end = await playToEnd(page, kind, 2, 240);
   // At double speed, the player may have to wait for segments that are not rendered yet.
   quiet(kind, { errors: end.errors.filter((error) => !error.includes("bufferStalledError fatal=false")) });
-  assert.equal(end.frames, GROWING_FRAMES, `${kind} decodes every picture of the growing video`);
+  // Chromium continues the audio while it waits for the second video segment. hls.js then finds itself beyond the
+  // end of the playlist and starts again, so it decodes the first segment twice.
+  const repeated = end.frames - GROWING_FRAMES;
+  assert.ok(
+    repeated >= 0 && repeated <= end.restarts * FIRST_SEGMENT_FRAMES,
+    `${kind} decodes ${end.frames} of ${GROWING_FRAMES} frames, with ${end.restarts} restarts`,
+  );
   assert.ok(Math.abs(end.length - seconds(GROWING_FRAMES)) < 0.05, `${kind} says in the end that it lasts ${end.length} s`);
   say(`${kind}: joined at ${early}, played ${end.frames} of ${GROWING_FRAMES} pictures to the end, ${end.waits} stalls`);
   await page.close();
