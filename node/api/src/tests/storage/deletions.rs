@@ -231,7 +231,7 @@ async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
     let path = format!("/api/v1/videos/{video}");
     assert_eq!(node.by("admin", "DELETE", &path, "").await.status, 204);
 
-    let client_now = node.catalog.now() - Span::from_secs(365 * 24 * 3600);
+    let client_now = node.catalog.now() - Span::from_secs(10 * 24 * 3600);
     let (token, time) = (
         format!("Bearer {}", secret("admin")),
         client_now.to_string(),
