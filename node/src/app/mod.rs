@@ -90,6 +90,8 @@ impl App {
             warn!("{}; {}", warning.problem, warning.remedy);
         }
         allow_open_files();
+        // `reelmesh found` must wait from the moment at which the node seems to be up.
+        let search = node_storage::gate::found::begin_search(&node.data_dir.join("blobs"));
         let listeners = start::api::Listeners::open(node.http).await?;
         let address = listeners.acceptor.address();
         let folder = DataFolder::open(&node.data_dir)?;
@@ -108,7 +110,7 @@ impl App {
         features.add_on_replica("reserve file", |stop| {
             reserve_file::maintain(core.data_dir.clone(), stop)
         });
-        start::storage::start(&core, &mut features)?;
+        start::storage::start(&core, search, &mut features)?;
         let ingest = start::ingest::start(&core, address.port(), &mut features)?;
         let publish = start::publish::start(&core, &mut features);
         let backups = start::backups::start(&core, &mut features)?;

@@ -1,6 +1,7 @@
 //! Starts the services that verify, replicate and delete originals, that free disk space, and that
 //! index transcripts.
 
+use std::fs::File;
 use std::time::SystemTime;
 
 use anyhow::Context as _;
@@ -29,7 +30,11 @@ pub(super) async fn limit(
     Ok(Reading::new(move || store.capacity()))
 }
 
-pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> {
+pub(crate) fn start(
+    core: &Core,
+    search: Option<File>,
+    services: &mut Services,
+) -> anyhow::Result<()> {
     let Core {
         catalog,
         originals,
@@ -75,7 +80,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         verifier: verifier.clone(),
     };
     services.add("sweep originals", |stop| {
-        Box::pin(gate::sweep::run(sweep, stop))
+        Box::pin(gate::sweep::run(sweep, search, stop))
     });
     services.add_on_replica("confirm time", |stop| {
         gate::leader::run(catalog.clone(), stop)

@@ -106,8 +106,8 @@ impl Original {
 }
 
 /// Makes [`is_searching`] true until the result is dropped, if the file system supports locks.
-pub(super) fn begin_search(store: &Store) -> Option<fs::File> {
-    let folder = fs::File::open(store.root()).ok()?;
+pub fn begin_search(blobs: &Path) -> Option<fs::File> {
+    let folder = fs::File::open(blobs).ok()?;
     folder.try_lock_shared().ok()?;
     Some(folder)
 }
@@ -346,7 +346,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let [busy, idle] = ["a", "b"].map(|name| Store::open(dir.path().join(name)).unwrap());
 
-        let _search = begin_search(&busy).unwrap();
+        let _search = begin_search(busy.root()).unwrap();
 
         assert!(is_searching(busy.root()));
         assert!(!is_searching(idle.root()));

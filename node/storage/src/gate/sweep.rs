@@ -49,16 +49,15 @@ pub struct Options {
     pub verifier: rpc::Client,
 }
 
-pub async fn run(options: Options, shutdown: CancellationToken) {
+/// `search` is from [`found::begin_search`], at the start of the node.
+pub async fn run(options: Options, search: Option<File>, shutdown: CancellationToken) {
     let started_at = SystemTime::now();
     if options.catalog.has_no_replica() {
         shutdown
-            .run_until_cancelled(options.sweep_regularly(started_at, None))
+            .run_until_cancelled(options.sweep_regularly(started_at, search))
             .await;
         return;
     }
-
-    let search = found::begin_search(&options.blobs);
 
     // The replica catches up during the check, and those entries can free originals.
     let effects = options.catalog.effects();
@@ -99,7 +98,7 @@ impl Options {
             if !is_full {
                 search = None;
             } else if search.is_none() {
-                search = found::begin_search(&self.blobs);
+                search = found::begin_search(self.blobs.root());
             }
 
             if !is_full && self.blobs.frame_lists().recent().is_empty() {
