@@ -162,6 +162,16 @@ export async function rememberPlaces(
   }
 }
 
+/** Checks again whether the card has this recording, because an earlier version may have arrived since. */
+export async function refreshPlace(file: File): Promise<void> {
+  const place = placeOf(file);
+  if (!place || place.isStored) return;
+
+  const match = await matchCard(place.name, [[place, file]], place.project ?? null).catch(() => null);
+  const isStored = match?.key === place.key && match.stored_paths.includes(place.path);
+  places.set(file, { ...place, isStored });
+}
+
 /** Pure: skipped files count too, so that their card doesn't become safe to erase. Their paths start with its name. */
 export function fileCount(name: string, paths: readonly string[], skipped: readonly string[]): number {
   return new Set(paths).size + skipped.filter((path) => path.startsWith(`${name}/`)).length;

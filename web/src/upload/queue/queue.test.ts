@@ -8,9 +8,8 @@ vi.mock(
   "tus-js-client",
   () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
 );
-const hashes = vi.hoisted(() => new WeakMap<Blob, string>());
 vi.mock("./duplicates", () => ({
-  hashOf: (file: Blob) => ({ id: 0, hash: Promise.resolve(hashes.get(file) ?? null) }),
+  hashOf: () => ({ id: 0, hash: Promise.resolve(null) }),
   findDuplicate: () => ({
     found: Promise.resolve(null),
     headStart: Promise.resolve(),
@@ -148,17 +147,19 @@ async function upload() {
 const here = { name: "a", role: "voter", draining: false, watches: [], page_url: "http://127.0.0.1:8140" };
 const other = { name: "b", role: "voter", draining: false, watches: null, page_url: "http://127.0.0.1:8150" };
 
-it("skips a file with the name, size and time of a queued one only if their hashes agree", async () => {
-  const { addFiles, sessions } = await import("./queue");
-  const queued = [];
-  for (const content of ["flaw", "flaw", "good"]) {
-    const file = new File([content], "reel.mov", { lastModified: 1 });
-    hashes.set(file, content);
-    addFiles([file]);
-    await vi.advanceTimersByTimeAsync(1);
-    queued.push(sessions().length);
-  }
-  expect(queued).toEqual([1, 1, 2]);
+it("uploads a file with the name, size and time of a queued one after that one", async () => {
+  respond = (request) => {
+    if (request.method === "POST") offset = 0;
+    return accept(request);
+  };
+  const { sessions } = await import("./queue");
+  await upload();
+  const after = await upload();
+  expect(sessions().map(({ phase }) => phase)).toEqual(["sending", "queued"]);
+
+  await after(62);
+  expect(sessions().map(({ phase }) => phase)).toEqual(["done", "done"]);
+  expect(requests.map(({ method }) => method).join(" ")).toBe("POST PATCH PATCH POST PATCH PATCH");
 });
 
 it("counts finished files in the progress of the top bar", async () => {

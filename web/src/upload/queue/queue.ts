@@ -8,7 +8,7 @@ import { ApiError, UPLOADS_URL } from "../../api/client";
 import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
-import { addToCard, addUpload, expectRecording, placeOf, type Place } from "../cards";
+import { addToCard, addUpload, expectRecording, placeOf, refreshPlace, type Place } from "../cards";
 import { applyFirstFrame, firstFrames, typed } from "../firstFrame";
 import { fileProjects } from "../project";
 import { sendAhead } from "./indexFirst";
@@ -69,6 +69,8 @@ interface Entry {
   file: File;
   /** For a sequence, the upload of its current pack. */
   upload: Upload;
+  /** The keys of the versions of this file that were added before it. */
+  earlier: readonly string[];
   /** Set for a sequence, once the node has been asked for its frames. */
   plan: Plan | null;
   /** Number of starts. Work that began before the latest one is discarded. */
@@ -113,19 +115,10 @@ export function sequenceOfSession(key: string): FoundSequence | null {
   return file ? sequenceOf(file) : null;
 }
 
-/** Adds files to the queue, except those that are already in it. Returns the number of added files. */
+/** Adds files to the queue. Returns the number of added files. */
 export function addFiles(files: Iterable<File>): number {
   let added = 0;
   for (const file of files) {
-    firstFrames.set(file, typed.firstFrame);
-    const queued = queue.sessions.findLast(
-      ({ key, phase }) => phase !== "done" && looksSame(entries.get(key)?.file, file),
-    );
-    const similar = queued && entries.get(queued.key)?.file;
-    if (similar) {
-      void addIfDifferent(file, similar);
-      continue;
-    }
     const place = placeOf(file);
     if (place && file.size === 0) {
       // Nothing to upload: the card only lists it.
@@ -134,6 +127,7 @@ export function addFiles(files: Iterable<File>): number {
       });
       continue;
     }
+    firstFrames.set(file, typed.firstFrame);
     addFile(file, null);
     added += 1;
   }
@@ -196,27 +190,23 @@ export function clearAll() {
   clearSkipped();
 }
 
-/** A faulty copy has the name, size and time of its original, so only their hashes tell them apart. */
-async function addIfDifferent(file: File, similar: File): Promise<void> {
-  if (file === similar) return;
-  const [hash, similarHash] = await Promise.all([hashOf(file).hash, hashOf(similar).hash]);
-  if (hash !== null && hash === similarHash) return;
+/** Whether two files have the same place on a card, or else the same name, size and time, as a faulty copy does. */
+function isVersionOf(a: File, b: File): boolean {
+  if (a.name !== b.name || sequenceOf(a)?.folder !== sequenceOf(b)?.folder) return false;
 
-  // The card must expect the newer file, whichever upload finishes last.
-  const place = placeOf(file);
-  if (place) place.isStored = true;
-  await expectRecording(file, hash);
-
-  addFile(file, null);
-  void schedule();
+  const [first, second] = [placeOf(a), placeOf(b)];
+  if (first || second) return first?.key === second?.key && first?.path === second?.path;
+  return a.size === b.size && a.lastModified === b.lastModified;
 }
 
-function looksSame(a: File | undefined, b: File): boolean {
-  // Cards often contain the same small file in several folders.
-  const isSamePlace =
-    a !== undefined && placeOf(a)?.name === placeOf(b)?.name && placeOf(a)?.path === placeOf(b)?.path;
-  if (a && sequenceOf(a)?.folder !== sequenceOf(b)?.folder) return false;
-  return isSamePlace && a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
+/** Versions of a file are uploaded one after the other, so that the last one is compared with the rest and wins. */
+function waitsForEarlier({ key, phase }: Session): boolean {
+  const earlier = entries.get(key)?.earlier ?? [];
+  if (phase !== "queued" || earlier.length === 0) return false;
+
+  return queue.sessions.some(
+    (other) => earlier.includes(other.key) && (isActive(other) || other.phase === "paused"),
+  );
 }
 
 function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
@@ -226,6 +216,7 @@ function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
   entries.set(key, {
     file,
     upload,
+    earlier: [...entries].filter(([, other]) => isVersionOf(other.file, file)).map(([key]) => key),
     plan: null,
     starts: 0,
     endpoint: at(HOME_ENDPOINT),
@@ -328,7 +319,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       const url = isNew && new URL(response.getHeader("Location") ?? "", request.getURL()).href;
       if (url) nearest = await handOver(url, ticket ? { [TICKET_HEADER]: ticket } : {});
     },
-    onSuccess: () => {
+    onSuccess: async () => {
       if (plan) {
         plan.packs.shift();
         plan.storedBytes += frameBytes;
@@ -336,7 +327,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       }
       entries.get(key)?.search?.stop();
       // An upload that was created by another client may have no metadata for the card.
-      if (place && videoId) void addUpload(file, place, videoId);
+      if (place && videoId) await addUpload(file, place, videoId);
       if (videoId) applyFirstFrame(file, videoId);
       if (videoId) sendFolder(file, videoId);
       dispatch(key, { kind: "finish", videoId });
@@ -442,7 +433,8 @@ function schedule() {
       answered: false,
     });
   }
-  for (const session of startable(queue.sessions, nowMs, PARALLEL_UPLOADS)) {
+  const ready = queue.sessions.filter((session) => !waitsForEarlier(session));
+  for (const session of startable(ready, nowMs, PARALLEL_UPLOADS)) {
     const { key } = session;
     if (isNodeGone(session)) moveToNextNode(key);
     dispatch(key, { kind: "start", atMs: nowMs });
@@ -476,6 +468,11 @@ async function start(key: string) {
   if (!entry) return;
   const sequence = sequenceOf(entry.file);
   if (sequence && !entry.plan) return startSequence(key, entry, sequence);
+  if (entry.earlier.length > 0 && entry.upload.url === null && !sequence) {
+    await refreshPlace(entry.file);
+    if (!isSending(key)) return;
+    entry.upload = newUpload(entry.file, key);
+  }
   const { upload } = entry;
   if (upload.url === null && !sequence) {
     // Resume automatically if an earlier upload of the same file is unfinished.
