@@ -306,7 +306,18 @@ async function inGstreamer(demuxer, whole) {
   say(`${demuxer}: goes over from 360 to 720 lines`);
 }
 
+/** `hlsdemux2` in GStreamer 1.22 loses its position when it reloads a live playlist that had one segment. */
+async function waitForSecondSegments(url) {
+  for (const rendition of ["360p", "720p", "audio"]) {
+    await until(`${rendition} has two segments`, async () => {
+      const playlist = await (await fetch(new URL(`${rendition}/media.m3u8`, url))).text();
+      return playlist.match(/#EXTINF/g)?.length >= 2;
+    }, 120);
+  }
+}
+
 async function growingInGstreamer(demuxer, growing) {
+  if (demuxer === "hlsdemux2" && !growing.isSeekable) await waitForSecondSegments(growing.url);
   const early = await growing.state();
   const { first, last, jumps } = await gstreamer(demuxer, "play", growing.url);
   // GStreamer treats a playlist without an end as live. The newer demuxer of GStreamer 1.22 changes its
@@ -480,7 +491,7 @@ async function growingVideo(base, file, isSeekable) {
     return `${list.match(/#EXTINF/g)?.length ?? 0} segments${list.includes("#EXT-X-ENDLIST") ? ", complete" : ""}`;
   };
   assert.ok(!(await state()).includes("complete"), "the video still grows when players join");
-  return { url, state };
+  return { url, state, isSeekable };
 }
 
 await installPackages("target/players", "shaka-player@5.2.12");
