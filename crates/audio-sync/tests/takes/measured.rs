@@ -12,13 +12,15 @@ use audio_sync::{
 
 use super::edits::{EDITED_VIDEOS, EditedVideo};
 use super::files;
-use super::scene::seconds;
+use super::scene::{RATE, seconds};
 use super::take::Truth;
 
 /// Minimum share of the takes that must be matched confidently. The count is rounded down.
 const FOUND_PERCENT_MIN: usize = 96;
 /// Half a frame at 25 frames a second, in samples.
 const HALF_FRAME: f64 = 320.0;
+/// Other audio that is shorter than this can go unnoticed, as the manual says.
+const UNNOTICED_SAMPLES: usize = 5 * RATE;
 
 struct Audio {
     samples: Vec<f32>,
@@ -148,7 +150,7 @@ fn measure(set: &str, seed: u64) {
 /// Matches edited videos against the recordings of the takes that they use.
 fn measure_edited_videos(set: &str, seed: u64) {
     let made = files::takes(set, seed);
-    println!("\nset {set}; + is right, ? is doubtful\n");
+    println!("\nset {set}; + is right, ? is doubtful, = is nearly identical\n");
     println!("film kind         length  recordings");
     let (mut whole, mut found, mut wrong) = (0, 0, 0);
     for number in 0..EDITED_VIDEOS {
@@ -159,7 +161,13 @@ fn measure_edited_videos(set: &str, seed: u64) {
         for take in edit.takes {
             let mut recording = files::read(&made.join(format!("{take}-recording.raw")));
             recording.truncate(edit.stopped.unwrap_or(usize::MAX));
-            for alignment in find(&Audio::new(recording), &video, &mut Times::default()) {
+            let recording = Audio::new(recording);
+            for alignment in find(&recording, &video, &mut Times::default()) {
+                if is_nearly_identical(&recording, &video, alignment.start) {
+                    let _ = write!(outcomes, " {take}=");
+                    continue;
+                }
+
                 let off = edit.start.map(|start| float(alignment.start) - start);
                 let is_correct = off.is_some_and(|off| off.abs() <= HALF_FRAME);
                 found += usize::from(is_correct && alignment.is_sure);
@@ -182,6 +190,22 @@ fn measure_edited_videos(set: &str, seed: u64) {
     );
     assert!(found + 1 >= whole);
     assert_eq!(wrong, 0);
+}
+
+/// Whether the video has the recording's own samples wherever they overlap, except for a moment.
+fn is_nearly_identical(recording: &Audio, video: &Audio, start: i64) -> bool {
+    let skipped = |samples: i64| usize::try_from(samples).unwrap_or(0);
+    let pairs = recording
+        .samples
+        .iter()
+        .skip(skipped(start))
+        .zip(video.samples.iter().skip(skipped(-start)));
+
+    let overlap = pairs.len();
+    let different = pairs
+        .filter(|(one, other)| one.to_bits() != other.to_bits())
+        .count();
+    different < UNNOTICED_SAMPLES.min(overlap / 4)
 }
 
 fn outcome(is_correct: bool, is_sure: bool) -> &'static str {
