@@ -121,7 +121,7 @@ function harness() {
   const players = {
     async hlsjs(url, lines) {
       engine = new Hls({ startPosition: 0, enableWorker: false });
-      engine.on(Hls.Events.ERROR, (_, data) => state.errors.push(`${data.type} ${data.details} fatal=${data.fatal}`));
+      engine.on(Hls.Events.ERROR, (_, data) => state.errors.push(`${data.type} ${data.details} fatal=${data.fatal} ${data.response?.code ?? ""}`));
       const parsed = new Promise((done) => engine.once(Hls.Events.MANIFEST_PARSED, done));
       engine.loadSource(url);
       await parsed;
