@@ -485,8 +485,9 @@ async fn needs_any(
 }
 
 /// Whether the catalogue has the copy whose deletion the file at `announcement` announces. The
-/// other catalogue may have renamed it, so any name in its folder counts.
-pub(crate) fn is_still_needed(catalog: &Catalog, archive: &str, announcement: &str) -> bool {
+/// other catalogue may have renamed it, so any name in its folder counts. So does a cancelled copy,
+/// which a newer catalogue may have made the only one.
+fn is_still_needed(catalog: &Catalog, archive: &str, announcement: &str) -> bool {
     let name = announcement.rsplit('/').next().unwrap_or_default();
     let Some(blob) = name
         .split_once('-')
@@ -497,7 +498,8 @@ pub(crate) fn is_still_needed(catalog: &Catalog, archive: &str, announcement: &s
 
     catalog
         .originals_of_blob(&blob)
-        .flat_map(catalog::library::video::Video::archive_copies)
+        .filter_map(|file| file.archival.as_deref())
+        .flat_map(|archival| &archival.copies)
         .filter(|copy| copy.archive == archive)
         .filter_map(|copy| catalog.archive_folder(copy.folder))
         .any(|folder| {

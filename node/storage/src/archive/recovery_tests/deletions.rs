@@ -62,6 +62,25 @@ async fn a_catalogue_that_needs_a_file_cancels_its_deletion_under_any_name() {
 }
 
 #[tokio::test]
+async fn a_clone_cannot_delete_a_copy_that_an_old_catalogue_knows_as_cancelled() {
+    let production = Studio::with_file(CLIP).await;
+    production.upload(2, "C0002.MP4");
+    let old = production.fork();
+    old.apply(Command::Archive(ArchiveCommand::Cancel(vec![video_id(2)])));
+    production.work().await.unwrap();
+
+    let clone = old.fork();
+    clone.delete(2);
+    clone.work().await.unwrap();
+    assert_eq!(clone.keys(ANNOUNCEMENTS).await.len(), 1);
+
+    cancel_foreign_deletions(&old, &old.target).await.unwrap();
+    clone.send(DeletionCommand::Purge(None)).await;
+
+    assert_eq!(old.file_at("C0002.MP4").await, Some(2));
+}
+
+#[tokio::test]
 async fn a_withdrawn_deletion_removes_only_its_announcement() {
     let studio = Studio::with_file(CLIP).await;
     studio.delete(1);
