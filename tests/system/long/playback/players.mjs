@@ -257,7 +257,9 @@ async function inBrowser(pages, kind, whole) {
   }
   const { at } = await read(page);
   await until(`${kind} goes on`, async () => (await read(page)).at > at + 1, 30);
-  quiet(kind, await read(page));
+  // A seek or a change of rendition makes hls.js abort the downloads that it no longer needs.
+  const { errors } = await read(page);
+  quiet(kind, { errors: errors.filter((error) => !error.includes("networkError aborted fatal=false")) });
   say(`${kind}: goes over to 720 lines and back while it plays`);
   await page.close();
 }
