@@ -138,6 +138,11 @@ uuid_id!(
     "bin id"
 );
 uuid_id!(
+    /// A folder of a project.
+    FolderId,
+    "folder id"
+);
+uuid_id!(
     /// A saved search.
     SearchId,
     "search id"
@@ -208,6 +213,13 @@ uuid_id!(
     ProjectId,
     "project id"
 );
+
+impl FolderId {
+    /// The top folder of a project, which has the project's UUID and no record.
+    pub const fn top(project: ProjectId) -> Self {
+        Self(project.0)
+    }
+}
 
 impl ProjectId {
     /// The project of all videos that were not assigned to another one.

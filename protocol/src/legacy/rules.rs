@@ -205,6 +205,17 @@ rules! {
     guards_stringout_gaps = 5,
     /// A guest can approve a string-out, but not the videos that it is cut from.
     limits_guest_approvals = 5,
+    /// Files carry their source, destination and detection, and a duplicate adds no item.
+    has_intake = 5,
+    /// Every item is in a folder of its project.
+    has_folders = 5,
+    /// Grades and checksum files are paired with their media, subtitles are matched by source folder,
+    /// and a guest's sidecar file needs confirming.
+    pairs_sidecars = 5,
+    /// Spanned recordings and takes are also joined outside cards.
+    joins_outside_cards = 5,
+    /// A card's manifest lists the image sequences of its folder, so it can be safe to erase.
+    lists_shots_on_cards = 5,
 }
 
 impl FormatLevel {

@@ -3,8 +3,8 @@
 //! The client lists the files, the node answers which of them it wants, and their contents follow
 //! back to back. The node can decline any file, and the client then uploads it by itself.
 
-use super::Storage;
 use super::card::CardLocation;
+use super::{Intake, Storage};
 use crate::Record;
 use crate::api_token::Secret;
 use crate::id::{BlobHash, ProjectId, UploadId, VideoId};
@@ -31,6 +31,8 @@ pub struct File {
     pub location: CardLocation,
     pub size_bytes: u32,
     pub hash: BlobHash,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// Append only.

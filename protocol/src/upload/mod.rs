@@ -14,8 +14,10 @@ pub mod batch;
 pub mod card;
 mod card_rules;
 mod chunk;
+mod detect;
 pub mod document;
 mod file_state;
+mod intake;
 mod name;
 pub mod span;
 pub mod spool;
@@ -29,13 +31,15 @@ use crate::time::Timestamp;
 use crate::upload::card::CardLocation;
 
 pub use chunk::{CHUNK_SIZE, ChunkHash, ChunkHasher, ChunkMap, FILE_SIZE_MAX, Layout};
+pub use detect::{Detect, ParseDetectError};
 pub use file_state::FileState;
+pub use intake::{Destination, Intake, IntakeError};
 pub use name::{NAME_BYTES_MAX, NAME_CHARS_MAX, NameError, display_name};
 pub use storage::Storage;
 
-/// Maximum size of a request frame in bytes. It fits an `Open` with the longest file name and card
-/// path.
-pub const REQUEST_MAX: usize = 4 << 10;
+/// Maximum size of a request frame in bytes. It fits an `Open` with the longest file name, card
+/// path and intake.
+pub const REQUEST_MAX: usize = 9 << 10;
 
 /// Maximum size of a response frame in bytes. It fits an `Opened` with the chunk map of the largest
 /// file.
@@ -84,6 +88,8 @@ pub struct Open {
     /// If set, the file is a pack of frames for this image sequence.
     #[since(3)]
     pub sequence: Option<VideoId>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -112,6 +118,8 @@ pub struct Known {
     pub proof: Proof,
     /// Location of the file on its card, if it belongs to one.
     pub location: Option<CardLocation>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// Proof of possession: a keyed hash of samples of a file, which shows that the client has the file

@@ -7,9 +7,12 @@ use protocol::Record;
 use protocol::failure::Failure;
 use protocol::fields::Fields;
 use protocol::grade::Cdl;
-use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId};
+use protocol::id::{
+    BlobHash, FolderId, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId,
+};
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
+use protocol::upload::{Destination, Detect, Intake};
 
 use super::annotation::Annotation;
 use super::in_place::InPlace;
@@ -109,6 +112,15 @@ pub struct Video {
     /// Whether the library lists a file that is only stored. See [`Video::kind`].
     #[since(4)]
     pub is_listed_as_document: bool,
+    /// `None` if nothing has chosen a folder yet, which shows it in the top folder.
+    #[since(5)]
+    pub folder: Option<FolderId>,
+    /// The folder that its client asked for, until it is put there.
+    #[since(5)]
+    pub destination: Option<Box<Destination>>,
+    /// `None` if it came without an intake. [`Video::detects`] reads it.
+    #[since(5)]
+    pub detect: Option<Detect>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.
@@ -172,6 +184,33 @@ impl Video {
             project,
             ..Default::default()
         }
+    }
+
+    /// Applies the intake of a new file, before its record is first stored.
+    pub(crate) fn take_in(&mut self, intake: &Intake) {
+        self.detect = Some(intake.detect);
+        if intake.destination != Destination::default() {
+            self.destination = Some(Box::new(intake.destination.clone()));
+        }
+        if !intake.source_folder.is_empty() {
+            self.source_folders = vec![intake.source_folder.clone()];
+        }
+
+        if intake.is_sidecar {
+            self.is_stored_only = true;
+        } else {
+            self.fields.clone_from(&intake.fields);
+        }
+    }
+
+    /// Whether the ingest of this file asked for `what`.
+    pub fn detects(&self, what: Detect) -> bool {
+        let default = if self.slots.is_empty() {
+            Detect::FILE
+        } else {
+            Detect::CARD
+        };
+        self.detect.unwrap_or(default).has(what)
     }
 
     pub fn kind(&self) -> FileKind<'_> {

@@ -104,6 +104,19 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "transcript_not_found", detail)
     }
 
+    pub(super) fn folder_not_found(folder: &str) -> Self {
+        let detail = format!("The folder {folder} doesn't exist.");
+        Self::new(StatusCode::NOT_FOUND, "folder_not_found", detail)
+    }
+
+    pub(super) fn listing_too_large(detail: String) -> Self {
+        Self::new(StatusCode::PAYLOAD_TOO_LARGE, "listing_too_large", detail)
+    }
+
+    pub(super) fn frames_not_stored(detail: String) -> Self {
+        Self::new(StatusCode::CONFLICT, "frames_not_stored", detail)
+    }
+
     pub(super) fn bin_not_found(id: BinId) -> Self {
         let detail = format!("Bin {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "bin_not_found", detail)

@@ -3,6 +3,7 @@
 pub mod field_import;
 pub mod folder;
 pub mod original;
+pub mod project_folder;
 pub mod sequence;
 pub mod trash;
 pub mod video;

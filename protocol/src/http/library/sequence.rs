@@ -8,6 +8,7 @@ use crate::id::{ProjectId, VideoId};
 use crate::media::FrameRate;
 use crate::sequence::colour::{ColourSpace, View};
 use crate::sequence::{BadFrame, Format, NumberRange, Settings, Source};
+use crate::upload::Intake;
 
 /// Finds or creates the sequence that frames are then uploaded to.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -37,6 +38,9 @@ pub struct OpenSequence {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = std::collections::BTreeMap<String, String>))]
     pub fields: Fields,
+    /// From the plan. A new sequence goes to its destination.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub intake: Option<Intake>,
 }
 
 /// [`Settings`] in a request that replaces them.

@@ -20,7 +20,9 @@ use crate::http::playback::audio_choice::AudioSelection;
 use crate::http::review::review_link::{Approval, Awaited};
 use crate::http::storage::originals::ArchivalSummary;
 use crate::http::transcript::SpokenMatch;
-use crate::id::{BinId, CardId, ClipId, GenerationId, MarkerId, ProjectId, UploadId, VideoId};
+use crate::id::{
+    BinId, CardId, ClipId, FolderId, GenerationId, MarkerId, ProjectId, UploadId, VideoId,
+};
 use crate::media::{FrameRate, Resolution, VideoCodec};
 use crate::review_link::ReviewState;
 use crate::time::Timestamp;
@@ -271,6 +273,12 @@ pub struct Video {
     /// The reviewers whose approval is pending.
     #[serde(default)]
     pub waits_for: Vec<Awaited>,
+    /// Its folder. The top folder has the project's ID. `null` below format level 5.
+    #[serde(default)]
+    pub folder_id: Option<FolderId>,
+    /// The path of that folder; empty for the top folder.
+    #[serde(default)]
+    pub folder_path: String,
 }
 
 /// A text of a video that contains search terms.

@@ -40,6 +40,9 @@ pub struct Card {
     /// Its files' copies in archives; `null` if they have none.
     #[serde(default)]
     pub archive: Option<ArchivalSummary>,
+    /// Whether the folder is a camera's card, rather than an ordinary folder.
+    #[serde(default)]
+    pub is_camera_card: bool,
 }
 
 /// A camera card with its files, grouped by recording.

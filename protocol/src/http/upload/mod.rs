@@ -1,6 +1,7 @@
 //! Pure: HTTP bodies for open uploads.
 
 pub mod card;
+pub mod ingest;
 pub mod link;
 pub mod quic;
 
