@@ -126,9 +126,31 @@ impl ChecksumFiles {
         sentences
     }
 
+    /// Adds a checksum file that isn't on this machine, in place of any other at `path`.
+    ///
+    /// # Errors
+    /// Why the file can't be used, as a clause.
+    pub fn insert(&mut self, path: &Path, content: &[u8]) -> Result<(), String> {
+        self.read.remove(path);
+        self.ignore.remove(path);
+
+        let (files, ignore) = parse(content)?;
+        self.read
+            .insert(path.to_owned(), (FileStamp::default(), files));
+        self.ignore.insert(path.to_owned(), ignore);
+        Ok(())
+    }
+
     /// Returns the entry for a file from the newest checksum file that has a hash for it, or else
     /// from the newest one that lists it.
     pub fn checksum(&self, path: &Path) -> Option<ChecksumEntry> {
+        let mut entries = self.entries(path);
+        let best = entries.iter().position(|entry| entry.hash.is_some());
+        (!entries.is_empty()).then(|| entries.swap_remove(best.unwrap_or(0)))
+    }
+
+    /// Returns all entries for a file, newest first.
+    pub fn entries(&self, path: &Path) -> Vec<ChecksumEntry> {
         // ASC MHL numbers its generations, so the last checksum file by name is the newest.
         let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
             let relative = slash_path(path.strip_prefix(base(list)?).ok()?)?;
@@ -140,9 +162,7 @@ impl ChecksumFiles {
                 hash: file.best().cloned(),
             })
         });
-        let mut entries: Vec<ChecksumEntry> = entries.collect();
-        let best = entries.iter().position(|entry| entry.hash.is_some());
-        (!entries.is_empty()).then(|| entries.swap_remove(best.unwrap_or(0)))
+        entries.collect()
     }
 
     /// Whether the entry of `list` for the file at `path` no longer counts. In ASC MHL, the newest
@@ -228,7 +248,11 @@ fn read(path: &Path) -> Result<(Files, IgnorePatterns), String> {
     File::open(path)
         .and_then(|file| file.take(limit).read_to_end(&mut list))
         .map_err(|error| error.to_string())?;
-    let list = mhl::parse_list(&list).map_err(|error| error.to_string())?;
+    parse(&list)
+}
+
+fn parse(list: &[u8]) -> Result<(Files, IgnorePatterns), String> {
+    let list = mhl::parse_list(list).map_err(|error| error.to_string())?;
     let named = list
         .files
         .into_iter()

@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
-use bytes::Bytes;
 use catalog::access::caller::Caller;
 use catalog::upload::span::SetClipMetadata;
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{LeaderTask, Next};
-use futures::TryStreamExt as _;
 use node_base::runtime::blocking;
 use node_storage::blob::Fetcher;
 use protocol::id::{BlobHash, VideoId};
@@ -45,9 +43,8 @@ impl Reader {
         hash: BlobHash,
         size_bytes: u64,
     ) -> anyhow::Result<()> {
-        let original = self.originals.open(hash, size_bytes).await?;
-        let chunks: Vec<Bytes> = original.bytes(0..size_bytes).await?.try_collect().await?;
-        let metadata = blocking(move || media::clip_metadata::parse(&chunks.concat())).await;
+        let bytes = crate::sidecar::read(&self.originals, hash, size_bytes).await?;
+        let metadata = blocking(move || media::clip_metadata::parse(&bytes)).await;
         let command = Command::ClipMetadata(SetClipMetadata { file, metadata });
         catalog.propose(Caller::Node, command).await?;
         Ok(())

@@ -16,6 +16,7 @@ pub mod preview;
 pub mod process;
 pub mod runner;
 pub mod sandbox;
+pub mod sidecar;
 pub mod speech_engine;
 mod speeds;
 pub mod task;

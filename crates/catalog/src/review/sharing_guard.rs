@@ -110,7 +110,7 @@ impl Catalog {
         let Some(account) = self.added_by(file) else {
             return false;
         };
-        if self.is_from_other_upload_link(file, video) {
+        if self.is_unconfirmed_guest_file(file, video) {
             return true;
         }
         let permissions = self.permissions(&account);
@@ -118,10 +118,11 @@ impl Catalog {
             .any(|link| self.shows_frames_of(link, video))
     }
 
-    /// Whether `file` came through an upload link through which `video` didn't come.
-    pub(crate) fn is_from_other_upload_link(&self, file: VideoId, video: VideoId) -> bool {
+    /// Whether `file` came through an upload link. Older format levels exempt the link's own videos.
+    pub(crate) fn is_unconfirmed_guest_file(&self, file: VideoId, video: VideoId) -> bool {
         self.added_by(file).is_some_and(|account| {
-            is_link_account(&account) && self.added_by(video) != Some(account)
+            is_link_account(&account)
+                && (self.level.pairs_sidecars() || self.added_by(video) != Some(account))
         })
     }
 

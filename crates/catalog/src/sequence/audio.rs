@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{ProjectId, VideoId};
+use protocol::upload::Detect;
 
 use super::names::wav_name;
 use super::place::{self, Claim, Nearest, Place};
@@ -53,7 +54,7 @@ impl Catalog {
 
     /// Chooses the audio of the sequences that `changed` affects. That is a new sequence, or a WAV
     /// file that is new or has a new folder.
-    pub(super) fn match_audio(&mut self, context: &mut Context, changed: &Video) {
+    pub(crate) fn match_audio(&mut self, context: &mut Context, changed: &Video) {
         let (project, mut known) = (changed.project, BTreeMap::<String, Named>::new());
         for id in self.shots_sharing_names(changed) {
             let shot = self.media_file(id).filter(|it| it.published.is_some());
@@ -111,7 +112,8 @@ impl Catalog {
         let shots = shots.filter_map(|shot| Some((shot.sequence()?.place(), shot.id)));
         let shots: Vec<(Place, VideoId)> = shots.collect();
         let mut claims: BTreeMap<VideoId, Vec<(VideoId, Claim)>> = BTreeMap::new();
-        for file in files.iter().filter_map(|id| self.media_file(*id)) {
+        let records = files.iter().filter_map(|id| self.media_file(*id));
+        for file in records.filter(|file| file.detects(Detect::AUDIO)) {
             for folder in self.places_of(file) {
                 for (shot, claim) in place::claims(&folder, name, &shots) {
                     claims.entry(shot).or_default().push((file.id, claim));

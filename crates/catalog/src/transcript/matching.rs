@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::transcript::name;
-use protocol::upload::card;
+use protocol::upload::{Detect, card};
 
 use super::{Attachment, Basis, SUBTITLE_FILES_PER_VIDEO_MAX};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::Effect;
+use crate::sequence::place::Place;
 
 /// Why a subtitle file has no video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +28,7 @@ pub enum Unattached {
     TooManyFiles,
     NeedsApproval,
     Removed,
+    NotDetected,
 }
 
 impl Unattached {
@@ -39,11 +41,12 @@ impl Unattached {
                 "Its video already has a file with this name from the video's own card or folder."
             }
             Self::CardIncomplete => "Its card is incomplete, so its video may still arrive.",
-            Self::FromUploadLink => "It came through an upload link, but its video didn't.",
+            Self::FromUploadLink => "It came through an upload link, so a member has to attach it.",
             Self::TooManyFiles => "Its video has the maximum number of subtitle files.",
             Self::NeedsApproval => {
                 "Its video was on a review link that the file's uploader isn't allowed to change."
             }
+            Self::NotDetected => "It was imported without detecting subtitles.",
             Self::Removed => "A user removed it from its video.",
         }
     }
@@ -63,6 +66,7 @@ type Matches = Vec<Result<Match, Unattached>>;
 enum Scope<'a> {
     CardFolder(CardId, &'a str),
     StorageFolder(&'a str, &'a str),
+    SourceFolder(&'a str),
     Card(CardId),
     /// The project's videos that are neither on a card nor on external storage.
     Standalone,
@@ -86,7 +90,11 @@ impl<'a> Matcher<'a> {
     }
 
     fn matches(&mut self, file: &'a Video) -> Matches {
-        let all = scopes(file).into_iter();
+        if !file.detects(Detect::SUBTITLES) {
+            return vec![Err(Unattached::NotDetected)];
+        }
+
+        let all = scopes(self.catalog, file).into_iter();
         all.map(|scopes| self.nearest(file, &scopes)).collect()
     }
 
@@ -100,7 +108,11 @@ impl<'a> Matcher<'a> {
                 let Some(videos) = all.get(scope) else {
                     continue;
                 };
-                let video = choose(videos).ok_or(Unattached::Ambiguous)?;
+                let video = match scope {
+                    Scope::SourceFolder(_) => choose(&newest_of_each_name(videos)),
+                    _ => choose(videos),
+                };
+                let video = video.ok_or(Unattached::Ambiguous)?;
                 video.blob.ok_or(Unattached::VideoIncomplete)?;
                 let language = reading.language.clone();
                 let basis = match scope {
@@ -110,7 +122,8 @@ impl<'a> Matcher<'a> {
                 };
                 // A file from another card or folder doesn't replace the video's own.
                 let other = catalog.namesake(video.id, file.id, language.as_deref());
-                let is_foreign = basis == Basis::Project && !file.is_standalone();
+                let is_foreign = basis == Basis::Project
+                    && (!file.is_standalone() || is_from_sibling_folder(catalog, file, video));
                 if is_foreign && other.is_some_and(|it| it.basis > basis) {
                     return Err(Unattached::VideoHasOwn);
                 }
@@ -129,7 +142,7 @@ impl<'a> Matcher<'a> {
 }
 
 /// The scopes around each card path or location of a file, nearest first.
-fn scopes(file: &Video) -> Vec<Vec<Scope<'_>>> {
+fn scopes<'a>(catalog: &Catalog, file: &'a Video) -> Vec<Vec<Scope<'a>>> {
     let mut all = Vec::new();
     for slot in &file.slots {
         let own = Scope::CardFolder(slot.card, parent(&slot.path));
@@ -146,11 +159,41 @@ fn scopes(file: &Video) -> Vec<Vec<Scope<'_>>> {
             vec![own, above, Scope::Standalone]
         });
     }
+    // Every card of a camera has the same source folder, so a card's subtitle files don't use it.
+    if catalog.level().pairs_sidecars() && (file.is_media() || file.is_standalone()) {
+        for folder in &file.source_folders {
+            all.push(vec![Scope::SourceFolder(folder), Scope::Project]);
+        }
+    }
     if all.is_empty() {
         all.push(vec![Scope::Project]);
-        all.extend(file.is_media().then(|| vec![Scope::Standalone]));
+    }
+    if file.is_media() && file.is_standalone() {
+        all.push(vec![Scope::Standalone]);
     }
     all
+}
+
+/// Whether the source folders have different numbers for one thing, as in `ep01` and `ep02`.
+fn is_from_sibling_folder(catalog: &Catalog, file: &Video, video: &Video) -> bool {
+    let folders = file
+        .source_folders
+        .first()
+        .zip(video.source_folders.first());
+    catalog.level().pairs_sidecars()
+        && folders.is_some_and(|(own, other)| Place::new(own).contradicts(&Place::new(other)))
+}
+
+/// Leaves out the videos that a later export to the same folder has overwritten.
+fn newest_of_each_name<'a>(videos: &[&'a Video]) -> Vec<&'a Video> {
+    let mut sorted = videos.to_vec();
+    sorted.sort_by_key(|video| (video.created_at, video.id));
+
+    let mut by_name = BTreeMap::new();
+    for video in sorted {
+        by_name.insert(&video.filename, video);
+    }
+    by_name.into_values().collect()
 }
 
 fn parent(path: &str) -> &str {
@@ -165,7 +208,11 @@ fn candidates<'a>(catalog: &'a Catalog, project: ProjectId, stem: &str) -> Candi
         let is_missing = video.in_place.is_some() && video.state_in_place().is_none();
         let is_still = video.sequence.is_none() && card::is_image(&video.filename);
         if video.project == project && !is_missing && !is_still {
-            for scope in scopes(video).into_iter().flatten().collect::<BTreeSet<_>>() {
+            for scope in scopes(catalog, video)
+                .into_iter()
+                .flatten()
+                .collect::<BTreeSet<_>>()
+            {
                 all.entry(scope).or_default().push(video);
             }
         }
@@ -207,9 +254,29 @@ impl Catalog {
         })
     }
 
+    /// The subtitle files from upload links that match `video`, until a member has decided on them.
+    pub(crate) fn unconfirmed_subtitles(&self, video: &Video) -> Vec<&Video> {
+        let mut matcher = Matcher::new(self);
+        let mut files = Vec::new();
+        for id in self.index.videos.subtitles.named_after(video) {
+            if self.attachments_of_file(id).next().is_none()
+                && self.is_unconfirmed_guest_file(id, video.id)
+                && let Some(file) = self.video(id)
+                && matcher
+                    .matches(file)
+                    .into_iter()
+                    .flatten()
+                    .any(|found| found.video == video.id)
+            {
+                files.push(&**file);
+            }
+        }
+        files
+    }
+
     /// Why `file` wasn't attached to the video that it matches.
     fn why_refused(&self, file: VideoId, video: VideoId) -> Unattached {
-        if self.is_from_other_upload_link(file, video) {
+        if self.is_unconfirmed_guest_file(file, video) {
             Unattached::FromUploadLink
         } else if self.shown_files(video).len() >= SUBTITLE_FILES_PER_VIDEO_MAX {
             Unattached::TooManyFiles
@@ -234,6 +301,8 @@ impl Catalog {
             (&old.filename, old.project, old.blob) == (&new.filename, new.project, new.blob)
                 && (&old.slots, &old.in_place) == (&new.slots, &new.in_place)
                 && old.is_stored_only == new.is_stored_only
+                && old.detect == new.detect
+                && (old.source_folders == new.source_folders || !self.level().pairs_sidecars())
         });
         if is_same || !self.level().has_transcripts() {
             return;

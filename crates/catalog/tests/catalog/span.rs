@@ -16,6 +16,7 @@ use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::{Ends, VideoTrack};
 use protocol::subclip::Mode;
+use protocol::upload::Detect;
 use protocol::upload::card::CardLocation;
 use protocol::upload::span::ClipMetadata;
 use testkit::world::{World, add, at_ms, card_id, clip_id, complete, node, probe, video_id};
@@ -505,5 +506,43 @@ proptest! {
         prop_assert_eq!(card.frames(1), 4 * FRAMES);
         prop_assert_eq!(card.video(1).status, Status::Rendering);
         prop_assert_eq!(card.queued_probes().count(), 0);
+    }
+}
+
+/// Uploads files that are on no card, numbered from 1, and runs `probe` after each.
+fn outside_cards(paths: &[&str], detect: Detect, probe: fn(&mut Card)) -> Card {
+    let mut library = Card::at_level(FormatLevel::NEWEST);
+    for (number, path) in (1..).zip(paths) {
+        library.apply(crate::sidecars::open(number, path, detect));
+        library.apply(commands::complete(number, NodeId(1)));
+        probe(&mut library);
+    }
+    library
+}
+
+#[test]
+fn chapters_outside_a_card_join_only_within_their_delivery() {
+    let paths = [
+        "/a/GX010007.MP4",
+        "/a/GX020007.MP4",
+        "/b/GX030007.MP4",
+        "/a/GX020007.MP4",
+        "/a/GX010007.MP4",
+    ];
+
+    let library = outside_cards(&paths, Detect::SPANS, Card::probe_all);
+    assert_eq!([library.parts(1), library.parts(5)], [ids(&[2]), ids(&[4])]);
+    assert!(library.video(3).is_media());
+
+    let library = outside_cards(&paths, Detect::FILE, Card::probe_all);
+    assert!((1..=5).all(|number| library.video(number).is_media()));
+}
+
+#[test]
+fn a_take_outside_a_card_joins_if_takes_are_detected() {
+    for (detect, parts) in [(Detect::TAKES, ids(&[2])), (Detect::SPANS, ids(&[]))] {
+        let paths = ["T001_Tr1.WAV", "T001_Tr2.WAV"];
+        let library = outside_cards(&paths, detect, |library| library.probe_tracks(48_000));
+        assert_eq!(library.parts(1), parts);
     }
 }

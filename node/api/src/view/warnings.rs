@@ -27,6 +27,7 @@ pub(super) fn current(catalog: &Catalog, video: &Video) -> Vec<String> {
         warnings.push("The grade is exported but not shown, because the video is HDR.".to_owned());
     }
     warnings.extend(super::identity::warnings(catalog, video));
+    warnings.extend(catalog.sidecar_warnings(video));
     warnings.extend(doubtful_colour_space(catalog, video));
     if let Some(header) = video.sequence().and_then(Sequence::header) {
         let frames = header.odd_frames.iter().flatten();

@@ -9,7 +9,7 @@ use node_cluster::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
 use node_render::runner::inspect::Inspector;
-use node_render::{audio_sync, carry_comments, clip_metadata, offline};
+use node_render::{audio_sync, carry_comments, clip_metadata, offline, sidecar};
 use protocol::cluster::node_status::PauseReason;
 use tokio::sync::watch;
 
@@ -97,6 +97,12 @@ pub(crate) fn start(
     services.add_on_replica("clip metadata", |stop| {
         leader_task::run(handle, reader, stop)
     });
+    let grades = sidecar::grades::Reader::new(core.originals.clone());
+    services.add_on_replica("grade files", |stop| {
+        leader_task::run(catalog.clone(), grades, stop)
+    });
+    let checksums = sidecar::checksums::Service::new(catalog.clone(), core.originals.clone());
+    services.add_on_replica("checksum files", |stop| checksums.run(stop));
     services.add_on_replica("audio sync", |stop| audio.run(stop));
     Ok(Render {
         runner,

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Record;
 use crate::media::probe::{Ends, Probe};
-use names::Name;
+use names::{Name, split};
 
 /// Maximum size of a clip metadata file that is read.
 pub const METADATA_MAX_BYTES: u64 = 256 << 10;
@@ -128,6 +128,27 @@ pub fn is_relevant(path: &str) -> bool {
 /// Whether the file at `path` may have [`ClipMetadata`].
 pub fn is_metadata(path: &str) -> bool {
     matches!(Name::of(path), Some(Name::Metadata { .. } | Name::Take))
+}
+
+/// Whether the file at `path` is named like an audio file of a P2 clip.
+pub fn is_clip_audio(path: &str) -> bool {
+    matches!(Name::of(path), Some(Name::Audio { .. }))
+}
+
+/// The folder that contains all files of the recording that the file at `path` may belong to.
+pub fn recording_folder(path: &str) -> &str {
+    let lower = format!("/{}", path.to_ascii_lowercase());
+    let (folder, _) = split(path);
+    let (above, _) = split(folder);
+
+    match Name::of(path) {
+        Some(Name::Take) => lower
+            .rfind("/xdroot/take/")
+            .map_or(above, |at| &path[..at + "xdroot".len()]),
+        Some(Name::Clip { .. } | Name::Metadata { .. } | Name::Audio { .. }) => above,
+        Some(Name::Chapter { .. }) if split(above).1.eq_ignore_ascii_case("clpr") => above,
+        _ => folder,
+    }
 }
 
 /// Groups the probed candidates into recordings, each in playback order. Most have one part.

@@ -163,3 +163,18 @@ fn a_file_waits_only_for_a_likely_neighbour() {
     streams[0].size_bytes = FULL_BYTES;
     assert!(waits(&streams, false));
 }
+
+#[test]
+fn all_files_of_a_recording_share_a_folder() {
+    for (path, folder) in [
+        ("GX010007.MP4", ""),
+        ("/day/T01_Tr1.WAV", "/day"),
+        ("a/CONTENTS/VIDEO/0001AB.MXF", "a/CONTENTS"),
+        ("a/CONTENTS/AUDIO/0001AB00.MXF", "a/CONTENTS"),
+        ("é/XDROOT/Clip/C0001M01.XML", "é/XDROOT"),
+        ("é/XDROOT/Take/T0001/T0001.SMI", "é/XDROOT"),
+        ("CLPR/709_0001_02/709_0001_02.MP4", "CLPR"),
+    ] {
+        assert_eq!(recording_folder(path), folder, "{path}");
+    }
+}

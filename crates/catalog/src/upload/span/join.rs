@@ -95,15 +95,14 @@ impl Catalog {
     }
 
     fn can_span(&self, video: &Video) -> bool {
-        let mut slots = video.slots.iter();
         self.joins_recordings()
             && video.shown_from.is_none()
-            && (slots.any(|slot| span::is_candidate(&slot.path)) || self.is_track_file(video))
+            && (video.has_span_path(span::is_candidate) || self.is_track_file(video))
     }
 
     fn runs_around(&self, id: VideoId) -> Vec<Run> {
-        let slot = self.video(id).and_then(|video| video.slots.first());
-        slot.map_or_else(Vec::new, |slot| self.runs(slot.card))
+        let video = self.video(id);
+        video.map_or_else(Vec::new, |video| self.runs(&self.group_of(video)))
     }
 
     /// The run that the probe of `video` has read, unless the card has changed in the meantime.
@@ -339,10 +338,11 @@ impl Catalog {
         (span.parts, span.part_names) = (parts, names.join("\n"));
         (span.edges, span.is_held) = (edges, true);
         video.probe = Some(Box::new(probe));
+        let is_on_card = !video.slots.is_empty();
         self.put_video(context, video);
         for (owner, part) in dropped {
             if let Some(file) = self.disown(context, owner, part) {
-                self.free_part(context, file);
+                self.separate(context, file, is_on_card);
             }
         }
         let proxies: Vec<_> = self.proxies_of_video(id).cloned().collect();
@@ -356,6 +356,22 @@ impl Catalog {
             self.update_synced_videos(context, id);
         }
         context.wake(Effect::BinsChanged);
+    }
+
+    /// Frees a file that its video no longer needs. Outside a card, no newer upload has taken its
+    /// place, so it must not go to the trash.
+    fn separate(&mut self, context: &mut Context, mut file: Video, is_on_card: bool) {
+        let Some(place) = file.joinable_location().filter(|_| !is_on_card) else {
+            self.free_part(context, file);
+            return;
+        };
+
+        if !span::is_clip_audio(&place.path) {
+            let (id, now) = (file.id, context.at);
+            file.is_stored_only = false;
+            self.put_video(context, file);
+            self.replace_probe_job(context, id, Some(now));
+        }
     }
 
     /// Turns `file` into a part of `owner`, and deletes what was rendered from it.

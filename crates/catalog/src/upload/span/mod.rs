@@ -9,6 +9,7 @@
 //!
 //! The files of a take that has one file per track are joined in the same way (`takes`).
 
+mod group;
 mod join;
 mod retry;
 mod runs;
@@ -177,13 +178,14 @@ impl Catalog {
     /// Joins the recordings that a new, completed or restored file adds to.
     pub(crate) fn card_file_changed(&mut self, context: &mut Context, id: VideoId) {
         let file = self.video(id).filter(|_| self.joins_recordings());
-        let Some(file) = file.filter(|file| !file.slots.is_empty()).cloned() else {
+        let Some(file) = file.cloned() else {
             return;
         };
         let is_metadata = !file.is_media()
             && file.blob.is_some()
             && file.size_bytes <= span::METADATA_MAX_BYTES
-            && file.slots.iter().any(|slot| span::is_metadata(&slot.path));
+            && !(file.slots.is_empty() && file.is_unread())
+            && file.has_span_path(span::is_metadata);
         if is_metadata && file.spanned.is_none() {
             let mut file = (*file).clone();
             file.span_mut().is_unread = true;
@@ -195,9 +197,15 @@ impl Catalog {
         let slots = slots
             .filter(|slot| is_track || span::is_relevant(&slot.path) || self.is_full(slot.card));
         for slot in slots.collect::<Vec<_>>() {
-            for run in self.runs(slot.card) {
+            let runs = self.runs(&self.card_group(slot.card));
+            for run in runs {
                 self.advance(context, &run, None);
             }
+        }
+
+        let runs = self.folder_group(&file).map(|group| self.runs(&group));
+        for run in runs.unwrap_or_default() {
+            self.advance(context, &run, None);
         }
     }
 
@@ -230,6 +238,8 @@ impl Catalog {
 
     /// Updates the indexes when the record `old` of the file `id` is replaced by `new`.
     pub(crate) fn index_span(&mut self, id: VideoId, old: Option<&Video>, new: Option<&Video>) {
+        self.index.sidecars.updated(id, old, new);
+
         let [old, new] = [old, new].map(|video| video.map_or(&UNSPANNED, Video::span));
         if old.part_names != new.part_names {
             self.index.texts.put(id, TextSource::Parts, &new.part_names);

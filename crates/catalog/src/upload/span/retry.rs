@@ -54,10 +54,15 @@ impl Catalog {
             .slots
             .iter()
             .flat_map(|slot| self.files_of_card(slot.card));
-        let files = files.map(|(_, file)| file).filter(|file| {
-            let expected = target(file);
-            file.project == video.project && expected.is_some() && targets.contains(&expected)
-        });
+        let in_folder = self.folder_group(video).unwrap_or_default().files;
+        let in_folder = in_folder.into_iter().map(|(_, file)| file);
+        let files = files
+            .map(|(_, file)| &**file)
+            .chain(in_folder)
+            .filter(|file| {
+                let expected = target(file);
+                file.project == video.project && expected.is_some() && targets.contains(&expected)
+            });
         files.map(|file| file.id).collect()
     }
 

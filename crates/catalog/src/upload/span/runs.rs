@@ -1,9 +1,11 @@
-//! Pure: divides the recordings of a card into the videos that they can become.
+//! Pure: divides the recordings of a card or folder into the videos that they can become.
 
 use protocol::id::{CardId, VideoId};
+use protocol::upload::Detect;
 use protocol::upload::span::{self, Content, File};
 
 use super::PARTS_MAX;
+use super::group::Group;
 use crate::Catalog;
 use crate::editing::audio_sync::FoundBy;
 use crate::library::video::{Status, Video};
@@ -21,28 +23,29 @@ pub(super) struct Run {
 }
 
 impl Catalog {
-    /// The runs that start on a card. A file on several cards belongs to the first of them.
-    pub(super) fn runs(&self, card: CardId) -> Vec<Run> {
-        let mut runs = self.camera_runs(card);
-        runs.extend(self.take_runs(card));
+    /// The runs that start in a group.
+    pub(super) fn runs(&self, group: &Group<'_>) -> Vec<Run> {
+        let mut runs = self.camera_runs(group);
+        runs.extend(self.take_runs(group));
         runs
     }
 
-    fn camera_runs(&self, card: CardId) -> Vec<Run> {
-        let is_probed = |(path, file): (&str, &Video)| {
+    fn camera_runs(&self, group: &Group<'_>) -> Vec<Run> {
+        let has_probed = group.files.iter().any(|(path, file)| {
             (file.spanned.is_some() || file.edges().is_some()) && span::is_candidate(path)
-        };
-        let on_card = || self.files_of_card(card).map(|(path, file)| (path, &**file));
-        let Some(record) = self.card(card).filter(|_| on_card().any(is_probed)) else {
+        });
+        if !has_probed {
             return Vec::new();
-        };
-        let (files, records): (Vec<File<'_>>, Vec<&Video>) = on_card()
-            .map(|(path, file)| (describe(path, file), file))
+        }
+
+        let card = group.card;
+        let (files, records): (Vec<File<'_>>, Vec<&Video>) = group
+            .files
+            .iter()
+            .map(|(path, file)| (describe(path, file), *file))
             .unzip();
-        let stored = u32::try_from(files.len() + record.empty.len()).unwrap_or(u32::MAX);
-        let is_complete = record.files.is_none_or(|expected| stored >= expected);
         let mut runs: Vec<(&Video, Run)> = Vec::new();
-        for recording in span::recordings(&files, is_complete) {
+        for recording in span::recordings(&files, group.is_complete) {
             let mut open: Option<(&Video, Run)> = None;
             for part in recording {
                 let file = records[part.video];
@@ -89,7 +92,7 @@ impl Catalog {
     /// Why `file` and its `audio_files` can't be added to `run`, which starts with `first`.
     pub(super) fn obstacle(
         &self,
-        card: CardId,
+        card: Option<CardId>,
         first: &Video,
         run: &Run,
         file: &Video,
@@ -104,6 +107,8 @@ impl Catalog {
             "The previous file is part of another video."
         } else if !belongs_to(first, card) || (!file.is_part() && file.slots.len() > 1) {
             "One of the files is also on another card."
+        } else if self.is_of_other_delivery(first, run, file) {
+            "It is part of another video."
         } else if run.parts.len() + 1 + audio_files > PARTS_MAX {
             "The recording has too many files."
         } else if self.has_user_work(file.id) || self.has_user_choices(file.id) {
@@ -118,6 +123,19 @@ impl Catalog {
             return self.unusable(file, first);
         };
         Some(reason.to_owned())
+    }
+
+    /// Whether `file` is a part of an unrelated recording that came from the same source folder.
+    fn is_of_other_delivery(&self, first: &Video, run: &Run, file: &Video) -> bool {
+        let mut owners = file
+            .span()
+            .owners
+            .iter()
+            .filter_map(|id| self.original(*id));
+        file.is_part()
+            && file.slots.is_empty()
+            && file.in_place.is_none()
+            && !owners.any(|owner| owner.blob == first.blob || run.videos.contains(&owner.id))
     }
 
     /// Why `file` can't be a part of `video`, whatever users have done with it.
@@ -150,13 +168,17 @@ impl Catalog {
     }
 }
 
-fn belongs_to(file: &Video, card: CardId) -> bool {
-    file.slots.first().is_some_and(|slot| slot.card == card)
+fn belongs_to(file: &Video, card: Option<CardId>) -> bool {
+    file.slots.first().map(|slot| slot.card) == card
 }
 
 fn describe<'a>(path: &'a str, file: &'a Video) -> File<'a> {
     let span = file.span();
-    let content = if file.blob.is_none() || span.is_unread {
+    // An in-place sidecar file is read only once it is hashed, which a bucket's read budget limits.
+    let awaits_hash = file.slots.is_empty() && file.is_sidecar() && file.is_unread();
+    let content = if !file.detects(Detect::SPANS) {
+        Content::Stored
+    } else if awaits_hash || file.blob.is_none() || span.is_unread {
         Content::Pending
     } else if let Some(metadata) = &span.metadata {
         Content::Metadata(metadata)

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::media::probe::{AudioTrack, Probe};
+use protocol::upload::Detect;
 use protocol::upload::span::take::TrackName;
 
+use super::group::Group;
 use super::runs::Run;
 use crate::Catalog;
 use crate::context::Context;
@@ -29,8 +31,13 @@ impl Video {
         }
     }
 
-    fn track_name(&self) -> Option<TrackName<'_>> {
-        TrackName::of(&self.slots.first()?.path)
+    pub(super) fn track_name(&self) -> Option<TrackName<'_>> {
+        let path = match (self.slots.first(), self.in_place.as_deref()) {
+            (Some(slot), _) => &slot.path,
+            (None, Some(location)) => &location.path,
+            (None, None) => &self.filename,
+        };
+        TrackName::of(path).filter(|_| self.detects(Detect::TAKES))
     }
 
     /// Whether the file is still being uploaded, or its own probe hasn't ended.
@@ -41,18 +48,20 @@ impl Video {
 }
 
 impl Catalog {
-    /// Whether `file` is on a card, and named like one track of a take.
+    /// Whether `file` is named like one track of a take, and its ingest detects takes.
     pub(super) fn is_track_file(&self, file: &Video) -> bool {
         self.joins_recordings() && self.level().joins_takes() && file.track_name().is_some()
     }
 
-    /// The runs of the takes on a card. A file with several paths counts only at its first.
-    pub(super) fn take_runs(&self, card: CardId) -> Vec<Run> {
+    /// The runs of the takes in a group. A file with several paths counts only at its first.
+    pub(super) fn take_runs(&self, group: &Group<'_>) -> Vec<Run> {
+        let card = group.card;
         let mut takes: BTreeMap<(&str, u64, ProjectId), Vec<&Video>> = BTreeMap::new();
         let mut pending = BTreeSet::new();
-        for (path, file) in self.files_of_card(card) {
+        for (path, file) in &group.files {
+            let path: &str = path;
             let first = file.slots.first();
-            if !first.is_some_and(|slot| slot.card == card && slot.path == path) {
+            if first.is_some_and(|slot| Some(slot.card) != card || slot.path != path) {
                 continue;
             }
             let take = || TrackName::of(path).map(|name| name.take);
@@ -62,7 +71,7 @@ impl Catalog {
                 && let Some(take) = take()
             {
                 let key = (take, fingerprint, file.project);
-                takes.entry(key).or_default().push(file.as_ref());
+                takes.entry(key).or_default().push(file);
             }
         }
         let mut runs = Vec::new();
@@ -75,7 +84,7 @@ impl Catalog {
 
     /// The run of the take that has these `files` in track order, and one for each file that has to
     /// stay separate.
-    fn runs_of_take(&self, card: CardId, files: &[&Video], is_waiting: bool) -> Vec<Run> {
+    fn runs_of_take(&self, card: Option<CardId>, files: &[&Video], is_waiting: bool) -> Vec<Run> {
         // A file that is already in use represents the take, so that its work is kept.
         let videos = files.iter().copied().filter(|file| file.is_media());
         let first =

@@ -467,3 +467,15 @@ fn an_upload_link_adds_subtitles_only_to_its_own_videos() {
     let counts = [20, 22].map(|it| world.catalog.transcripts(video_id(it)).len());
     assert_eq!(counts, [0, 1]);
 }
+
+#[test]
+fn the_subtitles_of_a_guest_wait_even_for_the_guests_own_video() {
+    let mut world = studio(FormatLevel::NEWEST);
+    let guest = world.upload_link();
+    world.add_wav(guest, 22, "theirs.mov");
+    world.add_wav(guest, 23, "theirs.srt");
+
+    let video = world.catalog.video(video_id(22)).unwrap();
+    assert!(world.catalog.transcripts(video.id).is_empty());
+    assert!(world.catalog.sidecar_warnings(video)[0].contains("upload link"));
+}
