@@ -142,7 +142,7 @@ test("changes and removes a member with the keyboard", { tag: "@long" }, async (
   await members.toMatchObject(manager);
 });
 
-test("uploads into the open project, or into the chosen one", async ({ page, api, node, errors }) => {
+test("uploads into the open project, or into the chosen one", async ({ page, api, node }) => {
   const upload = async (name) => {
     await page
       .getByTestId("file-picker")
@@ -159,8 +159,6 @@ test("uploads into the open project, or into the chosen one", async ({ page, api
   expect(await upload("first.mp4")).toBe(coast.id);
 
   await test.step("a card's empty files go to its project, and follow the folder", async () => {
-    // The upload first asks whether the card is already known.
-    errors.allow(/404.*\/api\/v1\/cards\//);
     const card = `${node.folder}/A001`;
     mkdirSync(card);
     writeFileSync(`${card}/take.r3d`, "camera raw");

@@ -160,6 +160,7 @@ for (const locale of ["en", "de", "fr"])
         ).toBe("");
 
         await dialog("Palette", key("Control+k"), fill("[role=combobox]", "harbour"));
+        await dialog("DestinationDialog", () => dropFiles(page, [[`${UNBROKEN}.mov`, "video"]]));
         await dialog("FilterMenu", T.FILTERS.label, `${T.FILTERS.dates}…`);
         await dialog("FieldFilterDialog", T.FILTERS.label, T.FILTERS.field, `${field}…`);
         await page.setViewportSize({ width: 1000, height: 900 });
@@ -168,6 +169,17 @@ for (const locale of ["en", "de", "fr"])
         await press(page, "Escape");
         await page.setViewportSize({ width: 1440, height: 900 });
         await visit(`/?card=${card}&folder=${UNBROKEN}`, ".folder-tiles");
+        const main = await api.get(`/videos/${videos.main.id}`);
+        const { ancestors } = await api.post(`/projects/${main.project}/folders`, {
+          path: `${UNBROKEN}/${SPACED}`,
+        });
+        await visit(`/?project=${main.project}&in_folder=${ancestors.at(-1)}`, ".folder-tiles");
+        await page.setViewportSize({ width: 1000, height: 900 });
+        await act(T.LIBRARY.browse);
+        await dialog("MoveToFolder", T.FOLDERS.actions(UNBROKEN), T.BINS.move);
+        await dialog("FolderTree", T.FOLDERS.actions(UNBROKEN), T.BINS.delete);
+        await press(page, "Escape");
+        await page.setViewportSize({ width: 1440, height: 900 });
         await visit(`/?q=harbour&tag=${SPACED.slice(0, 40)}&field=${field}=${UNBROKEN}`, "a.card");
         await visit(`/?bin=${bin}&view=list`, "a.row");
         await act(T.LIST.chooseColumns, () => page.getByRole("menuitemcheckbox", { name: field }).click());

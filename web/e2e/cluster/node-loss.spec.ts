@@ -46,7 +46,7 @@ test("the web UI fails over to another node during playback, and returns", async
     if (response.ok() && !response.url().startsWith(home.url) && !response.url().endsWith("/ping"))
       servedElsewhere.push(`${response.request().method()} ${response.url()}`);
   });
-  const follow = (name) => page.getByRole("link", { name, exact: true }).click();
+  const follow = (name) => page.getByRole("link", { name, exact: true }).first().click();
 
   // The UI loads all its scripts in the background, so that every page still opens once its node is gone.
   const { all: files } = await (await fetch(`${home.url}/routes.json`)).json();

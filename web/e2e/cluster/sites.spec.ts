@@ -55,7 +55,7 @@ test(
 
     const uploads = await context.newPage();
     await uploads.goto(`${south.url}/upload`);
-    const cardStatus = uploads.getByRole("list", { name: "Cards" });
+    const cardStatus = uploads.getByRole("list", { name: "Sources" });
     const take = uploads.locator(".upload-row[data-phase=done]", { hasText: "take.mov" });
     await test.step("a card is uploaded, and its video plays", async () => {
       await uploads.getByTestId("folder-picker").setInputFiles(card);
@@ -91,7 +91,7 @@ test(
       await uploads.reload();
       const release = await holdRequests(
         uploads,
-        "**/api/v1/uploads",
+        /\/api\/v1\/(uploads|ingest\/batch)$/,
         (request) => request.method() === "POST",
       );
       await uploads.getByTestId("folder-picker").setInputFiles(card);

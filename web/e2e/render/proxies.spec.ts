@@ -71,7 +71,7 @@ test.describe("with users", () => {
       await form.getByRole("combobox", { name: "Preset" }).selectOption("dnxhr-lb");
       await form.getByLabel("Also apply to existing videos").check();
       await expectText(form, "Will create 2 proxies now");
-      await form.getByLabel("Card").fill("A*");
+      await form.getByLabel("Uploaded from").fill("A*");
       await button(form, "Add").click();
       const rule = page.getByRole("row", { name: "Selects" });
       await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR");
@@ -81,7 +81,7 @@ test.describe("with users", () => {
       await chooseFromMenu(page, "Actions for Selects", "Disable");
       await expectText(rule, /^Disabled$/);
       await chooseFromMenu(page, "Actions for Selects", "Edit");
-      await form.getByLabel("Card").fill("");
+      await form.getByLabel("Uploaded from").fill("");
       await button(form, "Save").click();
       await expectText(rule, /^Tag Take 1 · Dynamic range SDR$/);
       await filter.toEqual({ tags: "Take 1", hdr: "false" });

@@ -4,23 +4,20 @@ import { makeVideo } from "../support/media.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
 import { button, dropFiles, expectText, holdRequests, openLibrary } from "../support/ui.mjs";
 
-test("asks before uploading a file that is already in the library", async ({ page, api, videos }) => {
+test("reports a file that is already in the project as a success", async ({ page, api, videos }) => {
   const original = await api.request(`/videos/${videos.main.id}/original`);
   const buffer = Buffer.from(await original.arrayBuffer());
-  // If hashing is slow, the upload starts meanwhile. It must not finish first.
-  const release = await holdRequests(page, /\/api\/v1\/uploads/, (request) => request.method() === "PATCH");
+  const { filename } = await api.get(`/videos/${videos.main.id}`);
   await page.goto("/upload");
   await expectText(page, /Uploading to studio-1/);
   await page
     .getByTestId("file-picker")
-    .setInputFiles({ name: "again.mov", mimeType: "video/quicktime", buffer });
-  const row = page.locator(".upload-row", { hasText: "again.mov" });
-  await expectText(row, "This file is already in the library as");
-  release();
-  await expect(row).toHaveAttribute("data-phase", "known");
-  await button(row, /^Upload anyway/).press("Enter");
+    .setInputFiles({ name: filename, mimeType: "video/quicktime", buffer });
+  const row = page.locator(".upload-row", { hasText: filename });
+  await expectText(row, "This file was already in the project.");
+  await expect(row).toHaveAttribute("data-video", videos.main.id);
   await expect(row).toHaveAttribute("data-phase", "done");
-  expect(await api.countVideos()).toBe(VIDEO_COUNT + 1);
+  expect(await api.countVideos()).toBe(VIDEO_COUNT);
 });
 
 test(

@@ -16,9 +16,7 @@ test.use({ seed: "empty" });
 test(
   "a spanned AVCHD recording becomes one video",
   { tag: "@long" },
-  async ({ page, context, node, api, errors }) => {
-    // The upload first asks whether the card is already known.
-    errors.allow(/404.*\/api\/v1\/cards\//);
+  async ({ page, context, node, api }) => {
     const card = await makeSpannedCard(`${node.folder}/CARD_A`);
     const library = await context.newPage();
     await library.goto("/");

@@ -64,7 +64,7 @@ export async function request<T>(
 }
 
 /** Routes that ignore an `Idempotency-Key`. */
-const UNREPEATABLE = /^\/(tokens|imports|stringouts\/[^/]+\/video)\b/;
+const UNREPEATABLE = /^\/(tokens|imports|ingest|stringouts\/[^/]+\/video)\b/;
 
 export function newIdempotencyKey(): string {
   // `randomUUID` is missing in pages without TLS.

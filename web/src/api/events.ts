@@ -33,17 +33,20 @@ export function removed<T extends { id: string }>(data: Infinite<T>, id: string)
 
 /**
  * Updates a list after a video was created or changed. Returns `null` if its new position is unknown: then the
- * list must be refetched, which is too slow to do for every event.
+ * list must be refetched, which is too slow to do for every event. `folderPath` is the path of `in_folder`.
  */
 export function withVideo(
   data: Infinite<Video>,
   filter: VideoFilter,
   video: Video,
   bins: readonly Bin[] = [],
+  folderPath?: string,
 ): Infinite<Video> | null {
+  if (filter.in_folder && folderPath === undefined) return null;
+  const isInFolder = !filter.in_folder || !folderPath || `${video.folder_path}/`.startsWith(`${folderPath}/`);
   const { sort } = filter;
   const old = data.pages.flatMap((page) => page.items).find(({ id }) => id === video.id);
-  const isMatch = matches(video, filter, bins, old !== undefined);
+  const isMatch = isInFolder && matches(video, filter, bins, old !== undefined);
   // Only the API knows which version of a stack is the newest match.
   const isRestacked = old?.version !== video.version || old?.versions !== video.versions;
   if (video.versions > 1 && !filter.versions && (isMatch ? isRestacked : old)) return null;

@@ -36,6 +36,7 @@ import type {
   Node,
   Page,
   EditProxy,
+  ProjectFolders,
   Stringout,
   Video,
 } from "./types";
@@ -92,6 +93,9 @@ export function applyEvents(client: QueryClient) {
       refreshJobs(video.id);
       refreshStringouts(video.id);
       if (video.verdicts?.length) refresh("inbox");
+      const old = client.getQueryData<Video>(["video", video.id]);
+      if (old?.folder_id !== video.folder_id || old?.status !== video.status || video.part_of)
+        refresh("project-folders");
       client.setQueryData(["video", video.id], video);
       if (client.getQueryState(["transcripts", video.id])) refresh("transcripts");
       if (video.status === "ready" && video.clips?.length) refresh("subclips");
@@ -103,7 +107,9 @@ export function applyEvents(client: QueryClient) {
       const bins = client.getQueryData<Facets>(["facets"])?.bins;
       for (const [key, data] of client.getQueriesData<Infinite<Video>>({ queryKey: ["videos"] })) {
         if (!data) continue;
-        const next = withVideo(data, key[1] as VideoFilter, video, bins);
+        const filter = key[1] as VideoFilter;
+        const folder = client.getQueryData<ProjectFolders>(["project-folders", filter.in_folder])?.folder;
+        const next = withVideo(data, filter, video, bins, folder?.path);
         if (next === null) refresh("videos");
         else if (next !== data) patch(client, key, next);
       }
@@ -111,6 +117,7 @@ export function applyEvents(client: QueryClient) {
     video_deleted({ id }: EventData["video_deleted"]) {
       reportedDeleted.add(id);
       refresh("inbox");
+      refresh("project-folders");
       refreshStringouts(id);
       refresh("subclips");
       client.removeQueries({ queryKey: ["jobs", { video: id }] });
@@ -160,9 +167,12 @@ export function applyEvents(client: QueryClient) {
     },
     bins() {
       refresh("facets");
-      // Lists that are filtered by a deleted bin must become empty.
-      for (const query of client.getQueryCache().findAll({ queryKey: ["videos"] }))
-        if ((query.queryKey[1] as VideoFilter).bin) refresh("videos");
+      refresh("project-folders");
+      // Deleting or moving a bin or a folder changes the lists that are filtered by one.
+      for (const query of client.getQueryCache().findAll({ queryKey: ["videos"] })) {
+        const { bin, in_folder } = query.queryKey[1] as VideoFilter;
+        if (bin || in_folder) refresh("videos");
+      }
     },
     shares() {
       refresh("shares");

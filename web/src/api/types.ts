@@ -20,6 +20,8 @@ export interface Page<T> {
 }
 
 export type VideoStatus = Body<"VideoStatus">;
+export type ProjectFolder = Body<"ProjectFolder">;
+export type ProjectFolders = Body<"ProjectFolders">;
 export type JobState = Body<"JobState">;
 /** Frames per second as a fraction in lowest terms; never zero. */
 export type FrameRate = Body<"FrameRate">;

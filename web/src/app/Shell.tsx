@@ -67,7 +67,8 @@ export function Shell({ children }: { children: ReactNode }) {
 
 /** The uploads panel, which is loaded with the first file. The page of the uploads has the same list. */
 function Uploads({ path }: { path: string }) {
-  const { listed } = useUploadSummary();
+  const summary = useUploadSummary();
+  const listed = summary.listed + summary.ingests;
   useLayoutEffect(() => {
     tab.hasUploads = listed > 0;
   }, [listed]);

@@ -1,4 +1,4 @@
-// The library without any videos.
+// The library, a project or a folder without any videos.
 
 import { useMe } from "../access/api";
 import { Icon } from "../ui/Icon";
@@ -8,10 +8,10 @@ import { PickButton } from "../upload/PickButton";
 import { UPLOAD } from "../upload/strings";
 import { hasRole } from "../access/projectRole";
 
-export default function EmptyLibrary() {
+export default function EmptyLibrary({ project }: { project: string | null }) {
   const me = useMe().data;
   if (!hasRole(me, "viewer")) return <NoProject />;
-  if (!hasRole(me, "editor")) {
+  if (!hasRole(me, "editor", project)) {
     return (
       <Notice icon="film" title={UPLOAD.noVideos}>
         <p>{UPLOAD.noVideosHint}</p>
@@ -21,7 +21,7 @@ export default function EmptyLibrary() {
   return (
     <div className="empty">
       <Icon name="upload" />
-      <h2>{UPLOAD.first}</h2>
+      <h2>{project ? UPLOAD.noVideos : UPLOAD.first}</h2>
       <p>{UPLOAD.firstHint}</p>
       <div className="empty-actions">
         <PickButton className="button button-primary" />

@@ -17,7 +17,8 @@ import { titleOf } from "./search/title";
 import { useFacets } from "./tags/queries";
 import { usePermissions } from "../access/permissions";
 import { hasRole } from "../access/projectRole";
-import { uploadTarget } from "../upload/project";
+import { useFolder } from "./folders/queries";
+import { setDestination } from "../upload/project";
 import { inPlayOrder } from "./playOrder";
 import { LIBRARY } from "./strings";
 import { Icon } from "../ui/Icon";
@@ -38,6 +39,7 @@ const Chips = lazy(() => import("./search/FilterChips"));
 const AddResults = lazy(() => import("./search/AddResults"));
 const ViewActions = lazy(() => import("../storage/ViewActions"));
 const FolderNav = lazy(() => import("./folders/FolderNav"));
+const ProjectFolderNav = lazy(() => import("./folders/ProjectFolderNav"));
 const Places = lazy(() => import("./sidebar/Sidebar"));
 const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 
@@ -48,12 +50,9 @@ export function Library() {
   const search = useSearch();
   const view = useMemo(() => parseView(search), [search]);
   const me = useMe().data;
-  const title = titleOf(view, useFacets(Boolean(view.bin || view.card)).data, me);
+  const folder = useFolder(view.in_folder && view.project, view.in_folder).data?.folder;
+  const title = titleOf(view, useFacets(Boolean(view.bin || view.card)).data, me, folder?.name);
   const heading = usePageTitle(title);
-  const target = hasRole(me, "editor", view.project) ? view.project : null;
-  useLayoutEffect(() => {
-    uploadTarget.project = target;
-  }, [target]);
   // Without the layout, so that grid and list share one query.
   const videos = useVideos(
     useMemo(() => {
@@ -67,10 +66,20 @@ export function Library() {
   const isFiltered = view.q !== "" || filterCount > 0;
   const isLoaded = videos.isSuccess && !videos.isPlaceholderData;
   const isEmpty = isLoaded && total === 0 && !isFiltered;
+  const isWholeFolder = view.project !== null && !view.q && filterCount === (view.in_folder ? 2 : 1);
+
+  // A card, a bin or a storage folder stands for a project if all its items are in that one.
+  const isPlace = isLoaded && Boolean(view.card || view.bin || view.folder);
+  const [home = null, otherHome] = new Set(isPlace ? items.flatMap(({ project }) => project) : []);
+  const openProject = view.project ?? (otherHome ? null : home);
+  const target = hasRole(me, "editor", openProject) ? openProject : null;
+  useLayoutEffect(() => setDestination(target, view.in_folder), [target, view.in_folder]);
+
   const change = (part: Partial<View>) => {
     // An undo may come when the library shows something else, or was left.
     if (routePath() !== "/") return;
-    navigate(urlOf({ ...parseView(location.search), ...part }), { replace: true });
+    const closed = part.project === undefined ? {} : { in_folder: null };
+    navigate(urlOf({ ...parseView(location.search), ...closed, ...part }), { replace: true });
   };
   const isWide = useMedia(PLACES_QUERY);
   const [placesOpen, setPlacesOpen] = useState(false);
@@ -199,14 +208,18 @@ export function Library() {
           </div>
         )}
         <Suspense fallback={null}>
-          {(view.card || view.folder) && <FolderNav view={view} total={total} />}
+          {view.card || view.folder ? (
+            <FolderNav view={view} total={total} />
+          ) : (
+            view.project && <ProjectFolderNav view={view} videos={items} />
+          )}
         </Suspense>
         {videos.isPending ? (
           <Skeletons />
         ) : videos.isError && items.length === 0 ? (
           <Failed what={LIBRARY.loadFailed} error={videos.error} onRetry={() => void videos.refetch()} />
         ) : items.length === 0 ? (
-          isFiltered ? (
+          isFiltered && !isWholeFolder ? (
             <Notice icon="search" title={LIBRARY.noMatches}>
               <p>{LIBRARY.noMatchesHint}</p>
               <button className="button" type="button" onClick={() => change(withoutFilters(view))}>
@@ -214,7 +227,9 @@ export function Library() {
               </button>
             </Notice>
           ) : (
-            <Suspense fallback={null}>{isEmpty && <EmptyLibrary />}</Suspense>
+            <Suspense fallback={null}>
+              {(isEmpty || (isLoaded && isWholeFolder)) && <EmptyLibrary project={view.project} />}
+            </Suspense>
           )
         ) : view.layout === "list" ? (
           <Suspense key="list" fallback={null}>

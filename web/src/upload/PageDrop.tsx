@@ -3,11 +3,11 @@
 import { useLayoutEffect, useState } from "react";
 import { useMe } from "../access/api";
 import { canUpload } from "../access/projectRole";
+import { loadChunk } from "../app/chunks";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { notify } from "../ui/notify";
-import { assignProject, isSubtitleFile, uploadTarget } from "./project";
-import { uploadFiles } from "./summary";
+import { isSubtitleFile, uploadOptions, uploadTarget } from "./project";
 
 const loadDropped = () => import("./dropped");
 
@@ -51,13 +51,16 @@ export function PageDrop() {
       const { importSubtitles } = uploadTarget;
       if (importSubtitles && files.every(({ name }) => isSubtitleFile(name)))
         return void importSubtitles(files);
-      assignProject(files);
-      void loadDropped().then(
+      const options = uploadOptions();
+      void loadChunk(loadDropped).then(
         ({ takeEntries, takeFiles }) =>
           entries.some((entry) => entry?.isDirectory)
-            ? takeEntries(entries.filter((entry) => entry !== null))
-            : takeFiles(files),
-        () => uploadFiles(files),
+            ? takeEntries(
+                entries.filter((entry) => entry !== null),
+                options,
+              )
+            : takeFiles(files, options),
+        () => notify(SHELL.reloadHint, { tone: "bad" }),
       );
     };
     addEventListener("dragenter", onDragEnter);

@@ -2,18 +2,17 @@
 
 import { useRef } from "react";
 import { takeFiles } from "./dropped";
-import { filesOfChosen } from "./folders";
+import { listChosenFolders } from "./ingest/listing";
+import { uploadOptions } from "./project";
 import { UPLOAD } from "./strings";
-import { uploadFiles } from "./summary";
+import { uploadListings } from "./summary";
 
 interface PickButtonProps {
   className: string;
   isFolder?: boolean;
-  /** Gets the files of a folder. */
-  onFolder?: (files: File[]) => void;
 }
 
-export function PickButton({ className, isFolder = false, onFolder = uploadFiles }: PickButtonProps) {
+export function PickButton({ className, isFolder = false }: PickButtonProps) {
   const picker = useRef<HTMLInputElement>(null);
   return (
     <>
@@ -31,7 +30,8 @@ export function PickButton({ className, isFolder = false, onFolder = uploadFiles
         data-testid={isFolder ? "folder-picker" : undefined}
         onChange={(event) => {
           const files = [...(event.target.files ?? [])];
-          void (isFolder ? filesOfChosen(files).then(onFolder) : takeFiles(files));
+          if (isFolder) uploadListings(listChosenFolders(files), uploadOptions());
+          else void takeFiles(files);
           event.target.value = "";
         }}
       />

@@ -1,10 +1,11 @@
-// Chooses the project for new uploads.
+// Chooses the project for new uploads, and shows their folder.
 
 import { useLayoutEffect, useState } from "react";
 import { useMe } from "../access/api";
+import { useFolder } from "../library/folders/queries";
 import { Field } from "../ui/Field";
 import { Select } from "../ui/Select";
-import { uploadProjects, uploadTarget } from "./project";
+import { setDestination, uploadProjects, uploadTarget } from "./project";
 import { UPLOAD } from "./strings";
 
 export function ProjectPicker() {
@@ -12,20 +13,37 @@ export function ProjectPicker() {
   const [chosen, setChosen] = useState(uploadTarget.project);
   // The default project has the lowest ID.
   const ids = projects.map(({ id }) => id).sort();
-  const project = ids.find((id) => id === chosen) ?? ids[0];
-  useLayoutEffect(() => {
-    if (project) uploadTarget.project = project;
-  }, [project]);
-  if (projects.length < 2) return null;
+  const project = ids.find((id) => id === chosen) ?? ids[0] ?? chosen;
+  const [opened, setOpened] = useState(uploadTarget.into);
+  const into = project === chosen ? opened : null;
+  const folder = useFolder(into && project, into).data?.folder;
+  useLayoutEffect(() => setDestination(project, into), [project, into]);
+
+  const choose = (id: string) => {
+    setChosen(id);
+    setOpened(null);
+  };
   return (
-    <Field label={UPLOAD.project}>
-      <Select value={project} onChange={(event) => setChosen(event.target.value)}>
-        {projects.map(({ id, name }) => (
-          <option key={id} value={id}>
-            {name}
-          </option>
-        ))}
-      </Select>
-    </Field>
+    <>
+      {projects.length > 1 && (
+        <Field label={UPLOAD.project}>
+          <Select value={project ?? ""} onChange={(event) => choose(event.target.value)}>
+            {projects.map(({ id, name }) => (
+              <option key={id} value={id}>
+                {name}
+              </option>
+            ))}
+          </Select>
+        </Field>
+      )}
+      {into && (
+        <p className="hint break">
+          {UPLOAD.destination(folder?.path ?? "…")}{" "}
+          <button className="link" type="button" onClick={() => setOpened(null)}>
+            {UPLOAD.useTopFolder}
+          </button>
+        </p>
+      )}
+    </>
   );
 }

@@ -7,7 +7,7 @@ import type { Session } from "./session";
 import { SkippedList } from "./SkippedList";
 import { useActiveUploads } from "./queue/targetNode";
 import { useRejected } from "./useRejected";
-import { CardList } from "./CardList";
+import { IngestList } from "./IngestList";
 
 /** A card can have hundreds of files. These many of each kind are enough to see what happens. */
 const ROWS_MAX = 100;
@@ -29,7 +29,7 @@ export function SessionList({ sessions, showsDone }: SessionListProps) {
       ));
   return (
     <>
-      <CardList sessions={sessions} />
+      <IngestList sessions={sessions} />
       <SkippedList />
       {problems.length + running.length > 0 && (
         <ul>

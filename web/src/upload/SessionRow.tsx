@@ -10,11 +10,11 @@ import { Link } from "../lib/router";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
 import NextVersion from "../review/versions/NextVersion";
-import { pause, remove, resume, sequenceOfSession } from "./queue/queue";
+import { jobOf, pause, remove, resume } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
 import { guarantee } from "../library/originals/guarantee";
 import { rangeText } from "../playback/sequence/numbers";
-import type { FoundSequence } from "./sequence/find";
+import type { Shot } from "./sequence/shot";
 import { UploadNote } from "../transcript/UploadNote";
 import { isSubtitleFile } from "./project";
 
@@ -26,7 +26,7 @@ interface SessionRowProps {
 
 export function SessionRow({ session, upload }: SessionRowProps) {
   const { key, phase, filename, sizeBytes } = session;
-  const sequence = sequenceOfSession(key);
+  const shot = jobOf(key)?.shot;
   const tone = phase === "done" ? "good" : phase === "failed" ? "bad" : phase === "sending" ? "busy" : "idle";
   return (
     <li className="upload-row" data-phase={phase} data-video={session.videoId ?? undefined}>
@@ -38,14 +38,14 @@ export function SessionRow({ session, upload }: SessionRowProps) {
         )}
         <span className="hint numeric">{bytes(sizeBytes)}</span>
       </div>
-      {sequence && <FrameRange sequence={sequence} />}
+      {shot && <FrameRange shot={shot} />}
       <ProgressBar permille={permille(session)} tone={tone} label={UPLOAD.progress(filename)} />
       <div className="upload-foot">
         {phase === "done" ? (
           <DoneLine session={session} />
         ) : phase === "known" && session.duplicate ? (
           <span role="status">
-            {sequence ? UPLOAD.framesExist : UPLOAD.duplicate}{" "}
+            {UPLOAD.framesExist}{" "}
             <Link to={`/videos/${session.duplicate.id}`}>{session.duplicate.filename}</Link>.
           </span>
         ) : (
@@ -56,12 +56,10 @@ export function SessionRow({ session, upload }: SessionRowProps) {
             <button
               className="button button-small"
               type="button"
-              aria-label={
-                sequence ? `${UPLOAD.replaceFrames}: ${filename}` : UPLOAD.uploadAnywayLabel(filename)
-              }
+              aria-label={`${UPLOAD.replaceFrames}: ${filename}`}
               onClick={() => resume(key)}
             >
-              {sequence ? UPLOAD.replaceFrames : UPLOAD.uploadAnyway}
+              {UPLOAD.replaceFrames}
             </button>
           )}
           {(phase === "sending" || phase === "queued" || phase === "waiting") && (
@@ -94,13 +92,14 @@ export function SessionRow({ session, upload }: SessionRowProps) {
           </button>
         </span>
       </div>
+      {session.isDuplicate && <p className="hint upload-stored">{UPLOAD.duplicate}</p>}
       {phase === "done" && session.videoId && <Uploaded id={session.videoId} />}
     </li>
   );
 }
 
-function FrameRange({ sequence: { folder, frames } }: { sequence: FoundSequence }) {
-  const range = rangeText({ first: frames[0]?.number ?? 0, last: frames.at(-1)?.number ?? 0 });
+function FrameRange({ shot: { folder, frames } }: { shot: Shot }) {
+  const range = rangeText({ first: frames[0]?.frame_number ?? 0, last: frames.at(-1)?.frame_number ?? 0 });
   return (
     <p className="hint numeric upload-frames">
       {UPLOAD.frames(range, frames.length)}

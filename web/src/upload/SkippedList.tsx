@@ -15,7 +15,7 @@ export function SkippedList() {
             <div className="upload-name">
               <span title={path}>{path}</span>
             </div>
-            <span className="hint">{UPLOAD[reason]}</span>
+            <span className="hint">{reason}</span>
           </li>
         ))}
       </ul>

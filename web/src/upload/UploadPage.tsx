@@ -12,16 +12,17 @@ import { usePageTitle } from "../lib/hooks";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
 import { takeFiles } from "./dropped";
-import { typed } from "./firstFrame";
+import { DestinationDialog } from "./DestinationDialog";
+import { removeIngests, useIngests } from "./ingest/store";
 import { NoProject, NotAllowed } from "./NotAllowed";
 import { PickButton } from "./PickButton";
 import { ProjectPicker } from "./ProjectPicker";
 import { totalOf } from "./queue/progress";
 import {
-  addFiles,
   clearDone,
   discard,
   findUnfinished,
+  jobOf,
   resumeWith,
   useQueue,
   type Unfinished,
@@ -29,7 +30,7 @@ import {
 import { SessionList } from "./SessionList";
 import { useSkipped } from "./skipped";
 import { useTargetNode } from "./queue/targetNode";
-import { grouping } from "./sequence/find";
+import { uploadTarget } from "./project";
 
 export default function Upload() {
   const heading = usePageTitle(UPLOAD.title);
@@ -38,6 +39,14 @@ export default function Upload() {
     void findUnfinished();
   }, []);
   const hasSkipped = useSkipped().size > 0;
+  const ingests = useIngests();
+  const clearFinished = () => {
+    const openCards = new Set(
+      sessions.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card),
+    );
+    removeIngests(({ phase, outline }) => phase === "queued" && !openCards.has(outline?.card));
+    clearDone();
+  };
   const { open, all } = totalOf(sessions);
   const me = useMe().data;
   const title = (
@@ -57,14 +66,15 @@ export default function Upload() {
     <section className="upload">
       {title}
       <ProjectPicker />
+      <DestinationDialog />
       <FirstFrameField />
       <DropZone isSmall={sessions.length > 0} />
       <label className="upload-separate">
         <input
           type="checkbox"
-          defaultChecked={!grouping.isOn}
+          defaultChecked={!uploadTarget.findsSequences}
           onChange={(event) => {
-            grouping.isOn = !event.currentTarget.checked;
+            uploadTarget.findsSequences = !event.currentTarget.checked;
           }}
         />
         {UPLOAD.separate}
@@ -84,12 +94,13 @@ export default function Upload() {
           </ul>
         </div>
       )}
-      {(sessions.length > 0 || hasSkipped) && (
+      {(sessions.length > 0 || ingests.length > 0 || hasSkipped) && (
         <div className="upload-list">
           <div className="upload-list-head">
             <h2>{open > 0 ? UPLOAD.uploading(all - open + 1, all) : UPLOAD.uploads}</h2>
-            {sessions.some(({ phase }) => phase === "done") && (
-              <button className="link" type="button" onClick={clearDone}>
+            {(sessions.some(({ phase }) => phase === "done") ||
+              (sessions.length === 0 && ingests.some(({ phase }) => phase === "queued"))) && (
+              <button className="link" type="button" onClick={clearFinished}>
                 {UPLOAD.clearDone}
               </button>
             )}
@@ -104,7 +115,7 @@ export default function Upload() {
 function FirstFrameField() {
   useEffect(
     () => () => {
-      typed.firstFrame = 0;
+      uploadTarget.firstFrame = 0;
     },
     [],
   );
@@ -115,7 +126,7 @@ function FirstFrameField() {
         className="text-field"
         type="number"
         onInput={(event) => {
-          typed.firstFrame = Number(event.currentTarget.value);
+          uploadTarget.firstFrame = Number(event.currentTarget.value);
         }}
       />
     </label>
@@ -156,7 +167,7 @@ function DropZone({ isSmall }: { isSmall: boolean }) {
           {UPLOAD.choose}
         </span>
       </label>
-      <PickButton className="button" isFolder onFolder={addFiles} />
+      <PickButton className="button" isFolder />
     </div>
   );
 }

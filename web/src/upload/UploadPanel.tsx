@@ -8,6 +8,8 @@ import { Link } from "../lib/router";
 import { useShown } from "../app/shown";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
+import { DestinationDialog } from "./DestinationDialog";
+import { isBusy, removeIngests, useIngests } from "./ingest/store";
 import { grouped, totalOf } from "./queue/progress";
 import { clearAll, useQueue } from "./queue/queue";
 import { SessionList } from "./SessionList";
@@ -20,17 +22,29 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
   const skipped = useSkipped().size;
   const rejected = useRejected(sessions);
   const [chosen, setChosen] = useState<boolean | null>(null);
-  useShown("uploads", sessions.length > 0);
-  if (sessions.length === 0) return null;
+  const ingests = useIngests();
+  const isShown = sessions.length + ingests.length > 0;
+  useShown("uploads", isShown);
+  if (!isShown) return null;
+
+  const close = () => {
+    clearAll();
+    removeIngests(() => true);
+  };
+  const isPlanning = ingests.some(isBusy);
   const isOpen = chosen ?? !startsFolded;
   const { open, all, permille, secondsLeft } = totalOf(sessions);
-  const problems = grouped(sessions, rejected).problems.length;
+  const problems =
+    grouped(sessions, rejected).problems.length + ingests.filter(({ phase }) => phase === "failed").length;
+  const duplicates = sessions.filter(({ isDuplicate }) => isDuplicate).length;
+  const uploaded = ingests.reduce((sum, { sidecars }) => sum + sidecars, all - duplicates);
+  const result = uploaded > 0 ? UPLOAD.allDone(uploaded) : problems === 0 && UPLOAD.nothingNew;
   const issues = [
     problems > 0 && UPLOAD.problems(problems),
     skipped > 0 && UPLOAD.skippedFiles(skipped),
   ].filter(Boolean);
   const facts = [
-    open > 0 ? UPLOAD.uploading(all - open + 1, all) : UPLOAD.allDone(all),
+    open > 0 ? UPLOAD.uploading(all - open + 1, all) : isPlanning ? UPLOAD.planning : result,
     open > 0 && percent(permille),
     open > 0 && secondsLeft !== null && UPLOAD.left(span(secondsLeft)),
   ];
@@ -45,15 +59,15 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
         >
           <Icon name="chevronDown" className={isOpen ? "" : "turned"} />
           <span>
-            {all > 0 && facts.filter(Boolean).join(" · ")}
+            {facts.filter(Boolean).join(" · ")}
             {issues.length > 0 && <span className="bad"> {issues.join(" · ")}</span>}
           </span>
         </button>
         <Link className="icon-button" to="/upload" aria-label={UPLOAD.openPage} title={UPLOAD.openPage}>
           <Icon name="fullscreen" />
         </Link>
-        {open === 0 && (
-          <button className="icon-button" type="button" aria-label={UPLOAD.close} onClick={clearAll}>
+        {open === 0 && !isPlanning && (
+          <button className="icon-button" type="button" aria-label={UPLOAD.close} onClick={close}>
             <Icon name="cancel" />
           </button>
         )}
@@ -64,6 +78,7 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
           <SessionList sessions={sessions} showsDone={false} />
         </div>
       )}
+      <DestinationDialog />
     </section>
   );
 }

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
+import type { Listing } from "./ingest/listing";
 
 const seen = {
   uploads: [] as string[],
@@ -8,7 +9,8 @@ const seen = {
 };
 const namesOf = (files: Iterable<File>) => [...files].map(({ name }) => name);
 vi.mock("./summary", () => ({
-  uploadFiles: (files: Iterable<File>) => void seen.uploads.push(...namesOf(files)),
+  uploadListings: (listings: Listing[]) =>
+    void seen.uploads.push(...listings.flatMap(({ files }) => files.map(([path]) => path))),
 }));
 vi.mock("../editing/timeline-import/lists", () => ({
   openLists: (files: Iterable<File>, video: string | null) => {

@@ -4,51 +4,52 @@
 import { openLists } from "../editing/timeline-import/lists";
 import { isCutList } from "../editing/timeline-import/recognise";
 import { navigate } from "../lib/router";
-import { placeOf } from "./cards";
-import { filesOf } from "./folders";
-import { assignProject, uploadTarget } from "./project";
-import { skippedFiles } from "./skipped";
-import { uploadFiles } from "./summary";
 import { routePath } from "../lib/basePath";
-import { separateSequences } from "./sequence/find";
+import { listFiles, listFolder, toFile } from "./ingest/listing";
+import { uploadOptions } from "./project";
+import { reportSkipped } from "./skipped";
+import { UPLOAD } from "./strings";
+import { uploadListings } from "./summary";
 
 /** Final Cut Pro saves a folder with this ending, which macOS shows as one file. */
 const BUNDLE = /\.fcpxmld$/i;
 const LIST_IN_BUNDLE = "Info.fcpxml";
 
-const isGrade = (file: File) => placeOf(file) === null && /\.(cdl|ccc?)$/i.test(file.name);
+const isGrade = (file: File) => /\.(cdl|ccc?)$/i.test(file.name);
 
 /** Files without folders. */
-export async function takeFiles(files: readonly File[]) {
-  const { project } = uploadTarget;
-  const { sequences, others } = await separateSequences(files.map((file) => [file.name, file]));
-  await distribute([...sequences, ...others.map(([, file]) => file)], project);
-}
-
-async function distribute(all: readonly File[], project: string | null) {
+export async function takeFiles(all: readonly File[], options = uploadOptions(), isWholeDrop = true) {
   const files = all.filter((file) => !isGrade(file));
-  assignProject(files, project);
-  // Files in folders belong to a card, which keeps its lists.
-  const areLists = await Promise.all(files.map((file) => placeOf(file) === null && isCutList(file)));
-  uploadFiles(files.filter((_, index) => !areLists[index]));
+  const areLists = await Promise.all(files.map(isCutList));
+  uploadListings(listFiles(files.filter((_, index) => !areLists[index])), options);
+
   const grades = all.filter(isGrade);
   // Only a file that comes alone is meant for the open video.
-  const video = all.length === 1 ? openVideo() : null;
+  const video = isWholeDrop && all.length === 1 ? openVideo() : null;
   showLists(files.filter((_, index) => areLists[index]));
-  for (const file of grades) await (await import("../editing/grades/api")).importGrades(file, video, project);
+  for (const file of grades)
+    await (await import("../editing/grades/api")).importGrades(file, video, options.project);
 }
 
-/** Files and folders. */
-export async function takeEntries(entries: readonly FileSystemEntry[]) {
-  const { project } = uploadTarget;
+/** Files and folders. Timelines and grades in a folder are uploaded with it. */
+export async function takeEntries(entries: readonly FileSystemEntry[], options = uploadOptions()) {
   const isBundle = ({ name, isDirectory }: FileSystemEntry) => isDirectory && BUNDLE.test(name);
   const bundles = entries.filter(isBundle) as FileSystemDirectoryEntry[];
   const lists = await Promise.all(bundles.map(listIn));
-  const skippedBefore = skippedFiles().size;
-  const files = await filesOf(entries.filter((entry) => !isBundle(entry)));
-  await distribute(files, project);
-  // Without an upload there is no panel to list the skipped files.
-  if (files.length === 0 && skippedFiles().size > skippedBefore) navigate("/upload");
+
+  const files: File[] = [];
+  for (const entry of entries.filter((entry) => !isBundle(entry))) {
+    try {
+      if (entry.isFile) files.push(await toFile(entry as FileSystemFileEntry));
+      else uploadListings([await listFolder(entry as FileSystemDirectoryEntry)], options);
+    } catch {
+      reportSkipped([[entry.name, UPLOAD.unreadable]]);
+      // Without an upload there is no panel to list the skipped files.
+      navigate("/upload");
+    }
+  }
+
+  await takeFiles(files, options, false);
   showLists(lists.filter((list) => list !== null));
 }
 
@@ -69,8 +70,5 @@ async function listIn(bundle: FileSystemDirectoryEntry): Promise<File | null> {
     bundle.getFile(LIST_IN_BUNDLE, {}, resolve, () => resolve(null)),
   );
   if (!entry?.isFile) return null;
-  const file = await new Promise<File>((resolve, reject) =>
-    (entry as FileSystemFileEntry).file(resolve, reject),
-  );
-  return new File([file], bundle.name);
+  return new File([await toFile(entry as FileSystemFileEntry)], bundle.name);
 }

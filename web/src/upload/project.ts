@@ -1,22 +1,35 @@
-// The project that a file is uploaded to. For files without one, the node chooses the user's default project.
+// The project, the folder and the options for new uploads.
 
 import type { Me } from "../api/types";
 import { hasRole } from "../access/projectRole";
 
-export const fileProjects = new WeakMap<File, string | null>();
-
-export const uploadTarget: {
-  /** The project for new uploads: the one that the user last opened or chose. */
+export interface UploadOptions {
+  /** Without one, a user who can upload to several projects is asked. */
   project: string | null;
+  /** The folder; `null` for the project's top folder. */
+  into: string | null;
+  findsSequences: boolean;
+  /** The first frame number of video files; 0 for none. */
+  firstFrame: number;
+}
+
+/** The project and the folder are those that the user last opened or chose. */
+export const uploadTarget: UploadOptions & {
   /** Set by the page of a video that can take dropped subtitle files. */
   importSubtitles: ((files: readonly File[]) => Promise<void>) | null;
-} = { project: null, importSubtitles: null };
+} = { project: null, into: null, findsSequences: true, firstFrame: 0, importSubtitles: null };
 
 export const isSubtitleFile = (name: string) => /\.(srt|vtt)$/i.test(name);
 
-/** Fixes the project of files that have none yet, so that it can't change while they are queued. */
-export function assignProject(files: readonly File[], project: string | null = uploadTarget.project): void {
-  for (const file of files) if (!fileProjects.has(file)) fileProjects.set(file, project);
+export function setDestination(project: string | null, folder: string | null = null) {
+  uploadTarget.project = project;
+  uploadTarget.into = project && folder !== project ? folder : null;
+}
+
+/** A copy of the current options, which doesn't change if the user opens another page during the upload. */
+export function uploadOptions(): UploadOptions {
+  const { importSubtitles: _, ...options } = uploadTarget;
+  return options;
 }
 
 /** The projects that the user can upload to. */

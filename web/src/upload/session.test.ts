@@ -174,7 +174,7 @@ describe("the queue", () => {
   });
 });
 
-describe("a duplicate", () => {
+describe("a shot that would replace frames", () => {
   const duplicate = { id: "v", filename: "reel-1.mov" };
   it("is not uploaded unless the user insists", () => {
     const known = run([start, progress(1000, 4_000_000), { kind: "known", duplicate }]);

@@ -13,7 +13,7 @@ export type Phase =
   | "done"
   /** Failed without automatic retry. */
   | "failed"
-  /** The library has a video with the same content, or frames with the same numbers. Uploaded only if the user insists. */
+  /** The sequence has other frames with the same numbers. They are replaced only if the user confirms it. */
   | "known";
 
 export interface Session {
@@ -38,10 +38,12 @@ export interface Session {
   videoId: string | null;
   /** Id of the upload, once it is created. */
   uploadId: string | null;
-  /** The video with the same content. */
+  /** The sequence whose frames would be replaced. */
   duplicate: Duplicate | null;
-  /** Whether the user wants to upload a duplicate. */
+  /** Whether the user wants to replace them. */
   isForced: boolean;
+  /** Whether `videoId` was already in the project. */
+  isDuplicate: boolean;
 }
 
 export interface Duplicate {
@@ -64,9 +66,9 @@ export type Event =
   | { kind: "resume" }
   /** The upload was created. */
   | { kind: "created"; uploadId: string }
-  /** A duplicate was found. */
+  /** The upload would replace frames. */
   | { kind: "known"; duplicate: Duplicate }
-  | { kind: "finish"; videoId: string | null };
+  | { kind: "finish"; videoId: string | null; isDuplicate?: boolean };
 
 /** An upload without progress for this long is restarted. */
 export const STALL_MS = 20_000;
@@ -97,6 +99,7 @@ export function openSession(key: string, filename: string, sizeBytes: number, se
     uploadId: null,
     duplicate: null,
     isForced: false,
+    isDuplicate: false,
   };
 }
 
@@ -168,7 +171,6 @@ export function step(session: Session, event: Event): Session {
     case "created":
       return { ...session, uploadId: event.uploadId };
     case "known":
-      // After the last byte, the node detects duplicates itself.
       if (session.isForced || phase === "done" || phase === "failed" || isSent(session)) return session;
       return {
         ...session,
@@ -187,6 +189,7 @@ export function step(session: Session, event: Event): Session {
         problem: null,
         samples: [],
         videoId: event.videoId,
+        isDuplicate: event.isDuplicate ?? false,
       };
   }
 }

@@ -2,17 +2,16 @@
 
 import { useSyncExternalStore } from "react";
 
-export type SkipReason = "hidden" | "unreadable" | "tooMany" | "notAdded";
-
-let skipped: ReadonlyMap<string, SkipReason> = new Map();
+/** The reason for each path, as a sentence. */
+let skipped: ReadonlyMap<string, string> = new Map();
 const listeners = new Set<() => void>();
 
-function publish(next: ReadonlyMap<string, SkipReason>) {
+function publish(next: ReadonlyMap<string, string>) {
   skipped = next;
   for (const listener of listeners) listener();
 }
 
-export function reportSkipped(files: Iterable<readonly [path: string, reason: SkipReason]>) {
+export function reportSkipped(files: Iterable<readonly [path: string, reason: string]>) {
   publish(new Map([...skipped, ...files]));
 }
 
@@ -20,7 +19,7 @@ export function clearSkipped() {
   publish(new Map());
 }
 
-export function skippedFiles(): ReadonlyMap<string, SkipReason> {
+export function skippedFiles(): ReadonlyMap<string, string> {
   return skipped;
 }
 
@@ -29,6 +28,6 @@ function subscribe(listener: () => void) {
   return () => listeners.delete(listener);
 }
 
-export function useSkipped(): ReadonlyMap<string, SkipReason> {
+export function useSkipped(): ReadonlyMap<string, string> {
   return useSyncExternalStore(subscribe, skippedFiles);
 }

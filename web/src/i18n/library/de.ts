@@ -106,6 +106,18 @@ export default {
   },
   FOLDERS: {
     label: "Ordner",
+    folder: "Ordner",
+    new: "Neuer Ordner",
+    name: "Ordnername",
+    actions: (name) => `Ordneraktionen: ${name}`,
+    moveTo: "In Ordner verschieben",
+    moved: (number, folder) => `${files(number)} nach ${folder} verschoben.`,
+    otherProject:
+      "Diese Dateien gehören zu einem anderen Projekt. Ein Manager muss sie zuerst in dieses Projekt verschieben.",
+    deleteTitle: (name) => `Ordner ${name} löschen?`,
+    deleteHint:
+      "Seine Unterordner werden ebenfalls gelöscht, und alle Dateien darin werden in den Papierkorb verschoben.",
+    sources: (shown, all) => `Löschstatus für ${grouped(shown)} von ${n(all, "Quelle", "Quellen")}`,
     showAll: "Alle Ordner anzeigen",
     showFewer: "Weniger Ordner anzeigen",
     download: "Ordner herunterladen",
@@ -172,7 +184,7 @@ export default {
     project: "Projekt",
     bin: "Bin",
     tag: "Tag",
-    card: "Karte",
+    card: "Hochgeladen aus",
     folder: "Ordner",
     downloadCard: "Karte herunterladen",
     rate: "Framerate",
@@ -328,7 +340,7 @@ export default {
     cancel: "Abbrechen",
   },
   CARD: {
-    title: "Karte",
+    title: "Hochgeladen aus",
     part: (number, total) => `Mehrteiliger Clip, Teil ${number} von ${total}. Andere Teile:`,
   },
   MOVE: {

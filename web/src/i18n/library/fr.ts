@@ -107,6 +107,17 @@ export default {
   },
   FOLDERS: {
     label: "Dossiers",
+    folder: "Dossier",
+    new: "Nouveau dossier",
+    name: "Nom du dossier",
+    actions: (name) => `Actions du dossier : ${name}`,
+    moveTo: "Déplacer vers un dossier",
+    moved: (number, folder) => `${n(number, "élément déplacé", "éléments déplacés")} dans ${folder}.`,
+    otherProject:
+      "Ces éléments sont dans un autre projet. Un gestionnaire doit d’abord les déplacer vers ce projet.",
+    deleteTitle: (name) => `Supprimer le dossier ${name} ?`,
+    deleteHint: "Ses sous-dossiers sont aussi supprimés, et tous les éléments sont placés dans la corbeille.",
+    sources: (shown, all) => `État d’effacement de ${n(shown, "source", "sources")} sur ${grouped(all)}`,
     showAll: "Afficher tous les dossiers",
     showFewer: "Afficher moins de dossiers",
     download: "Télécharger le dossier",
@@ -174,7 +185,7 @@ export default {
     project: "Projet",
     bin: "Chutier",
     tag: "Tag",
-    card: "Carte",
+    card: "Importé depuis",
     folder: "Dossier",
     downloadCard: "Télécharger la carte",
     rate: "Cadence",
@@ -327,7 +338,7 @@ export default {
     cancel: "Annuler",
   },
   CARD: {
-    title: "Carte",
+    title: "Importé depuis",
     part: (number, total) => `Clip fractionné, partie ${number} sur ${total}. Autres parties :`,
   },
   MOVE: {

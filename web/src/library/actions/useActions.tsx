@@ -26,6 +26,7 @@ import {
   pathsOf,
 } from "../downloads/downloads";
 import { FIELDS } from "../fields/strings";
+import { FOLDERS } from "../folders/strings";
 import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
 import { filesOf, hasOriginal } from "../parts";
@@ -44,6 +45,8 @@ import { LIBRARY } from "../strings";
 const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
 const BulkFieldsDialog = lazy(() => import("../fields/BulkFieldsDialog"));
+
+const MoveToFolder = lazy(() => import("../folders/MoveToFolder"));
 
 interface Choice {
   key: string;
@@ -69,7 +72,7 @@ const only = <T,>(condition: boolean, ...items: T[]) => (condition ? items : [])
 export function useActions(videos: readonly Video[], onDelete: (ids: readonly string[]) => void) {
   const [busy, setBusy] = useState<"download" | "proxies" | "export" | "retry" | null>(null);
   const [downloaded, setDownloaded] = useState(0);
-  const [dialog, setDialog] = useState<"labels" | "fields" | "share" | null>(null);
+  const [dialog, setDialog] = useState<"labels" | "fields" | "folder" | "share" | null>(null);
   const client = useQueryClient();
   const me = useMe().data;
   const homes = videos.map(({ project }) => project);
@@ -251,6 +254,12 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       icon: "pencil",
       run: () => setDialog("fields"),
     }),
+    ...only<Action>(allowed.edit && new Set(homes).size === 1 && videos.every(({ folder_id }) => folder_id), {
+      key: "folder",
+      name: FOLDERS.moveTo,
+      icon: "folder",
+      run: () => setDialog("folder"),
+    }),
     ...only<Action>(allowed.move && projects.length > 1, {
       key: "move",
       name: SELECTION.project,
@@ -310,6 +319,11 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       {dialog === "fields" && (
         <Suspense fallback={<TypeAhead onClose={() => setDialog(null)} />}>
           <BulkFieldsDialog videos={videos} onClose={() => setDialog(null)} />
+        </Suspense>
+      )}
+      {dialog === "folder" && homes[0] && (
+        <Suspense fallback={null}>
+          <MoveToFolder name={name} project={homes[0]} videos={videos} onClose={() => setDialog(null)} />
         </Suspense>
       )}
       {moveDialog}

@@ -182,7 +182,7 @@ function Row({ bin, ...props }: RowProps) {
 }
 
 /** Gives the focus back to the button that opened a field, unless a click elsewhere has closed it. */
-function focusAfterKey(button: HTMLElement | null) {
+export function focusAfterKey(button: HTMLElement | null) {
   if (document.activeElement instanceof HTMLInputElement) button?.focus();
 }
 

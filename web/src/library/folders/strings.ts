@@ -1,9 +1,20 @@
-// Texts of the folder navigation.
+// Texts of folders.
 
 import { texts } from "../../i18n/language";
+import { count, grouped } from "../../lib/format";
 
 export const FOLDERS = texts("FOLDERS", {
   label: "Folders",
+  folder: "Folder",
+  new: "New folder",
+  name: "Folder name",
+  actions: (name: string) => `Folder actions: ${name}`,
+  moveTo: "Move to folder",
+  moved: (number: number, folder: string) => `${count(number, "item")} moved into ${folder}.`,
+  otherProject: "These items are in another project. A manager must move them to this project first.",
+  deleteTitle: (name: string) => `Delete the folder ${name}?`,
+  deleteHint: "Its subfolders are deleted too, and all items in them are moved to the trash.",
+  sources: (shown: number, all: number) => `Erase status of ${grouped(shown)} of ${count(all, "source")}`,
   showAll: "Show all folders",
   showFewer: "Show fewer folders",
   download: "Download folder",

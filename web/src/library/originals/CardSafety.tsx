@@ -1,27 +1,30 @@
 // Whether a camera card can be erased, according to the node.
 
 import { useQuery } from "@tanstack/react-query";
-import type { Video } from "../../api/types";
+import type { Body, Video } from "../../api/types";
 import { quoteCommands } from "../../lib/format";
 import { ArchiveChip, Chip } from "../../ui/StateChip";
-import { fetchCard } from "./api";
+import { cardQuery } from "./api";
 import { COPIES } from "./copyStrings";
 
 /** Cards have no event, and a safe card becomes unsafe when a node fails. */
-const UNSAFE_POLL_MS = 3000;
-const SAFE_POLL_MS = 15_000;
+export const UNSAFE_POLL_MS = 3000;
+export const SAFE_POLL_MS = 15_000;
 
 export function CardSafety({ id }: { id: string }) {
   const { data, error, isFetchedAfterMount } = useQuery({
-    queryKey: ["card", id],
-    queryFn: ({ signal }) => fetchCard(id, signal),
+    ...cardQuery(id),
     staleTime: 0,
     refetchInterval: ({ state }) => (state.data?.safe_to_erase ? SAFE_POLL_MS : UNSAFE_POLL_MS),
   });
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = data;
+  return <EraseStatus card={data} />;
+}
+
+export function EraseStatus({ card }: { card: Body<"Card"> }) {
+  const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = card;
   const shared = { detail: safety_detail, archive };
   const only = is_single_copy ? 1 : shortfall?.copies;
   if (only) return <CardStatus isSafe={false} label={COPIES.onlyCopies(only)} {...shared} />;

@@ -25,6 +25,8 @@ export function useSoleOriginals(node: string) {
   });
 }
 
-export function fetchCard(id: string, signal?: AbortSignal) {
-  return request<CardContents>("GET", `/cards/${encode(id)}`, { signal });
-}
+export const cardQuery = (id: string) => ({
+  queryKey: ["card", id],
+  queryFn: ({ signal }: { signal: AbortSignal }) =>
+    request<CardContents>("GET", `/cards/${encode(id)}`, { signal }),
+});

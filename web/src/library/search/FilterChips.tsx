@@ -1,10 +1,13 @@
 // What the library is filtered by, each with a button that removes it.
 
 import "../tags/labels.css";
+import { useQuery } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { rateText } from "./filter";
 import { useFacets } from "../tags/queries";
 import { cardArchiveUrl } from "../api";
+import { useFolder } from "../folders/queries";
+import { cardQuery } from "../originals/api";
 import { FOLDERS } from "../folders/strings";
 import { frameRate } from "../../lib/format";
 import { Link } from "../../lib/router";
@@ -34,11 +37,15 @@ export default function Chips({ view, total, onChange }: ChipsProps) {
   const mayEdit = hasRole(me, "editor", project);
   const facets = useFacets(bin !== null || card !== null || rate !== null).data;
   const bins = useBins(bin !== null).all;
+  const openFolder = useFolder(view.in_folder && project, view.in_folder).data?.folder;
+  // `CardSafety` loads it.
+  const isCameraCard = useQuery({ ...cardQuery(card ?? ""), enabled: false }).data?.is_camera_card;
   const nameOf = (all: readonly { id: string; name: string }[] | undefined, id: string) =>
     all?.find((each) => each.id === id)?.name ?? "…";
   const known = facets?.rates.find(({ frame_rate }) => rateText(frame_rate) === rate)?.frame_rate;
   const chips: [kind: string, value: string, without: Partial<View>][] = [];
   if (project) chips.push([F.project, nameOf(projects, project), { project: null }]);
+  if (view.in_folder) chips.push([F.folder, openFolder?.name ?? "…", { in_folder: null }]);
   if (view.kind) chips.push([F.kind, F.kinds[view.kind], { kind: null }]);
   if (status) chips.push([F.status, STATUS_WORDS[status], { status: null }]);
   if (bin) chips.push([F.bin, bins.find(({ id }) => id === bin)?.path ?? "…", { bin: null }]);
@@ -83,14 +90,15 @@ export default function Chips({ view, total, onChange }: ChipsProps) {
       {card && mayEdit && (!folder || total > 0) && (
         <a className="button button-small" href={cardArchiveUrl(card, folder)} download>
           <Icon name="download" />
-          {folder ? FOLDERS.download : F.downloadCard}
+          {folder || !isCameraCard ? FOLDERS.download : F.downloadCard}
         </a>
       )}
-      {/* A rule can't filter by a card's folder, rating, archive state, kind or field, so it would apply to other videos too. */}
+      {/* A rule can't filter by a folder of a card or project, rating, archive state, kind or field, so it would apply to other videos too. */}
       {mayEdit &&
         view.rating === null &&
         !view.archived &&
         !(card && folder) &&
+        !view.in_folder &&
         !view.kind &&
         view.fields.length === 0 && (
           <Link className="button button-small button-quiet" to={ruleUrl(view)}>

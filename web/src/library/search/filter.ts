@@ -58,6 +58,8 @@ export interface VideoFilter {
   archived: true | null;
   /** Id of a project. */
   project: string | null;
+  /** Id of a folder of `project`. Its subfolders are included. */
+  in_folder: string | null;
   /** First and last day on which the video was added, in local time, such as `2026-11-24`. */
   from: string | null;
   to: string | null;
@@ -94,6 +96,7 @@ export const NO_FILTER: VideoFilter = {
   original: null,
   archived: null,
   project: null,
+  in_folder: null,
   from: null,
   to: null,
   camera: null,
@@ -185,7 +188,8 @@ export function isArchived({ archive, copies }: Video): boolean {
 }
 
 /**
- * Must agree with the filter of the API. `bins`: all that are known, since a bin has what is in the bins inside it.
+ * Must agree with the filter of the API, apart from `in_folder`, which needs the folder's path.
+ * `bins`: all that are known, since a bin has what is in the bins inside it.
  * `isListed`: the API has found the search terms, which may be in a comment or a transcript.
  */
 export function matches(video: Video, filter: VideoFilter, bins: Places = [], isListed = false): boolean {

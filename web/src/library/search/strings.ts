@@ -16,7 +16,7 @@ export const FILTERS = texts("FILTERS", {
   suggestions: "Filter by",
   searchHelp:
     "Matches words in any order. Also searches descriptions, bins, cards, reels, subclips and comments.",
-  card: "Card",
+  card: "Uploaded from",
   folder: "Folder",
   downloadCard: "Download card",
   rate: "Frame rate",

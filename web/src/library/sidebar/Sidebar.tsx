@@ -1,5 +1,5 @@
-// The column with the places of the library: everything, what is new, saved searches, projects, bins, storages and
-// cards. Videos can be dragged onto a project or a bin.
+// The library's sidebar: fixed views, saved searches, projects with their folders, and bins. A cluster whose format
+// level has no folders lists its storages and cards instead.
 
 import "./sidebar.css";
 import { useEffect } from "react";
@@ -13,6 +13,8 @@ import { LABELS } from "../tags/strings";
 import { LIBRARY } from "../strings";
 import { SIDEBAR as P } from "./strings";
 import { Bins } from "../bins/Bins";
+import { useHasFolders } from "../folders/api";
+import { FolderTree } from "../folders/FolderTree";
 import { DRAGGED_VIDEOS } from "./drag";
 import { changeLabels } from "../tags/labels";
 import { PlaceLink } from "./SidebarLink";
@@ -35,6 +37,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
   const { move, moveDialog } = useMove();
   const facets = useFacets().data;
   const cards = facets?.cards ?? [];
+  const hasFolders = useHasFolders(videos);
   const me = useMe().data;
   const { person = null, projects = [] } = me ?? {};
   // No event reports a new card, but its videos name it.
@@ -76,7 +79,8 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
         )}
       </ul>
       <SavedSearches view={view} here={here} searches={facets?.searches ?? []} />
-      {projects.length > 1 && (
+      {hasFolders && <FolderTree view={view} urlAt={at} videosOf={dragged} onMoveToProject={move} />}
+      {hasFolders === false && projects.length > 1 && (
         <>
           <div className="places-head">
             <h2>{ACCESS.projects}</h2>
@@ -111,8 +115,8 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           void changeLabels(client, dragged(ids), change, (number) => LABELS.binAdded(number, bin.name));
         }}
       />
-      <Storages here={here} urlOfFolder={(folder) => at({ folder })} />
-      {cards.length > 0 && (
+      {hasFolders === false && <Storages here={here} urlOfFolder={(folder) => at({ folder })} />}
+      {hasFolders === false && cards.length > 0 && (
         <>
           <div className="places-head">
             <h2>{P.cards}</h2>

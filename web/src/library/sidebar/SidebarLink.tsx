@@ -14,7 +14,7 @@ interface PlaceLinkProps {
   name: string;
   title?: string;
   /** How many it has. */
-  videos?: number;
+  videos?: number | undefined;
   drops?: readonly Drop[];
   onDragStart?: (event: DragEvent) => void;
   onDragEnd?: () => void;

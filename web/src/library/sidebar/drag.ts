@@ -6,6 +6,8 @@ import { useState, type DragEvent } from "react";
 export const DRAGGED_VIDEOS = "application/x-reelmesh-videos";
 /** The type of the data when a bin is dragged: its id. */
 export const DRAGGED_BIN = "application/x-reelmesh-bin";
+/** The type of the data when a folder is dragged: its id. */
+export const DRAGGED_FOLDER = "application/x-reelmesh-folder";
 
 export interface Drop {
   type: string;

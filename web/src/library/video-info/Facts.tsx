@@ -3,6 +3,8 @@
 import { useState, type ReactNode } from "react";
 import { useProbe } from "./useProbe";
 import type { AudioTrack, Probe, Video } from "../../api/types";
+import { Link } from "../../lib/router";
+import { FOLDERS } from "../folders/strings";
 import { OnCard } from "./OnCard";
 import { OnStorage } from "./OnStorage";
 import { copyText } from "../../lib/copy";
@@ -68,6 +70,15 @@ export function Facts({ video }: { video: Video }) {
   facts.push([F.size, `${bytes(size)} · ${F.bytes(size)}`]);
   if (files.length > 1)
     facts.push([F.files, <Files key="files" files={files} isCold={Boolean(video.archive?.is_cold)} />]);
+  if (video.folder_path) {
+    const to = `/?project=${video.project}&in_folder=${video.folder_id}`;
+    facts.push([
+      FOLDERS.folder,
+      <Link key="folder" className="break" to={to}>
+        {video.folder_path}
+      </Link>,
+    ]);
+  }
   if ((video.cards ?? []).length > 0) {
     const places = video.cards.map((place) => (
       <OnCard key={`${place.card}/${place.path}`} video={video} place={place} />

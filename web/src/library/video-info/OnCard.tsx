@@ -8,15 +8,12 @@ import { PathLink } from "../folders/PathLink";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { CARD } from "./cardStrings";
-import { fetchCard } from "../originals/api";
+import { cardQuery } from "../originals/api";
 import { CardSafety } from "../originals/CardSafety";
 import { filesOf } from "../parts";
 
 export function OnCard({ video, place }: { video: Video; place: Video["cards"][number] }) {
-  const { data } = useQuery({
-    queryKey: ["card", place.card],
-    queryFn: ({ signal }) => fetchCard(place.card, signal),
-  });
+  const { data } = useQuery(cardQuery(place.card));
   const canUpload = useHasLevel(video.project, "editor");
   const recording = data?.recordings.find(({ parts }) => parts.some(({ path }) => path === place.path));
   const parts = recording?.parts ?? [];

@@ -3,6 +3,7 @@
 import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { Dialog } from "../../ui/Dialog";
+import { useIngests } from "../../upload/ingest/store";
 import { useQueue } from "../../upload/queue/queue";
 import { sessionOf, stackWhenUploaded } from "./newVersion";
 import { VERSIONS as V } from "./strings";
@@ -18,8 +19,10 @@ export default function DropDialog({
 }) {
   const client = useQueryClient();
   const session = sessionOf(useQueue().sessions, file);
+  // Until the file is queued, the session could be that of an earlier file with the same name.
+  const isQueued = useIngests().at(-1)?.phase === "queued";
   // A folder or an EDL has no upload of its own.
-  if (!session) return null;
+  if (!session || !isQueued) return null;
   return (
     <Dialog title={V.question(video.filename)} onClose={onClose}>
       <p className="break">{V.dropped(file.name)}</p>

@@ -5,8 +5,10 @@ import type { Video } from "../../api/types";
 import { routePath } from "../../lib/basePath";
 import { readDraft } from "../../lib/drafts";
 import { notify } from "../../ui/notify";
-import { fileProjects } from "../../upload/project";
-import { addFiles, sessions } from "../../upload/queue/queue";
+import { listFiles } from "../../upload/ingest/listing";
+import { startIngest } from "../../upload/ingest/run";
+import { uploadOptions } from "../../upload/project";
+import { sessions } from "../../upload/queue/queue";
 import type { Session } from "../../upload/session";
 import { stackOnLatest } from "./stack";
 import { VERSIONS as V } from "./strings";
@@ -19,24 +21,27 @@ export function sessionOf(all: readonly Session[], { name, size }: File): Sessio
 
 export function uploadVersion(client: QueryClient, video: Video, file: File) {
   // All versions of a video must be in the same project.
-  fileProjects.set(file, video.project);
-  addFiles([file]);
-  const session = sessionOf(sessions(), file);
-  if (session) stackWhenUploaded(client, video, session.key);
+  const options = {
+    ...uploadOptions(),
+    project: video.project,
+    into: video.folder_id,
+    findsSequences: false,
+  };
+  const onQueued = () => {
+    const session = sessionOf(sessions(), file);
+    if (session) stackWhenUploaded(client, video, session.key);
+  };
+  for (const listing of listFiles([file])) void startIngest({ listing, options, onQueued });
 }
 
 /** Stops if the upload is removed from the queue. */
 export function stackWhenUploaded(client: QueryClient, video: Video, key: string) {
-  let isReported = false;
   const timer = setInterval(() => {
     const session = sessions().find((each) => each.key === key);
-    if (session?.phase === "known" && !isReported) {
-      isReported = true;
-      notify(V.duplicate(session.filename), { tone: "bad" });
-    }
     if (session && session.phase !== "done") return;
     clearInterval(timer);
     if (!session?.videoId) return;
+    if (session.isDuplicate) return void notify(V.duplicate(session.filename), { tone: "bad" });
     const uploaded = { id: session.videoId, filename: session.filename };
     void stackOnLatest(client, video.id, uploaded, () => isIdleOn(video));
   }, POLL_MS);

@@ -7,7 +7,7 @@ import type { Video } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
 import { SHELL } from "../../app/strings";
 import { notify } from "../../ui/notify";
-import { uploadTarget } from "../../upload/project";
+import { setDestination } from "../../upload/project";
 import { VERSIONS as V } from "./strings";
 
 const DropDialog = lazy(() => import("./DropDialog"));
@@ -20,13 +20,13 @@ export function useNewVersion(video: Video) {
   useLayoutEffect(() => {
     if (!isAllowed) return;
     // The page's drop zone starts the upload.
-    uploadTarget.project = video.project;
+    setDestination(video.project, video.folder_id);
     const onDrop = ({ dataTransfer }: DragEvent) => {
       if (dataTransfer?.files.length === 1) setDropped(dataTransfer.files[0] ?? null);
     };
     addEventListener("drop", onDrop);
     return () => removeEventListener("drop", onDrop);
-  }, [isAllowed, video.project]);
+  }, [isAllowed, video.project, video.folder_id]);
   const choose = () => {
     const picker = document.createElement("input");
     picker.type = "file";

@@ -11,25 +11,21 @@ export interface HashRequest {
 
 export interface HashResult {
   id: number;
-  /** `null` if the file could not be read, or if the request was cancelled. */
+  /** `null` if the file could not be read. */
   hash: string | null;
 }
 
-const cancelled = new Set<number>();
-
-addEventListener("message", ({ data }: MessageEvent<HashRequest | { stop: number }>) => {
-  if ("stop" in data) return void cancelled.add(data.stop);
+addEventListener("message", ({ data }: MessageEvent<HashRequest>) => {
   const { id, file } = data;
-  void hashOf(id, file).then(
+  void hashOf(file).then(
     (hash) => postMessage({ id, hash } satisfies HashResult),
     () => postMessage({ id, hash: null } satisfies HashResult),
   );
 });
 
-async function hashOf(id: number, file: Blob): Promise<string | null> {
+async function hashOf(file: Blob): Promise<string> {
   const hasher = blake3.create({});
   for (let at = 0; at < file.size; at += CHUNK_BYTES) {
-    if (cancelled.delete(id)) return null;
     hasher.update(new Uint8Array(await file.slice(at, at + CHUNK_BYTES).arrayBuffer()));
   }
   return Array.from(hasher.digest(), (byte) => byte.toString(16).padStart(2, "0")).join("");

@@ -3,7 +3,7 @@
 import { isActive, rate, type Session } from "../session";
 
 export interface Groups {
-  /** What needs somebody: failed ones, and files that the library already has. */
+  /** Failed uploads, and shots that would replace frames. */
   problems: readonly Session[];
   /** Sending, interrupted or paused. */
   running: readonly Session[];

@@ -1,6 +1,7 @@
 // Interrupted uploads with the real tus client and mocked nodes, in virtual time.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { Shot } from "../sequence/shot";
 import type { Session } from "../session";
 
 // In Node.js, the package would resolve to its non-browser build.
@@ -8,14 +9,7 @@ vi.mock(
   "tus-js-client",
   () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
 );
-vi.mock("./duplicates", () => ({
-  hashOf: () => ({ id: 0, hash: Promise.resolve(null) }),
-  findDuplicate: () => ({
-    found: Promise.resolve(null),
-    headStart: Promise.resolve(),
-    stop: () => undefined,
-  }),
-}));
+vi.mock("./hash", () => ({ hashOf: (file: Blob) => file.text(), UNREADABLE_HASH: "0" }));
 
 const summary = vi.hoisted(() => ({ permille: -1 }));
 vi.mock("../summary", async (original) => ({
@@ -133,10 +127,15 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
+const job = (content: BlobPart, project = "A") => ({
+  file: new File([content], "reel.mov", { lastModified: 1 }),
+  metadata: { project },
+});
+
 /** Uploads one file. The returned function advances the time and returns the session. */
 async function upload() {
-  const { addFiles, sessions } = await import("./queue");
-  addFiles([new File([new Uint8Array(SIZE)], "reel.mov", { lastModified: 1 })]);
+  const { addJobs, sessions } = await import("./queue");
+  await addJobs([job(new Uint8Array(SIZE))]);
   return async (seconds: number): Promise<Session | undefined> => {
     await vi.advanceTimersByTimeAsync(seconds * 1000);
     return sessions()[0];
@@ -165,9 +164,36 @@ it("uploads a file with the name, size and time of a queued one after that one",
 it("counts finished files in the progress of the top bar", async () => {
   const after = await upload();
   expect(await after(31)).toMatchObject({ phase: "done" });
-  const { addFiles } = await import("./queue");
-  addFiles([new File([new Uint8Array(SIZE)], "next.mov")]);
+  const { addJobs } = await import("./queue");
+  await addJobs([job(new Uint8Array(SIZE))]);
   expect(summary).toMatchObject({ active: 1, permille: 500 });
+});
+
+it("ignores a file with a queued one's name, size and time only if its hash and destination match", async () => {
+  const { addJobs, sessions } = await import("./queue");
+  const counts: number[] = [];
+  for (const each of [job("one"), job("one"), job("two"), job("one", "B")]) {
+    await addJobs([each]);
+    counts.push(sessions().length);
+  }
+  expect(counts).toEqual([1, 1, 2, 3]);
+});
+
+it.each([
+  ["is complete, so that its content can't be verified", "A", ["HEAD", "POST", "PATCH"]],
+  ["goes to another project", "B", ["POST", "PATCH"]],
+])("sends a file anew if its earlier upload %s", async (_, project, methods) => {
+  const { Upload } = await import("tus-js-client");
+  const previous = [{ uploadUrl: `${HOME}/api/v1/uploads/earlier`, metadata: { project } }];
+  const spy = vi.spyOn(Upload.prototype, "findPreviousUploads").mockResolvedValue(previous as never);
+  const complete = { status: 200, headers: { "upload-offset": "3", "upload-length": "3" } };
+  respond = (request) => (request.method === "HEAD" ? complete : accept(request));
+
+  const { addJobs, sessions } = await import("./queue");
+  await addJobs([job("one")]);
+  await vi.advanceTimersByTimeAsync(5000);
+  spy.mockRestore();
+  expect([sessions()[0]?.phase, requests.map(({ method }) => method)]).toEqual(["done", methods]);
 });
 
 it("resumes at the address of the page, even if the node is configured with another", async () => {
@@ -273,7 +299,6 @@ it("sends the packs of a sequence one after another in one session, and retries 
     Promise.resolve(
       Response.json({
         items: [],
-        level: 3,
         ...(url.endsWith("/sequences") && { video: "shot", is_new: true }),
       }),
     ),
@@ -283,12 +308,10 @@ it("sends the packs of a sequence one after another in one session, and retries 
     // The second pack fails once.
     return requests.length === 3 ? { status: 503 } : accept(request);
   };
-  const { addFiles, sessions } = await import("./queue");
-  const { separateSequences } = await import("../sequence/find");
-  const frames = ["a.1001.exr", "a.1002.exr"].map(
-    (name) => [name, new File([new Uint8Array(600)], name)] as const,
-  );
-  addFiles((await separateSequences(frames)).sequences);
+  const { addJobs, sessions } = await import("./queue");
+  const unsent = ["a.1001.exr", "a.1002.exr"].map((name) => new File([new Uint8Array(600)], name));
+  const shot = { unsent, plan: { intakes: [] } } as unknown as Shot;
+  await addJobs([{ file: new File(unsent, "a.####.exr"), metadata: {}, shot }]);
   await vi.advanceTimersByTimeAsync(800);
   expect(sessions()).toMatchObject([{ filename: "a.####.exr", phase: "waiting", sentBytes: 600 }]);
   await vi.advanceTimersByTimeAsync(5000);

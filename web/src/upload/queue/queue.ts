@@ -6,11 +6,10 @@ import { useSyncExternalStore } from "react";
 import { defaultOptions, DetailedError, Upload, type HttpResponse, type PreviousUpload } from "tus-js-client";
 import { ApiError, UPLOADS_URL } from "../../api/client";
 import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
-import type { Problem } from "../../api/types";
+import type { Problem, Video } from "../../api/types";
 import { UPLOAD } from "../strings";
-import { addToCard, addUpload, expectRecording, placeOf, refreshPlace, type Place } from "../cards";
-import { applyFirstFrame, firstFrames, typed } from "../firstFrame";
-import { fileProjects } from "../project";
+import { applyFirstFrame } from "../firstFrame";
+import type { OnProgress } from "../ingest/plan";
 import { sendAhead } from "./indexFirst";
 import { totalOf } from "./progress";
 import { findResumable } from "./resumable";
@@ -26,15 +25,13 @@ import {
   type Event,
   type Session,
 } from "../session";
-import { findDuplicate, hashOf, type Search } from "./duplicates";
-import { clearSkipped, reportSkipped } from "../skipped";
-import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
+import { hashOf, UNREADABLE_HASH } from "./hash";
+import { clearSkipped } from "../skipped";
+import { publishSummary } from "../summary";
 import { dropNearest } from "../../api/nearest";
 import { handOver } from "./handOver";
-import { sendFolder } from "../sequence/audio";
-import { sequenceOf, type FoundSequence } from "../sequence/find";
-import { tar, totalSize } from "../sequence/pack";
-import { planUpload, type Plan } from "../sequence/plan";
+import { batches, tar, totalSize } from "../sequence/pack";
+import { confirmShot, openShot, type Shot } from "../sequence/shot";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
 const PARALLEL_UPLOADS = 2;
@@ -65,19 +62,37 @@ export interface Queue {
   unfinished: readonly Unfinished[];
 }
 
-interface Entry {
+/** A file or a shot that a plan says to send. */
+export interface Job {
+  /** For a shot, its unsent frames back to back. */
   file: File;
+  /** The tus metadata that says where it goes. */
+  metadata: Record<string, string>;
+  /** The ID of its card. */
+  card?: string | null;
+  /** The folder that it was dropped into. */
+  into?: string | null;
+  firstFrame?: number;
+  shot?: Shot;
+}
+
+interface Sequence {
+  video: string;
+  /** The frames of each pack that is still to be sent. */
+  packs: File[][];
+  /** Size of the frames that have been sent. */
+  storedBytes: number;
+}
+
+interface Entry extends Job {
   /** For a sequence, the upload of its current pack. */
   upload: Upload;
-  /** The keys of the versions of this file that were added before it. */
-  earlier: readonly string[];
-  /** Set for a sequence, once the node has been asked for its frames. */
-  plan: Plan | null;
+  /** Set for a shot, once it has been opened. */
+  sequence: Sequence | null;
   /** Number of starts. Work that began before the latest one is discarded. */
   starts: number;
   /** Where a new upload is created. */
   endpoint: string;
-  search: Search | null;
   /** Whether the upload is at the nearest node instead of the page's. */
   isAtNearest: boolean;
 }
@@ -86,8 +101,8 @@ let queue: Queue = { sessions: [], unfinished: [] };
 const entries = new Map<string, Entry>();
 /** The hashes of files that continue an earlier upload, whose data may have come from a faulty copy. */
 const resumedHashes = new WeakMap<Upload, Promise<string | null>>();
-/** Local storage may still list these uploads, which no longer exist. */
-const goneUrls = new Set<string>();
+/** The IDs of the uploads that files in this tab have used. No other file may continue them. */
+const usedUploads = new Set<string | undefined>();
 const listeners = new Set<() => void>();
 let nextKey = 1;
 
@@ -105,46 +120,52 @@ export function sessions(): readonly Session[] {
   return queue.sessions;
 }
 
-export function placeOfSession(key: string): Place | null {
-  const file = entries.get(key)?.file;
-  return file ? placeOf(file) : null;
+export function jobOf(key: string): Job | undefined {
+  return entries.get(key);
 }
 
-export function sequenceOfSession(key: string): FoundSequence | null {
-  const file = entries.get(key)?.file;
-  return file ? sequenceOf(file) : null;
-}
+/** Queues jobs. One is left out only if an unfinished job has the same destination and the same whole hash. */
+export async function addJobs(jobs: readonly Job[], onProgress?: OnProgress) {
+  if (jobs.length === 0) return;
+  void loadEndpoints();
 
-/** Adds files to the queue. Returns the number of added files. */
-export function addFiles(files: Iterable<File>): number {
-  let added = 0;
-  for (const file of files) {
-    const place = placeOf(file);
-    if (place && file.size === 0) {
-      // Nothing to upload: the card only lists it.
-      void addToCard(place, null).then((isAdded) => {
-        if (!isAdded) reportSkipped([[`${place.name}/${place.path}`, "notAdded"]]);
-      });
-      continue;
-    }
-    firstFrames.set(file, typed.firstFrame);
-    addFile(file, null);
-    added += 1;
+  const unfinished = new Map<string, string>();
+  for (const { key, phase } of queue.sessions) {
+    const entry = entries.get(key);
+    if (entry && phase !== "done" && phase !== "failed") unfinished.set(signatureOf(entry), key);
   }
-  if (added > 0) void loadEndpoints();
-  void schedule();
-  return added;
+  enqueue(jobs.filter((job) => !unfinished.has(signatureOf(job))));
+
+  const similar = jobs.filter((job) => unfinished.has(signatureOf(job)));
+  for (const [index, job] of similar.entries()) {
+    const key = unfinished.get(signatureOf(job)) ?? "";
+    const other = entries.get(key)?.file;
+    const [hash, otherHash] = await Promise.all([hashOf(job.file), other && hashOf(other)]);
+    onProgress?.(index + 1, similar.length);
+    if (hash === null || hash !== otherHash || !entries.has(key)) enqueue([job]);
+  }
+}
+
+/** Lists files that need no upload of their own. */
+export function addFinished(files: readonly { file: File; video: string | null; isDuplicate: boolean }[]) {
+  const finished = files.map(({ file, video, isDuplicate }) =>
+    step(openSession(newKey(), file.name, file.size), { kind: "finish", videoId: video, isDuplicate }),
+  );
+  update({ sessions: [...queue.sessions, ...finished] });
 }
 
 /** Resumes an unfinished upload. Returns false if `file` is a different file. */
 export async function resumeWith(unfinished: Unfinished, file: File): Promise<boolean> {
   if (file.name !== unfinished.filename || file.size !== unfinished.sizeBytes) return false;
   void loadEndpoints();
-  const previous = await newUpload(file, "").findPreviousUploads();
+  const job = { file, metadata: unfinished.previous.metadata };
+  const previous = await newUpload(job, "").findPreviousUploads();
   const match = previous.find(({ uploadUrl }) => uploadUrl === unfinished.previous.uploadUrl);
   if (!match) return false;
-  addFile(file, match, unfinished.offsetBytes ?? 0);
-  void schedule();
+
+  const session = addEntry(job, match, unfinished.offsetBytes ?? 0);
+  update({ sessions: [...queue.sessions, session] });
+  schedule();
   return true;
 }
 
@@ -158,7 +179,6 @@ export async function discard(unfinished: Unfinished) {
 
 export function pause(key: string) {
   dispatch(key, { kind: "pause" });
-  entries.get(key)?.search?.stop();
   void entries.get(key)?.upload.abort();
   void schedule();
 }
@@ -172,7 +192,6 @@ export function resume(key: string) {
 export function remove(key: string) {
   const session = queue.sessions.find((each) => each.key === key);
   const entry = entries.get(key);
-  entry?.search?.stop();
   entries.delete(key);
   update({ sessions: queue.sessions.filter((each) => each.key !== key) });
   if (entry && session && session.phase !== "done") void entry.upload.abort(true).catch(() => undefined);
@@ -186,49 +205,43 @@ export function clearDone() {
 
 /** Empties the list. Only when nothing is under way. */
 export function clearAll() {
+  clearDone();
   for (const { key } of queue.sessions) remove(key);
   clearSkipped();
 }
 
-/** Whether two files have the same place on a card, or else the same name, size and time, as a faulty copy does. */
-function isVersionOf(a: File, b: File): boolean {
-  if (a.name !== b.name || sequenceOf(a)?.folder !== sequenceOf(b)?.folder) return false;
+const newKey = () => `upload-${nextKey++}`;
 
-  const [first, second] = [placeOf(a), placeOf(b)];
-  if (first || second) return first?.key === second?.key && first?.path === second?.path;
-  return a.size === b.size && a.lastModified === b.lastModified;
+const idOf = (url: string | null) => url?.split("/").at(-1);
+
+function destinationOf({ project, card, cardPath, intake }: Job["metadata"]): string {
+  return JSON.stringify([project, card, cardPath, intake]);
 }
 
-/** Versions of a file are uploaded one after the other, so that the last one is compared with the rest and wins. */
-function waitsForEarlier({ key, phase }: Session): boolean {
-  const earlier = entries.get(key)?.earlier ?? [];
-  if (phase !== "queued" || earlier.length === 0) return false;
-
-  return queue.sessions.some(
-    (other) => earlier.includes(other.key) && (isActive(other) || other.phase === "paused"),
-  );
+/** Everything about a job but its content. */
+function signatureOf({ file, metadata, card, shot }: Job): string {
+  const frames = shot?.unsent.map(({ name, size }) => [name, size]);
+  return JSON.stringify([file.name, file.size, destinationOf(metadata), card, shot?.folder, frames]);
 }
 
-function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
-  const key = `upload-${nextKey++}`;
-  const upload = newUpload(file, key);
-  if (previous) resumeFrom(upload, file, previous);
+function enqueue(jobs: readonly Job[]) {
+  update({ sessions: [...queue.sessions, ...jobs.map((job) => addEntry(job, null))] });
+  schedule();
+}
+
+function addEntry(job: Job, previous: PreviousUpload | null, sentBytes = 0): Session {
+  const key = newKey();
+  const upload = newUpload(job, key);
+  if (previous) resumeFrom(upload, job.file, previous);
   entries.set(key, {
-    file,
+    ...job,
     upload,
-    earlier: [...entries].filter(([, other]) => isVersionOf(other.file, file)).map(([key]) => key),
-    plan: null,
+    sequence: null,
     starts: 0,
     endpoint: at(HOME_ENDPOINT),
-    search: null,
     isAtNearest: false,
   });
-  update({
-    sessions: [...queue.sessions, openSession(key, file.name, file.size, sentBytes)],
-    unfinished: queue.unfinished.filter(
-      ({ previous: old }) => old.uploadUrl !== previous?.uploadUrl || !previous,
-    ),
-  });
+  return openSession(key, job.file.name, job.file.size, sentBytes);
 }
 
 /** The URL at this node: every node can continue every upload. */
@@ -239,11 +252,15 @@ function localUrl({ uploadUrl }: PreviousUpload): string | null {
 function resumeFrom(upload: Upload, file: File, previous: PreviousUpload) {
   upload.resumeFromPreviousUpload(previous);
   resumeAt(upload, file, localUrl(previous));
+  update({
+    unfinished: queue.unfinished.filter(({ previous: old }) => old.uploadUrl !== previous.uploadUrl),
+  });
 }
 
 function resumeAt(upload: Upload, file: File, url: string | null) {
   upload.url = url;
-  resumedHashes.set(upload, hashOf(file).hash);
+  usedUploads.add(idOf(url));
+  resumedHashes.set(upload, hashOf(file));
 }
 
 /** The hash for the request at `offset`, if that completes a resumed upload. */
@@ -256,20 +273,20 @@ async function finalHash(key: string, offset: number): Promise<string | null> {
     () => dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: offset }),
     TICK_MS,
   );
-  return await hash.finally(() => clearInterval(timer));
+  return (await hash.finally(() => clearInterval(timer))) ?? UNREADABLE_HASH;
 }
 
-/** With `plan`, the file is its first pack. */
-function newUpload(file: File, key: string, plan?: Plan): Upload {
+/** With `sequence`, the file is its first pack. */
+function newUpload({ file, metadata, firstFrame }: Job, key: string, sequence?: Sequence): Upload {
+  let isDuplicate = false;
+  let isHashSent = false;
   let videoId: string | null = null;
   let ticket: string | null = null;
   let isIndexSent = false;
   /** The node that has just taken over the new upload. */
   let nearest: Endpoint | null = null;
-  const place = placeOf(file);
-  const project = fileProjects.get(file);
   // The progress of a sequence counts its frames, without the headers of the packs.
-  const [storedBytes, frameBytes] = [plan?.storedBytes ?? 0, totalSize(plan?.packs[0] ?? [file])];
+  const [storedBytes, frameBytes] = [sequence?.storedBytes ?? 0, totalSize(sequence?.packs[0] ?? [file])];
   return new Upload(file, {
     endpoint: HOME_ENDPOINT,
     // Like the default of the library, but independent of the current endpoint, which may change.
@@ -278,13 +295,11 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
     metadata: {
       filename: file.name,
       filetype: file.type || "application/octet-stream",
-      // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
-      ...(place && !place.isStored && cardMetadata(place)),
-      ...(project && { project }),
-      ...(plan && { sequence: plan.video }),
+      ...metadata,
+      ...(sequence && { sequence: sequence.video }),
     },
     // After a reload, a sequence resumes with the frames that the node lacks.
-    storeFingerprintForResuming: !plan,
+    storeFingerprintForResuming: !sequence,
     chunkSize: CHUNK_BYTES,
     // Retries are controlled by `session.ts`.
     retryDelays: null,
@@ -293,6 +308,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       if (nearest) moveToNearest(key, nearest);
       nearest = null;
       const uploadId = entries.get(key)?.upload.url?.split("/").at(-1);
+      usedUploads.add(uploadId);
       if (uploadId) dispatch(key, { kind: "created", uploadId });
     },
     onProgress: (sent) =>
@@ -308,29 +324,35 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       if (request.getMethod() !== "PATCH") return;
       const hash = await finalHash(key, Number(request.getHeader("Upload-Offset")));
       if (hash) request.setHeader(HASH_HEADER, hash);
+      isHashSent ||= hash !== null;
       if (isIndexSent) return;
       isIndexSent = true;
       await sendAhead(url, file, ticket && isElsewhere ? { [TICKET_HEADER]: ticket } : {});
     },
     onAfterResponse: async (request, response: HttpResponse) => {
       videoId = response.getHeader("Reelmesh-Video-Id") || videoId;
+      isDuplicate ||= response.getHeader("Reelmesh-Duplicate") === "?1";
       ticket = response.getHeader(TICKET_HEADER) || ticket;
       const isNew = request.getMethod() === "POST" && response.getStatus() === 201 && file.size > 0;
       const url = isNew && new URL(response.getHeader("Location") ?? "", request.getURL()).href;
       if (url) nearest = await handOver(url, ticket ? { [TICKET_HEADER]: ticket } : {});
     },
-    onSuccess: async () => {
-      if (plan) {
-        plan.packs.shift();
-        plan.storedBytes += frameBytes;
-        return startPack(key, plan);
+    onSuccess: () => {
+      if (sequence) {
+        sequence.packs.shift();
+        sequence.storedBytes += frameBytes;
+        return startPack(key, sequence);
       }
-      entries.get(key)?.search?.stop();
-      // An upload that was created by another client may have no metadata for the card.
-      if (place && videoId) await addUpload(file, place, videoId);
-      if (videoId) applyFirstFrame(file, videoId);
-      if (videoId) sendFolder(file, videoId);
-      dispatch(key, { kind: "finish", videoId });
+
+      const entry = entries.get(key);
+      if (entry && resumedHashes.has(entry.upload) && !isHashSent) {
+        // The earlier upload was already complete, so nothing shows that it had this file's content.
+        entry.upload = newUpload(entry, key);
+        return void start(key);
+      }
+
+      if (videoId) void applyFirstFrame(file.name, videoId, firstFrame);
+      dispatch(key, { kind: "finish", videoId, isDuplicate });
       void schedule();
     },
     onError: (error) => {
@@ -344,15 +366,6 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       void schedule();
     },
   });
-}
-
-function cardMetadata({ key, name, path, files }: Place): Record<string, string> {
-  return {
-    card: key,
-    cardName: name,
-    cardPath: path,
-    ...(files !== undefined && { cardFiles: String(files) }),
-  };
 }
 
 function moveToNearest(key: string, { node, origin }: Endpoint) {
@@ -379,7 +392,7 @@ function isRecovered(key: string, method: string | undefined, status: number | n
   const isGone = method === "HEAD" && (status === 404 || status === 410);
   const isHere = entry.upload.url?.startsWith(HOME_ENDPOINT) ?? false;
   if (isGone && isHere) {
-    if (entry.upload.url) goneUrls.add(entry.upload.url);
+    resumedHashes.delete(entry.upload);
     entry.upload.url = null;
   }
   return isGone && isHere;
@@ -433,8 +446,7 @@ function schedule() {
       answered: false,
     });
   }
-  const ready = queue.sessions.filter((session) => !waitsForEarlier(session));
-  for (const session of startable(ready, nowMs, PARALLEL_UPLOADS)) {
+  for (const session of startable(queue.sessions, nowMs, PARALLEL_UPLOADS)) {
     const { key } = session;
     if (isNodeGone(session)) moveToNextNode(key);
     dispatch(key, { kind: "start", atMs: nowMs });
@@ -466,66 +478,61 @@ function moveToNextNode(key: string) {
 async function start(key: string) {
   const entry = entries.get(key);
   if (!entry) return;
-  const sequence = sequenceOf(entry.file);
-  if (sequence && !entry.plan) return startSequence(key, entry, sequence);
-  if (entry.earlier.length > 0 && entry.upload.url === null && !sequence) {
-    await refreshPlace(entry.file);
+  const { upload, shot } = entry;
+  if (shot && !entry.sequence?.packs.length) return advanceShot(key, entry, shot);
+
+  if (upload.url === null && !shot) {
+    await resumeEarlier(entry);
     if (!isSending(key)) return;
-    entry.upload = newUpload(entry.file, key);
-  }
-  const { upload } = entry;
-  if (upload.url === null && !sequence) {
-    // Resume automatically if an earlier upload of the same file is unfinished.
-    const stored = await upload.findPreviousUploads().catch((): PreviousUpload[] => []);
-    const previous = stored.find((each) => !goneUrls.has(localUrl(each) ?? "") && !isInUse(each.uploadUrl));
-    if (!isSending(key)) return;
-    if (previous) {
-      resumeFrom(upload, entry.file, previous);
-      update({
-        unfinished: queue.unfinished.filter(({ previous: old }) => old.uploadUrl !== previous.uploadUrl),
-      });
-    } else {
-      const url = await findResumable(entry.file);
-      if (url && !isInUse(url)) resumeAt(upload, entry.file, url);
-      else if (!isUploadForced(key)) await searchDuplicate(key, entry);
-      if (!isSending(key)) return;
-    }
   }
   // With both a URL and an endpoint, tus-js-client would create a new upload after any error, even one of a proxy.
   upload.options.endpoint = upload.url === null ? entry.endpoint : null;
   upload.start();
 }
 
-function idOf(uploadUrl: string | null): string | undefined {
-  return uploadUrl?.split("/").at(-1);
-}
+/** Continues an unfinished upload of a similar file to the same destination. The node verifies the whole hash. */
+async function resumeEarlier({ upload, file, metadata, card, into }: Entry) {
+  const isFree = (url: string | null) => !usedUploads.has(idOf(url));
+  const stored = await upload.findPreviousUploads().catch((): PreviousUpload[] => []);
+  const previous = stored.find(
+    (each) => isFree(each.uploadUrl) && destinationOf(each.metadata) === destinationOf(metadata),
+  );
+  if (previous) return resumeFrom(upload, file, previous);
 
-/** Whether a file in the queue has this upload. A similar file that continued it would mix their bytes. */
-function isInUse(uploadUrl: string | null): boolean {
-  return [...entries.values()].some(({ upload }) => idOf(upload.url) === idOf(uploadUrl));
+  const hasDestination = ({ project, cards, folder_id }: Video) =>
+    project === metadata["project"] &&
+    (card
+      ? cards.some((slot) => slot.card === card && slot.path === metadata["cardPath"])
+      : cards.length === 0 && (folder_id ?? project) === (into ?? project));
+  const url = await findResumable(file, (url, video) => isFree(url) && hasDestination(video));
+  if (url && isFree(url)) resumeAt(upload, file, url);
 }
 
 function isSending(key: string): boolean {
   return queue.sessions.find((session) => session.key === key)?.phase === "sending";
 }
 
-async function startSequence(key: string, entry: Entry, sequence: FoundSequence) {
+/** Opens a shot before its first pack, or finishes it after its last. */
+async function advanceShot(key: string, entry: Entry, shot: Shot) {
   const starts = ++entry.starts;
   const isCurrent = () => entry.starts === starts && isSending(key);
+  const { sequence } = entry;
+  const onProgress = () => {
+    if (!isCurrent()) throw new Error("The upload was stopped.");
+    dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: sequence?.storedBytes ?? 0 });
+  };
+
   try {
-    const plan = await planUpload(
-      sequence,
-      () => {
-        if (!isCurrent()) throw new Error("The upload was stopped.");
-        dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: 0 });
-      },
-      fileProjects.get(entry.file),
-    );
-    if (!isCurrent()) return;
-    // A browser doesn't reveal full paths, so these could be the frames of another shot with the same names.
-    if (plan.replaces)
-      dispatch(key, { kind: "known", duplicate: { id: plan.video, filename: sequence.pattern } });
-    if (isSending(key)) startPack(key, plan);
+    if (sequence) {
+      await confirmShot(shot, sequence.video, onProgress);
+      dispatch(key, { kind: "finish", videoId: sequence.video });
+    } else {
+      const { video, replaces } = await openShot(shot, onProgress);
+      if (!isCurrent()) return;
+      // A browser doesn't reveal full paths, so these could be the frames of another shot with the same names.
+      if (replaces) dispatch(key, { kind: "known", duplicate: { id: video, filename: shot.pattern } });
+      if (isSending(key)) startPack(key, { video, packs: batches(shot.unsent), storedBytes: 0 });
+    }
   } catch (error) {
     if (!isCurrent()) return;
     const retryable = error instanceof ApiError && error.status !== 409 && isRetryable(error.status);
@@ -536,55 +543,31 @@ async function startSequence(key: string, entry: Entry, sequence: FoundSequence)
 }
 
 /** Uploads the next pack of a sequence, or finishes its session if there is none. */
-function startPack(key: string, plan: Plan) {
+function startPack(key: string, sequence: Sequence) {
   const entry = entries.get(key);
   if (!entry) return;
-  const [frames] = plan.packs;
-  if (!frames) {
-    dispatch(key, { kind: "finish", videoId: plan.video });
-    return schedule();
+  entry.sequence = sequence;
+  const [frames] = sequence.packs;
+  if (frames) {
+    const file = new File([tar(frames)], `${entry.file.name}.tar`);
+    entry.upload = newUpload({ file, metadata: entry.metadata }, key, sequence);
+  } else {
+    // Cancelling the session must not delete the finished pack.
+    entry.upload.url = null;
   }
-  entry.plan = plan;
-  entry.upload = newUpload(new File([tar(frames)], `${entry.file.name}.tar`), key, plan);
   // Each pack is created at the endpoint, and then handed over again.
   if (entry.isAtNearest) dispatch(key, { kind: "move", node: null });
   entry.isAtNearest = false;
   if (isSending(key)) void start(key);
 }
 
-function isUploadForced(key: string): boolean {
-  return queue.sessions.find((session) => session.key === key)?.isForced ?? false;
-}
-
-/** Starts the search for a duplicate in the library, and waits for its head start. */
-async function searchDuplicate(key: string, entry: Entry) {
-  const search = findDuplicate(entry.file, (hash) => expectRecording(entry.file, hash));
-  entry.search = search;
-  const handled = search.found.then(async (duplicate) => {
-    if (!duplicate || entries.get(key) !== entry) return;
-    const place = placeOf(entry.file);
-    // The existing video takes the place on the card. If that fails, upload the file after all.
-    if (place && !(await addToCard(place, duplicate.id))) return;
-    sendFolder(entry.file, duplicate.id);
-    dispatch(key, { kind: "known", duplicate });
-    if (queue.sessions.find((session) => session.key === key)?.phase !== "known") return;
-    // Delete the uploaded part on the node.
-    void entry.upload.abort(entry.upload.url !== null).catch(() => undefined);
-    entry.upload = newUpload(entry.file, key);
-    entry.isAtNearest = false;
-    dispatch(key, { kind: "move", node: null });
-    schedule();
-  });
-  // Adding a duplicate to its card takes a request. An upload created in the meantime would be left behind on the node.
-  if (await search.headStart) await handled;
-}
-
 /** Loads unfinished uploads from local storage with their progress on the node, and removes expired ones. */
 export async function findUnfinished() {
   const storage = defaultOptions.urlStorage;
   const stored = (await storage?.findAllUploads()) ?? [];
+  const activeIds = new Set([...entries.values()].map(({ upload }) => idOf(upload.url)));
   const found = stored
-    .filter(({ uploadUrl }) => uploadUrl !== null && !isInUse(uploadUrl))
+    .filter(({ uploadUrl }) => uploadUrl !== null && !activeIds.has(idOf(uploadUrl)))
     .map((previous) => ({
       key: previous.urlStorageKey,
       filename: previous.metadata["filename"] ?? UPLOAD.unnamed,
@@ -613,12 +596,6 @@ export async function findUnfinished() {
     }),
   );
 }
-
-onPendingFiles(addPendingFiles);
-function addPendingFiles() {
-  addFiles(takePendingFiles());
-}
-addPendingFiles();
 
 addEventListener("beforeunload", (event) => {
   if (queue.sessions.some(isActive)) event.preventDefault();

@@ -1,10 +1,13 @@
 // Finds an unfinished upload of the same file, started by another browser or by the command line.
 
 import { UPLOADS_URL } from "../../api/client";
+import type { Video } from "../../api/types";
+import { fetchVideo } from "../../library/api";
 import { readResponse } from "../../lib/basePath";
 
 /** An item of `GET /api/v1/uploads`. */
 interface OpenUpload {
+  video_id: string;
   offset_bytes: number;
   is_active: boolean;
   url: string;
@@ -12,11 +15,14 @@ interface OpenUpload {
   is_here: boolean;
 }
 
-/** Compared at the start of the file and before the offset, to make sure that it is the same file. */
+/** Compared at the start of the file and before the offset, to rule out other files early. The whole hash decides. */
 const COMPARED_BYTES = 64 * 1024;
 
-/** The URL of an unfinished, inactive upload of `file`; `null` if there is none. */
-export async function findResumable(file: File): Promise<string | null> {
+/** The URL of an unfinished, inactive upload of `file` that `isSuitable` accepts; `null` if there is none. */
+export async function findResumable(
+  file: File,
+  isSuitable: (url: string, video: Video) => boolean,
+): Promise<string | null> {
   try {
     const query = new URLSearchParams({ filename: file.name, size_bytes: String(file.size) });
     const response = await fetch(`${UPLOADS_URL}?${query}`);
@@ -28,6 +34,7 @@ export async function findResumable(file: File): Promise<string | null> {
     // If the node of an upload is offline, a request for the offset moves the upload here.
     const away = idle.filter(({ is_here }) => !is_here);
     for (const open of [...here, ...away]) {
+      if (!isSuitable(open.url, await fetchVideo(open.video_id))) continue;
       const offset = open.is_here ? open.offset_bytes : await offsetOf(open.url);
       if (offset === null || (open.is_here && offset === 0)) continue;
       const last = Math.max(0, offset - COMPARED_BYTES);

@@ -1,0 +1,94 @@
+// The breadcrumb and the subfolders of a project's open folder, and the erase status of its sources.
+
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMe } from "../../access/api";
+import { hasRole } from "../../access/projectRole";
+import { request } from "../../api/client";
+import type { Body, Page, ProjectFolder, Video } from "../../api/types";
+import { useChange } from "../../api/useChange";
+import { Link } from "../../lib/router";
+import { Icon } from "../../ui/Icon";
+import { EraseStatus, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
+import { urlOf, type View } from "../search/viewUrl";
+import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
+import { LIBRARY } from "../strings";
+import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
+import { FolderLinks } from "./FolderLinks";
+import { useFolder } from "./queries";
+import { FOLDERS as F } from "./strings";
+
+/** A longer list of sources starts collapsed. */
+const SOURCES_SHOWN_MAX = 3;
+
+export default function ProjectFolderNav({ view, videos }: { view: View; videos: readonly Video[] }) {
+  const { project, in_folder } = view;
+  const client = useQueryClient();
+  const me = useMe().data;
+  const { run } = useChange(...FOLDER_QUERIES);
+  const hasFolders = useHasFolders(videos);
+  const { data, isError, refetch } = useFolder(hasFolders ? project : null, in_folder);
+  if (!hasFolders) return null;
+
+  const canEdit = hasRole(me, "editor", project);
+  const urlAt = (id: string) => urlOf({ ...view, in_folder: id === project ? null : id });
+  const ids = data ? [...data.folder.ancestors, data.folder.id] : [];
+  const projectName = me?.projects.find(({ id }) => id === project)?.name ?? LIBRARY.title;
+  const names = [projectName, ...(data?.folder.path.split("/") ?? [])];
+  const dropOn = (folder: ProjectFolder): Drop => ({
+    type: DRAGGED_VIDEOS,
+    onDrop: (dragged) => {
+      const moved = videos.filter(({ id }) => dragged.includes(id));
+      void run(() => moveItems(client, moved, folder));
+    },
+  });
+
+  return (
+    <FolderLinks
+      crumbs={ids.map((id, depth) => ({ name: names[depth] ?? "…", to: urlAt(id) }))}
+      subfolders={data?.items.map((folder) => ({
+        name: folder.name,
+        to: urlAt(folder.id),
+        videos: folder.videos,
+        isCameraCard: folder.is_camera_card,
+        drops: canEdit ? [dropOn(folder)] : [],
+      }))}
+      isTop={!in_folder}
+      onRetry={isError ? () => void refetch() : null}
+    >
+      {in_folder && canEdit && <Sources key={in_folder} folder={in_folder} />}
+    </FolderLinks>
+  );
+}
+
+/** The cards and uploaded folders that the folder's items came from, newest first. */
+function Sources({ folder }: { folder: string }) {
+  const { data, isError, isFetchedAfterMount } = useQuery({
+    queryKey: ["card", "in-folder", folder],
+    queryFn: ({ signal }) =>
+      request<Page<Body<"Card">>>("GET", "/cards", { query: { in_folder: folder }, signal }),
+    staleTime: 0,
+    refetchInterval: ({ state }) =>
+      state.data?.items.every((card) => card.safe_to_erase) ? SAFE_POLL_MS : UNSAFE_POLL_MS,
+  });
+  // A cached response may be from before more files were added to a card.
+  if (!isFetchedAfterMount || isError || !data?.total) return null;
+
+  const list = (
+    <ul className="folder-sources">
+      {data.items.map((card) => (
+        <li key={card.id}>
+          <Icon name={card.is_camera_card ? "card" : "upload"} />
+          <Link to={`/?card=${card.id}`}>{card.name}</Link>
+          <EraseStatus card={card} />
+        </li>
+      ))}
+    </ul>
+  );
+  if (data.total <= SOURCES_SHOWN_MAX) return list;
+  return (
+    <details>
+      <summary>{F.sources(data.items.length, data.total)}</summary>
+      {list}
+    </details>
+  );
+}

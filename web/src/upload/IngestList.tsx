@@ -1,0 +1,95 @@
+// The dropped folders and files: their plan, their destination, and whether a folder is safe to erase.
+
+import { CardSafety, CardStatus } from "../library/originals/CardSafety";
+import { Icon } from "../ui/Icon";
+import { runIngest } from "./ingest/run";
+import { removeIngests, useIngests, type Ingest } from "./ingest/store";
+import { jobOf } from "./queue/queue";
+import type { Session } from "./session";
+import { UPLOAD } from "./strings";
+
+export function IngestList({ sessions }: { sessions: readonly Session[] }) {
+  const ingests = useIngests();
+  if (ingests.length === 0) return null;
+
+  // The node may not know of the newest files yet, and would describe an earlier upload of the card.
+  const openCards = new Set(
+    sessions.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card),
+  );
+  const openNames = new Set(
+    ingests.filter(({ phase }) => phase !== "queued").map(({ listing }) => listing.name),
+  );
+  return (
+    <ul className="upload-cards" aria-label={UPLOAD.sources}>
+      {ingests.toReversed().map((ingest) => (
+        <Row
+          key={ingest.key}
+          ingest={ingest}
+          isUploaded={!openCards.has(ingest.outline?.card) && !openNames.has(ingest.listing.name)}
+        />
+      ))}
+    </ul>
+  );
+}
+
+function Row({ ingest, isUploaded }: { ingest: Ingest; isUploaded: boolean }) {
+  const { key, listing, phase, status, outline, warnings } = ingest;
+  const name = listing.name ?? UPLOAD.fileCount(listing.files.length);
+  return (
+    <li data-ingest={phase}>
+      {(listing.name !== null || !outline) && (
+        <span className="upload-card-name">
+          <Icon name={outline?.isCameraCard ? "card" : listing.name === null ? "file" : "folder"} />
+          {name}
+        </span>
+      )}
+      {outline && (
+        <span className="hint" role="status">
+          {outline.summary} · {UPLOAD.destination(outline.destination)}
+        </span>
+      )}
+      {[...new Set(warnings)].map((warning) => (
+        <span key={warning} className="warn">
+          {warning}
+        </span>
+      ))}
+      {phase !== "queued" && (
+        <div className="upload-foot">
+          {phase === "failed" ? (
+            <span className="bad" role="alert">
+              {status}
+            </span>
+          ) : (
+            <span className="hint numeric">{status}</span>
+          )}
+          <span className="upload-actions">
+            {phase === "failed" && (
+              <button
+                className="icon-button"
+                type="button"
+                aria-label={UPLOAD.retry(name)}
+                onClick={() => void runIngest(ingest)}
+              >
+                <Icon name="retry" />
+              </button>
+            )}
+            <button
+              className="icon-button"
+              type="button"
+              aria-label={UPLOAD.cancel(name)}
+              onClick={() => removeIngests((each) => each.key === key)}
+            >
+              <Icon name="cancel" />
+            </button>
+          </span>
+        </div>
+      )}
+      {outline?.card &&
+        (isUploaded ? (
+          <CardSafety id={outline.card} />
+        ) : (
+          <CardStatus isSafe={false} detail={UPLOAD.cardIncomplete} />
+        ))}
+    </li>
+  );
+}

@@ -1,0 +1,159 @@
+// Ingests with scripted plans and a mocked upload queue, in virtual time.
+
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { uploadOptions } from "../project";
+import type { Job } from "../queue/queue";
+import { confirmShot, openShot, type Shot } from "../sequence/shot";
+import { clearSkipped, skippedFiles } from "../skipped";
+import { ingests, removeIngests } from "./store";
+
+const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[] }));
+vi.mock("../queue/queue", () => ({
+  addJobs: async (jobs: Job[]) => queued.jobs.push(...jobs),
+  addFinished: (files: object[]) => queued.finished.push(...files),
+}));
+vi.mock("../queue/hash", () => ({ hashOf: (file: Blob) => file.text(), UNREADABLE_HASH: "0" }));
+vi.stubGlobal("addEventListener", () => undefined);
+vi.stubGlobal("location", new URL("http://localhost/"));
+const { chooseProject, startIngest } = await import("./run");
+
+let responses: object[];
+let requests: { path: string; body: unknown }[];
+
+beforeEach(() => {
+  vi.useFakeTimers({ now: 1_000_000 });
+  [requests, queued.jobs, queued.finished] = [[], [], []];
+  removeIngests(() => true);
+  clearSkipped();
+  vi.stubGlobal("fetch", async (url: string, { body }: RequestInit) => {
+    requests.push({
+      path: url.replace(/.*\/v1/, ""),
+      body: body instanceof Blob ? await body.text() : JSON.parse(String(body)),
+    });
+    const response = responses.shift();
+    return response instanceof Response ? response : Response.json(response);
+  });
+});
+afterEach(() => void vi.useRealTimers());
+
+const CARD = { id: "card", key: "key", name: "Day", files: 2 };
+const SHOT = {
+  path: "a.#.dpx",
+  pattern: "a.#.dpx",
+  folder: "Day",
+  intake: 0,
+  replaced_frames: 0,
+  needs_confirmation: true,
+};
+const file = (name: string, content = name, lastModified = 0) => new File([content], name, { lastModified });
+const frame = (frame_number: number, action: string) => ({ action, shot: 0, frame_number });
+const plan = (files: object[], rest = {}) => ({
+  project: "B",
+  destination: "B/Day",
+  is_final: true,
+  card: CARD,
+  camera_cards: [],
+  shots: [],
+  intakes: [{ detect: "all" }],
+  warnings: [],
+  files: files.map((each) => ({ role: "media", intake: 0, shot: null, ...each })),
+  ...rest,
+});
+
+function drop(files: File[], project: string | null = "B", unreadable: string[] = []) {
+  const listed = files.map((each) => [each.name, each] as const);
+  return startIngest({
+    listing: { name: "Day", files: listed, unreadable, emptyFolders: [], isMixed: false },
+    options: { ...uploadOptions(), project, into: project && "folder" },
+  });
+}
+
+it("sends only the new files of a folder that is dropped again, into the open folder", async () => {
+  responses = [
+    plan([{ action: "hash" }, { action: "send" }], { is_final: false }),
+    plan([{ action: "stored" }, { action: "send" }]),
+  ];
+  await drop([file("old.mov"), file("new.mov")]);
+
+  expect(requests[1]).toMatchObject({
+    path: "/ingest/prepare",
+    body: {
+      project: "B",
+      options: { detect: "all", into: "folder" },
+      listing: { files: [{ blake3: "old.mov" }, {}] },
+    },
+  });
+  expect(queued).toMatchObject({
+    jobs: [{ metadata: { project: "B", cardPath: "new.mov", intake: '{"detect":"all"}' } }],
+    finished: [],
+  });
+  expect(ingests()[0]?.outline?.summary).toBe("1 new file, 1 file already here");
+});
+
+it("asks for the project before it records anything", async () => {
+  responses = [{ projects: [{ id: "A" }, { id: "B" }] }, plan([{ action: "send" }])];
+  await drop([file("a.mov")], null);
+  expect([ingests()[0]?.phase, requests.length]).toEqual(["asking", 1]);
+
+  chooseProject("B");
+  await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
+  expect(requests[1]?.body).toMatchObject({ project: "B" });
+});
+
+it("retries while the node is unavailable, and reports a refusal", async () => {
+  responses = [503, 413].map((status) =>
+    Response.json({ code: "code", detail: `Error ${status}` }, { status }),
+  );
+  void drop([file("a.mov")]);
+  await vi.waitFor(() => expect(ingests()[0]?.status).toBe("Error 503 Retrying."));
+  await vi.advanceTimersByTimeAsync(1000);
+  await vi.waitFor(() => expect(ingests()).toMatchObject([{ phase: "failed", status: "Error 413" }]));
+});
+
+it("queues the files that a batch declines", async () => {
+  responses = [plan([{ action: "batch" }, { action: "batch" }]), { videos: ["a", null] }];
+  await drop([file("a.xml", "one"), file("b.xml", "two")]);
+  expect(requests[1]?.body).toMatch(/^\{.*\}\nonetwo$/);
+  expect(queued.jobs.map((job) => job.file.name)).toEqual(["b.xml"]);
+});
+
+it("reports every skipped entry except system files", async () => {
+  const skip = (reason: string) => ({ action: "skip", reason });
+  responses = [plan([skip("system"), { action: "empty" }]), plan([skip("system"), skip("hidden")])];
+  await drop([file("Thumbs.db"), file("a/.private/c.mov")], "B", [".Trashes", "locked"]);
+  expect(requests[1]?.body).toMatchObject({ listing: { skipped: ["locked"] } });
+  expect([...skippedFiles().keys()]).toEqual(["Day/locked", "Day/a/.private"]);
+});
+
+it("notices frames that arrive while a shot is queued, and confirms stored frames too", async () => {
+  const frames = [frame(1, "stored"), frame(2, "send")];
+  responses = [
+    plan(frames, { shots: [SHOT] }),
+    { video: "v", is_new: false },
+    plan(frames, { shots: [{ replaced_frames: 1 }] }),
+    {},
+  ];
+  await drop([file("a.1.dpx"), file("a.2.dpx")]);
+  const shot = queued.jobs[0]?.shot as Shot;
+
+  expect(await openShot(shot, () => undefined)).toEqual({ video: "v", replaces: true });
+  await confirmShot(shot, "v", () => undefined);
+  expect(requests[3]?.body).toMatchObject({
+    card: "key",
+    frames: [{ number: 1, blake3: "a.1.dpx" }, { number: 2 }],
+  });
+});
+
+it("sends a black frame after a minute, but not one that is still being written", async () => {
+  const black = file("a.1.dpx", "SDPX\0\0\0\0", Date.now());
+  const growing = file("a.2.dpx", "SDPX\0\0\0\0", Date.now());
+  responses = [plan([frame(1, "send"), frame(2, "send")], { shots: [SHOT] })];
+  const done = drop([black, growing]);
+  await vi.waitFor(() => expect(ingests()[0]?.status).toContain("recent frames"));
+
+  growing.slice = () => new Blob(["SDPXab\0\0"]);
+  await vi.advanceTimersByTimeAsync(60_000);
+  await done;
+  expect(queued.jobs[0]?.shot).toMatchObject({ unsent: [{ name: "a.1.dpx" }], needs_confirmation: false });
+  expect([...skippedFiles().keys()]).toEqual(["Day/a.2.dpx"]);
+});
