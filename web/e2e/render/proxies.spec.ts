@@ -74,7 +74,7 @@ test.describe("with users", () => {
       await form.getByLabel("Uploaded from").fill("A*");
       await button(form, "Add").click();
       const rule = page.getByRole("row", { name: "Selects" });
-      await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR");
+      await expectText(rule, "Uploaded from A* · Tag Take 1 · Dynamic range SDR");
       await expectText(rule, "DNxHR LB");
       await filter.toEqual({ card: "A*", tags: "Take 1", hdr: "false" });
 
