@@ -3,6 +3,7 @@
 pub mod in_place;
 mod legacy;
 mod render_folder;
+mod selection;
 pub mod sequence;
 pub mod upload;
 pub mod watch_folder;

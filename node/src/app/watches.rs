@@ -31,6 +31,7 @@ pub(super) fn open(
         let options = Options {
             path: each.path.clone(),
             pattern: each.glob()?.compile_matcher(),
+            has_custom_pattern: each.has_custom_pattern(),
             filter: each.filter()?,
             stable: each.stable.into(),
             rescan: Duration::from_millis(rescan.as_millis()),

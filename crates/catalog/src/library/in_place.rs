@@ -10,8 +10,9 @@ use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::job::Priority;
 use protocol::time::Timestamp;
-use protocol::upload::FileState;
 use protocol::upload::card::check_path;
+use protocol::upload::document::is_document;
+use protocol::upload::{FileState, Intake};
 
 use super::relink::{Duplicate, NewFiles};
 use super::video::{Status, Video};
@@ -22,6 +23,7 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::render::job::{Job, Kind};
 use crate::sequence::Sequence;
+use crate::upload::duplicate::Incoming;
 
 /// Maximum number of files in one command. A Raft log entry holds 64 KiB, so fewer fit if their
 /// paths are long.
@@ -77,7 +79,7 @@ pub struct Folder {
     pub nodes: BTreeSet<NodeId>,
 }
 
-/// A file whose video was deleted. Scans ignore the file until it changes.
+/// A file whose video was deleted, or that is a duplicate. Scans ignore the file until it changes.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct IgnoredFile {
     pub folder: String,
@@ -108,6 +110,9 @@ pub enum InPlaceCommand {
     /// The unread object of this video is archived. Hashing it clears the mark.
     #[since(3)]
     Archived(VideoId) = 6,
+    /// An image sequence is a duplicate. Its path is its folder, `/` and its pattern.
+    #[since(5)]
+    Ignore(IgnoredFile) = 7,
 }
 
 /// Reports whether a node can read a folder.
@@ -301,7 +306,7 @@ impl Catalog {
                 self.folder_or_refuse(&folder)?;
                 for file in files {
                     let (id, there) = (file.video, self.index.in_place.find(&folder, &file.path));
-                    is_changed |= self.file_found(context, &folder, file);
+                    is_changed |= self.file_found(context, &folder, file, None);
                     affected.extend(there.into_iter().chain([id]));
                 }
             }
@@ -327,6 +332,11 @@ impl Catalog {
                 is_changed = true;
             }
             InPlaceCommand::Archived(id) => return self.file_archived(context, id),
+            InPlaceCommand::Ignore(file) => {
+                self.folder_or_refuse(&file.folder)?;
+                is_changed = self.left_out(&file.folder, &file.path) != Some(file.state);
+                self.in_place.load(InPlaceRecord::IgnoredFile(file));
+            }
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
                 for file in files {
@@ -401,6 +411,7 @@ impl Catalog {
         context: &mut Context,
         folder: &str,
         file: FoundFile,
+        intake: Option<&Intake>,
     ) -> bool {
         let FoundFile {
             video: id,
@@ -442,7 +453,31 @@ impl Catalog {
         if self.original(id).is_some() || self.left_out(folder, &location.path) == Some(state) {
             return false;
         }
-        self.add_in_place(context, id, location, state.size_bytes)
+        self.add_in_place(context, id, location, state.size_bytes, intake)
+    }
+
+    /// Makes scans ignore a new file if its project has it as an intact upload. Returns whether it did.
+    ///
+    /// A copy of another in-place file gets an item, so that either file can be deleted later.
+    pub(super) fn ignore_duplicate(
+        &mut self,
+        project: ProjectId,
+        folder: &str,
+        file: &FoundFile,
+        intake: &Intake,
+        hash: BlobHash,
+    ) -> bool {
+        let incoming = incoming_file(project, folder, &file.path, file.state, intake);
+        let is_stored = self
+            .duplicate_of(&incoming, hash)
+            .and_then(|id| self.video(id))
+            .is_some_and(|video| video.in_place.is_none() && !self.lacks_original(video));
+
+        if is_stored {
+            let files = self.in_place.left_out.entry(folder.to_owned());
+            files.or_default().insert(file.path.clone(), file.state);
+        }
+        is_stored
     }
 
     fn add_in_place(
@@ -451,6 +486,7 @@ impl Catalog {
         id: VideoId,
         location: InPlace,
         size_bytes: u64,
+        intake: Option<&Intake>,
     ) -> bool {
         let filename = location
             .path
@@ -463,7 +499,7 @@ impl Catalog {
         if !is_there || limits::check_filename(&filename, &self.settings).is_err() {
             return false;
         }
-        let video = Video {
+        let mut video = Video {
             size_bytes,
             blob: Some(placeholder_hash(id)),
             status: Status::Probing,
@@ -471,6 +507,14 @@ impl Catalog {
             in_place: Some(Box::new(location)),
             ..Video::new(id, filename, project, context.at)
         };
+        if let Some(intake) = intake {
+            video.take_in(intake);
+            if !video.is_stored_only && is_document(&video.filename) {
+                video.is_stored_only = true;
+                video.is_listed_as_document = true;
+            }
+        }
+
         self.put_video(context, video);
         true
     }
@@ -604,6 +648,24 @@ impl Catalog {
         self.folder(name).ok_or_else(|| Rejection::NotFound {
             what: format!("folder {name:?}"),
         })
+    }
+}
+
+/// Describes the file at `path` on `storage` to the rule for duplicates.
+pub fn incoming_file<'a>(
+    project: ProjectId,
+    storage: &'a str,
+    path: &'a str,
+    state: FileState,
+    intake: &'a Intake,
+) -> Incoming<'a> {
+    Incoming {
+        project,
+        filename: path.rsplit('/').next().unwrap_or(path),
+        size_bytes: state.size_bytes,
+        card: None,
+        in_place: Some((storage, path)),
+        intake,
     }
 }
 

@@ -8,6 +8,7 @@
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::name::TAGS_PER_VIDEO_MAX;
+use protocol::upload::Intake;
 use protocol::upload::card::check_path;
 
 use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing};
@@ -39,6 +40,8 @@ pub struct NewFile {
     pub file: FoundFile,
     /// `None` if the file has not been read.
     pub fingerprint: Option<Fingerprint>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -57,12 +60,19 @@ pub(super) enum Duplicate {
 impl Catalog {
     /// Relinks a video to a new or changed file, or creates one. Returns whether anything changed.
     pub(super) fn file_added(&mut self, context: &mut Context, folder: &str, new: NewFile) -> bool {
-        let NewFile { file, fingerprint } = new;
+        let NewFile {
+            file,
+            fingerprint,
+            intake,
+        } = new;
+        let intake = intake.as_deref();
         let (id, state) = (file.video, file.state);
         let previous = self.video_in_folder(folder, &file.path).cloned();
         let is_known = previous.as_ref().and_then(Video::state_in_place) == Some(state);
         let is_ignored = self.left_out(folder, &file.path) == Some(state);
-        if is_known || is_ignored || check_path(&file.path).is_err() {
+        let is_invalid =
+            check_path(&file.path).is_err() || intake.is_some_and(|intake| intake.check().is_err());
+        if is_known || is_ignored || is_invalid {
             return false;
         }
         let owner = fingerprint.and_then(|fingerprint| {
@@ -88,7 +98,13 @@ impl Catalog {
             self.take_path(context, owner);
             id
         } else {
-            if !self.file_found(context, folder, file) {
+            if let Some((intake, read)) = intake.zip(fingerprint)
+                && previous.is_none()
+                && self.ignore_duplicate(context.project(), folder, &file, intake, read.hash)
+            {
+                return true;
+            }
+            if !self.file_found(context, folder, file, intake) {
                 return false;
             }
             if let Some(Fingerprint { hash, essence, .. }) = fingerprint {

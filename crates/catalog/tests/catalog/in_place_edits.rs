@@ -64,7 +64,11 @@ impl Storage {
         });
         self.change(InPlaceCommand::Added(NewFiles {
             folder: "san".to_owned(),
-            files: vec![NewFile { file, fingerprint }],
+            files: vec![NewFile {
+                file,
+                fingerprint,
+                intake: None,
+            }],
         }));
     }
 

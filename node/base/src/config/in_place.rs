@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use protocol::upload::Detect;
 use serde::{Deserialize, Serialize};
 
 use super::units::ByteSize;
@@ -36,12 +37,15 @@ pub struct InPlace {
     /// Glob patterns for files and folders to skip; not case-sensitive.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
+    /// What the import detects. `stills` and `sequences` override it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detect: Option<Detect>,
     /// Whether still images and GIFs are imported too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub stills: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stills: Option<bool>,
     /// Whether numbered frames are imported as image sequences.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub sequences: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sequences: Option<bool>,
 }
 
 const fn speed() -> ByteSize {
@@ -65,18 +69,17 @@ impl InPlace {
         })
     }
 
-    /// Parses `exclude`, `stills` and `sequences`.
+    /// Parses `exclude`, `detect`, `stills` and `sequences`.
     ///
     /// # Errors
     /// A pattern is invalid.
     pub fn filter(&self) -> Result<Filter, Error> {
-        let filter = Filter::new(&self.exclude, self.stills);
-        filter
-            .map(|it| it.with_sequences(self.sequences))
-            .map_err(|error| {
+        Filter::configured(&self.exclude, self.detect, self.stills, self.sequences).map_err(
+            |error| {
                 let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
                 Error::invalid("in_place.exclude", text)
-            })
+            },
+        )
     }
 
     /// The path of the folder, or the URL of the bucket.

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use globset::{Glob, GlobBuilder};
 use protocol::name::{TAG_MAX_CHARS, TAGS_PER_VIDEO_MAX};
+use protocol::upload::Detect;
 use serde::{Deserialize, Serialize};
 
 use super::Error;
@@ -43,12 +44,15 @@ pub struct Watch {
     /// Glob patterns for files and folders to skip; not case-sensitive.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
+    /// What the import detects. `stills` and `sequences` override it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detect: Option<Detect>,
     /// Whether still images and GIFs are imported too.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub stills: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stills: Option<bool>,
     /// Whether numbered frames are imported as image sequences.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub sequences: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sequences: Option<bool>,
 }
 
 /// What happens to a file after its upload.
@@ -116,18 +120,21 @@ impl Watch {
         self.glob().map(drop)
     }
 
-    /// Parses `exclude`, `stills` and `sequences`.
+    /// Parses `exclude`, `detect`, `stills` and `sequences`.
     ///
     /// # Errors
     /// A pattern is invalid.
     pub fn filter(&self) -> Result<Filter, Error> {
-        let filter = Filter::new(&self.exclude, self.stills);
-        filter
-            .map(|it| it.with_sequences(self.sequences))
-            .map_err(|error| {
+        Filter::configured(&self.exclude, self.detect, self.stills, self.sequences).map_err(
+            |error| {
                 let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
                 Error::invalid("watch.exclude", text)
-            })
+            },
+        )
+    }
+
+    pub fn has_custom_pattern(&self) -> bool {
+        self.pattern != PATTERN
     }
 
     /// Parses the pattern.

@@ -9,6 +9,7 @@
 use std::path::Path;
 
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
+use protocol::upload::Detect;
 
 use super::frames::FrameFilter;
 use super::skipped::Reason;
@@ -47,10 +48,11 @@ const IGNORED_FOLDERS: [&str; 24] = [
     "transcoded media",
 ];
 
-/// The `exclude`, `stills` and `sequences` settings of a storage or watched folder.
+/// The `exclude`, `detect`, `stills` and `sequences` settings of a storage or watched folder.
 #[derive(Debug, Clone, Default)]
 pub struct Filter {
     exclude: GlobSet,
+    detect: Option<Detect>,
     /// Whether still images are imported.
     pub stills: bool,
     /// `None` unless image sequences are imported.
@@ -81,14 +83,52 @@ impl Filter {
         let exclude = set.build()?;
         Ok(Self {
             exclude,
+            detect: None,
             stills,
             frames: None,
         })
     }
 
+    /// Combines the settings. `stills` and `sequences` override `detect`.
+    pub fn configured(
+        exclude: &[String],
+        detect: Option<Detect>,
+        stills: Option<bool>,
+        sequences: Option<bool>,
+    ) -> Result<Self, globset::Error> {
+        let chosen = detect.unwrap_or(Detect::NONE);
+        let stills = stills.unwrap_or_else(|| chosen.has(Detect::STILLS));
+        let sequences = sequences.unwrap_or_else(|| chosen.has(Detect::SEQUENCES));
+
+        let mut filter = Self::new(exclude, stills)?;
+        filter.detect = detect;
+        Ok(filter.with_sequences(sequences))
+    }
+
+    /// Whether `detect` is set.
+    pub const fn has_detect(&self) -> bool {
+        self.detect.is_some()
+    }
+
+    /// What is detected; `default` stands in for a `detect` that isn't set.
+    pub fn detect_or(&self, default: Detect) -> Detect {
+        let mut detect = self.detect.unwrap_or(default);
+        for (what, is_enabled) in [
+            (Detect::STILLS, self.stills),
+            (Detect::SEQUENCES, self.frames.is_some()),
+        ] {
+            detect = if is_enabled {
+                detect.with(what)
+            } else {
+                detect.without(what)
+            };
+        }
+        detect
+    }
+
     #[must_use]
     pub fn with_sequences(self, is_enabled: bool) -> Self {
-        let frames = is_enabled.then(FrameFilter::default);
+        let frames = is_enabled.then(|| FrameFilter::new(self.has_detect()));
         Self { frames, ..self }
     }
 
@@ -145,5 +185,25 @@ mod tests {
             assert!(!filter.skips(path), "{path}");
         }
         assert!(Filter::new(&["[a".to_owned()], false).is_err());
+    }
+
+    #[test]
+    fn stills_and_sequences_override_detect() {
+        let detect = |detect, stills, sequences| {
+            let filter = Filter::configured(&[], detect, stills, sequences).unwrap();
+            filter.detect_or(Detect::FILE)
+        };
+        let all = Some(Detect::ALL);
+
+        assert_eq!(detect(None, None, None), Detect::FILE);
+        assert_eq!(detect(all, None, None), Detect::ALL);
+        assert_eq!(
+            detect(all, Some(false), None),
+            Detect::ALL.without(Detect::STILLS)
+        );
+        assert_eq!(
+            detect(Some(Detect::NONE), None, Some(true)),
+            Detect::SEQUENCES
+        );
     }
 }

@@ -7,6 +7,7 @@ use std::{fs, io};
 
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
+use protocol::upload::card::camera_root;
 
 use super::filter::Filter;
 use super::skipped::{self, Reason};
@@ -17,7 +18,11 @@ use crate::platform::slash_path;
 /// Decides which files are frames. The scans for sequences and for ordinary files share it, so that
 /// a file is never imported as both.
 #[derive(Debug, Clone, Default)]
-pub struct FrameFilter(Arc<Mutex<Imported>>);
+pub struct FrameFilter {
+    imported: Arc<Mutex<Imported>>,
+    /// Whether the numbered images on a camera card are left to that card.
+    skips_camera_cards: bool,
+}
 
 /// What was imported from each folder, by relative path.
 #[derive(Debug, Default)]
@@ -28,8 +33,15 @@ struct Imported {
 }
 
 impl FrameFilter {
+    pub(super) fn new(skips_camera_cards: bool) -> Self {
+        Self {
+            imported: Arc::default(),
+            skips_camera_cards,
+        }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Imported> {
-        self.0.lock().expect("no holder panics")
+        self.imported.lock().expect("no holder panics")
     }
 
     /// Sets the relative paths of the files that were imported as ordinary files.
@@ -79,7 +91,11 @@ impl FrameFilter {
             let taken: BTreeSet<_> = taken.collect();
             let count = numbers.len();
             numbers.retain(|it| !taken.contains(it));
-            !numbers.is_empty() && (numbers.len() == count || known.contains(pattern))
+
+            let is_on_card = self.skips_camera_cards
+                && camera_root(&join(folder, &pattern.filename(0))).is_some();
+            let can_be_new = numbers.len() == count && !is_on_card;
+            !numbers.is_empty() && (can_be_new || known.contains(pattern))
         });
         groups
     }
@@ -200,5 +216,18 @@ mod tests {
         frames.add_sequence("sh", &"a.####.png".parse().unwrap());
         assert_eq!(frames.sequences("sh", names())[0].numbers, [2]);
         assert!(frames.is_audio("sh/a.wav") && !frames.is_audio("other/a.wav"));
+    }
+
+    #[test]
+    fn a_camera_card_has_no_new_sequences() {
+        let frames = FrameFilter::new(true);
+        let count = |folder: &str| {
+            let names = ["a.0001.exr", "a.0002.exr"].into_iter();
+            frames.sequences(folder, names).len()
+        };
+        assert_eq!((count("A001/XDROOT/Clip"), count("sh010")), (0, 1));
+
+        frames.add_sequence("A001/XDROOT/Clip", &"a.####.exr".parse().unwrap());
+        assert_eq!(count("A001/XDROOT/Clip"), 1);
     }
 }

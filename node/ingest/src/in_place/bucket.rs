@@ -7,14 +7,15 @@ use node_base::config::ByteSize;
 use node_base::listing::filter::Filter;
 use node_storage::blob::Fetcher;
 use node_storage::origin::{Entry, Error, Found, Origin};
+use protocol::http::upload::ingest::IngestRole;
 use protocol::id::VideoId;
-use protocol::transcript::name::is_subtitle_file;
-use protocol::upload::FileState;
-use protocol::upload::card::{Clips, is_audio, is_video};
+use protocol::upload::card::{is_audio, is_video};
+use protocol::upload::{Detect, FileState};
 
+use super::FILES_MAX;
 use super::compare::{KnownFile, ListedFile, Listing};
+use super::plan::Plan;
 use super::sequences::objects::take_frames;
-use super::{FILES_MAX, is_entry};
 use crate::render_folder::Listed;
 
 /// Objects per list request.
@@ -35,7 +36,7 @@ impl Bucket {
         self.origin.walk("")?.next().await.transpose().map(drop)
     }
 
-    /// Lists the videos that are currently in the bucket. The paths in `kept` bypass the filter.
+    /// Lists the files that are currently in the bucket. The paths in `kept` bypass the filter.
     pub(super) async fn list(
         &self,
         filter: &Filter,
@@ -47,14 +48,8 @@ impl Bucket {
             unsupported,
             ..
         } = scan(&self.origin, filter, kept).await?;
-        // Every listed object counts as complete, because a bucket does not list unfinished
-        // uploads.
-        let found = |(path, state)| {
-            let is_steady = true;
-            (path, ListedFile { state, is_steady })
-        };
         Ok(Listing {
-            files: files.into_iter().map(found).collect(),
+            files,
             unsupported,
             sequences: Some(sequences),
             ..Listing::default()
@@ -75,13 +70,23 @@ pub async fn videos(
         requests,
         ..
     } = scan(bucket, filter, &BTreeSet::new()).await?;
-    files.retain(|path, _| !is_subtitle_file(path));
-    Ok((files, requests))
+
+    let mut plan = Plan::default();
+    plan.select(filter.detect_or(Detect::FILE), &mut files, |_| false)
+        .map_err(|error| Error::Described {
+            text: error.to_string(),
+        })?;
+
+    let videos = files
+        .into_iter()
+        .filter(|(path, _)| plan.role(path) == Some(IngestRole::Media))
+        .map(|(path, file)| (path, file.state));
+    Ok((videos.collect(), requests))
 }
 
 /// The result of listing a bucket.
 struct Scan {
-    files: BTreeMap<String, FileState>,
+    files: BTreeMap<String, ListedFile>,
     sequences: Listed,
     /// Keys that would be videos, but can't be read because of their names.
     unsupported: Vec<String>,
@@ -111,13 +116,17 @@ async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Resu
     }
     let requests = files.len() / PER_REQUEST + 1;
     let sequences = take_frames(&mut files, filter);
-    let clips = Clips::of(files.keys().map(String::as_str));
     files.retain(|path, state| {
-        state.size_bytes > 0
-            && (kept.contains(path) || (!filter.skips_key(path) && is_entry(&clips, filter, path)))
+        state.size_bytes > 0 && (kept.contains(path) || !filter.skips_key(path))
     });
+
+    // A bucket does not list unfinished uploads.
+    let is_steady = true;
+    let files = files
+        .into_iter()
+        .map(|(path, state)| (path, ListedFile { state, is_steady }));
     Ok(Scan {
-        files,
+        files: files.collect(),
         sequences,
         unsupported,
         requests,

@@ -13,10 +13,9 @@ use node_base::runtime::blocking;
 use node_storage::blob::in_place;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::FileState;
-use protocol::upload::card::Clips;
 
+use super::FILES_MAX;
 use super::compare::{ListedFile, Listing};
-use super::{FILES_MAX, is_entry};
 
 /// A new file is added once it has been unchanged for this long.
 const STABLE_FOR: Span = Span::from_secs(10);
@@ -66,7 +65,7 @@ impl Folder {
         .await
     }
 
-    /// Lists the videos that are currently in the folder. The paths in `kept` bypass the filter.
+    /// Lists the files that are currently in the folder. The paths in `kept` bypass the filter.
     pub(super) async fn list(
         &mut self,
         now: Timestamp,
@@ -80,12 +79,7 @@ impl Folder {
         (listed, self.deliveries, self.steady) = blocking(move || {
             let listed =
                 listing::list(&root, FILES_MAX, &mut deliveries, &filter).map(|mut found| {
-                    let clips = Clips::of(found.files.keys().filter_map(|path| path.to_str()));
-                    found.files.retain(|path, stamp| {
-                        let path = path.to_str();
-                        stamp.size_bytes > 0
-                            && path.is_some_and(|path| is_entry(&clips, &filter, path))
-                    });
+                    found.files.retain(|_, stamp| stamp.size_bytes > 0);
                     add_kept(&root, kept, &mut found);
                     listing_of(found, &mut steady, now)
                 });

@@ -9,6 +9,7 @@ mod essence;
 mod fingerprint;
 mod folder;
 mod hash;
+mod plan;
 mod reader;
 mod remount;
 mod report;
@@ -27,6 +28,7 @@ use std::time::Duration;
 pub use bucket::{Bucket, FileTotals, videos};
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{AT_ONCE, InPlaceCommand, Mount};
+use catalog::library::video::Video;
 use catalog::render::job::Class;
 use catalog::{Catalog, Command};
 use compare::{KnownFile, Listing, compare};
@@ -40,11 +42,10 @@ use node_cluster::node_status::Table;
 use node_storage::blob::{Fetcher, Store};
 use node_storage::mount;
 use node_storage::origin;
+use plan::Plan;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
-use protocol::transcript::name::is_subtitle_file;
-use protocol::upload::FileState;
-use protocol::upload::card::{Clips, check_path, is_image, is_video};
+use protocol::upload::{Detect, FileState};
 use reader::Reader;
 use sequences::Sequences;
 pub use source::Source;
@@ -53,6 +54,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 use work_sharing::Sharding;
+
+use crate::selection;
 
 /// Maximum number of files in one folder.
 const FILES_MAX: usize = 2_000_000;
@@ -102,6 +105,8 @@ enum Error {
         "has new files that can't be added, because project {0:?} doesn't exist. Create it, or correct `project` in this [[in_place]] section of cluster.toml"
     )]
     NoProject(String),
+    #[error("can't be imported: {0}")]
+    Plan(#[from] ingest_plan::Error),
     #[error("can't be synced with the library at the moment: {0}")]
     Catalog(#[from] raft::Error),
 }
@@ -115,6 +120,7 @@ pub struct Service {
     turn: Sharding,
     questions: Arc<Mutex<HashRequests>>,
     began: Instant,
+    plan: Plan,
     /// The error from the last listing, if any.
     problem: Option<String>,
     /// A request to the administrator to raise a bucket's read budget.
@@ -158,6 +164,7 @@ impl Service {
             turn,
             questions: Arc::default(),
             began: Instant::now(),
+            plan: Plan::default(),
             problem: None,
             question: None,
             due: None,
@@ -354,8 +361,17 @@ impl Service {
         if let Some(frames) = &self.options.filter.frames {
             let present = known.iter().filter(|(_, one)| !one.is_missing);
             frames.set_ordinary(present.map(|(path, _)| path.as_str()));
+            // The first listing of a bucket can come before the task for sequences has named them.
+            self.catalog.read(|all| {
+                for sequence in all
+                    .sequences_in_storage(&self.options.name)
+                    .filter_map(Video::sequence)
+                {
+                    frames.add_sequence(&sequence.folder, &sequence.pattern);
+                }
+            });
         }
-        let mut listing = self.list_files(now, &known).await?;
+        let (mut listing, known) = self.list_files(now, known).await?;
         if let Some(objects) = listing.sequences.take() {
             let mut shared = self.shared.lock().expect("no holder panics");
             shared.video_bytes = listing.files.values().map(|it| it.state.size_bytes).sum();
@@ -366,6 +382,7 @@ impl Service {
         self.unreadable.clone_from(&listing.unreadable);
         let compared = blocking(move || (compare(&known, &listing), known, listing));
         let (mut changes, mut known, listing) = compared.await;
+        self.hash_first(&mut changes, &listing).await;
         let unsure = self.open_files(std::mem::take(&mut changes.unsure)).await;
         {
             let mut questions = self.questions.lock().expect("no holder panics");
@@ -442,23 +459,33 @@ impl Service {
         known
     }
 
-    /// Lists the current files, with the hashes computed to identify them.
+    /// Lists the selected files, with the hashes computed to identify them. Also returns `known`.
     async fn list_files(
         &mut self,
         now: Timestamp,
-        known: &BTreeMap<String, KnownFile>,
-    ) -> Result<Listing, Error> {
+        known: BTreeMap<String, KnownFile>,
+    ) -> Result<(Listing, BTreeMap<String, KnownFile>), Error> {
         // The filter only applies to new files. Existing videos keep theirs.
         let filter = &self.options.filter;
-        let is_skipped = |path: &&String| filter.skips(path) || (!filter.stills && is_image(path));
-        let kept = known.keys().filter(is_skipped).cloned().collect();
+        let kept = known
+            .keys()
+            .filter(|path| filter.skips(path))
+            .cloned()
+            .collect();
         let mut listing = self.options.source.list(now, filter, kept).await?;
-        if !self.catalog.level().has_transcripts() {
-            listing.files.retain(|path, _| !is_subtitle_file(path));
-        }
+
+        let detect = selection::supported(filter.detect_or(Detect::FILE), self.catalog.level());
+        let mut plan = std::mem::take(&mut self.plan);
+        let (plan, mut listing, known) = blocking(move || {
+            let selected = plan.select(detect, &mut listing.files, |path| known.contains_key(path));
+            selected.map(|()| (plan, listing, known))
+        })
+        .await?;
+        self.plan = plan;
+
         let questions = self.questions.lock().expect("no holder panics");
         listing.read.clone_from(&questions.answers);
-        Ok(listing)
+        Ok((listing, known))
     }
 
     /// Queues the next videos for probing, newest first, if there is room for them.
@@ -504,16 +531,6 @@ async fn register(catalog: &Handle, folder: &str, is_mounted: bool) -> Result<()
         catalog.propose(Caller::Node, command).await?;
     }
     Ok(())
-}
-
-/// Whether the file at `path` is added to the library. `clips` are the camera clips of the whole storage.
-fn is_entry(clips: &Clips, filter: &Filter, path: &str) -> bool {
-    let is_media = if is_image(path) {
-        filter.stills
-    } else {
-        is_video(path) || clips.is_standalone_audio(path)
-    };
-    (is_media || is_subtitle_file(path)) && check_path(path).is_ok()
 }
 
 /// Unregisters this node from the folders that are no longer in its configuration.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{AT_ONCE, FoundFile, FoundFiles, InPlaceCommand};
+use catalog::library::in_place::{AT_ONCE, FoundFile, FoundFiles, InPlaceCommand, incoming_file};
 use catalog::library::relink::{NewFile, NewFiles};
 use coordinator::raft;
 use protocol::id::{ProjectId, VideoId};
@@ -13,14 +13,57 @@ use protocol::upload::card::is_image;
 use tracing::info;
 
 use super::compare::{Changes, Deleted, Listing};
-use super::{Error, PER_READ, Service, remount};
+use super::{Error, PER_READ, Service, Source, remount};
 
 /// Maximum total size of the files in one command. A Raft log entry is limited to 64 KiB.
 const COMMAND_MAX_BYTES: usize = 48 << 10;
 /// Upper bound for the encoded size of a file, without its path.
-const FILE_BYTES: usize = 160;
+const FILE_BYTES: usize = 176;
+/// Sidecar files up to this size are hashed ahead of the footage.
+const SMALL_BYTES: u64 = 4 << 20;
 
 impl Service {
+    /// Holds back the new files that must be hashed before they are added: possible duplicates, and
+    /// small sidecar files, which are read by their hash.
+    pub(super) async fn hash_first(&self, changes: &mut Changes, listing: &Listing) {
+        // Adding the files reports a missing project.
+        let Ok(project) = project(&self.catalog, self.options.project.as_deref()) else {
+            return;
+        };
+        let is_within_budget = match &self.options.source {
+            Source::Folder(_) => true,
+            Source::Bucket(bucket) => {
+                let sizes = listing.files.values().map(|file| file.state.size_bytes);
+                sizes.sum::<u64>() <= bucket.read_at_most_bytes
+            }
+        };
+        if !is_within_budget || !self.catalog.level().has_intake() {
+            return;
+        }
+
+        let storage = self.options.name.as_str();
+        let new = std::mem::take(&mut changes.new);
+        for some in new.chunks(PER_READ) {
+            self.catalog.read(|catalog| {
+                for (path, state) in some.iter().cloned() {
+                    let intake = self.plan.intake(&path);
+                    let file = incoming_file(project, storage, &path, state, &intake);
+                    let ignored = catalog.left_out(storage, &path);
+                    let is_unread = listing.fingerprint(&path, state).is_none()
+                        && ignored.is_none_or(|ignored| !ignored.matches(state));
+                    let is_small_sidecar = intake.is_sidecar && state.size_bytes <= SMALL_BYTES;
+
+                    if is_unread && (is_small_sidecar || catalog.may_be_duplicate(&file)) {
+                        changes.unsure.push((path, state));
+                    } else {
+                        changes.new.push((path, state));
+                    }
+                }
+            });
+            tokio::task::yield_now().await;
+        }
+    }
+
     /// Reports `changes`, and returns whether any new files were among them.
     pub(super) async fn report_changes(
         &mut self,
@@ -70,6 +113,7 @@ impl Service {
         files: &[(String, FileState)],
         listing: &Listing,
     ) -> Result<(), raft::Error> {
+        let has_intake = self.catalog.level().has_intake();
         let files = files.iter().map(|(path, state)| NewFile {
             file: FoundFile {
                 video: VideoId::from_uuid(uuid::Uuid::now_v7()),
@@ -77,6 +121,7 @@ impl Service {
                 state: *state,
             },
             fingerprint: listing.fingerprint(path, *state),
+            intake: has_intake.then(|| Box::new(self.plan.intake(path))),
         });
         let can_relink = self.catalog.level().relinks_in_place_media();
         for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
@@ -151,9 +196,11 @@ impl Service {
         for some in files.chunks(PER_READ) {
             let refused: Vec<String> = self.catalog.read(|catalog| {
                 let name = &self.options.name;
-                let paths = some.iter().map(|(path, _)| path);
-                let refused = paths.filter(|path| catalog.video_in_folder(name, path).is_none());
-                refused.cloned().collect()
+                let refused = some.iter().filter(|(path, state)| {
+                    catalog.video_in_folder(name, path).is_none()
+                        && catalog.left_out(name, path) != Some(*state)
+                });
+                refused.map(|(path, _)| path.clone()).collect()
             });
             self.refused.extend(refused);
         }

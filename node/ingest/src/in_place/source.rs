@@ -52,7 +52,7 @@ impl Source {
         }
     }
 
-    /// Lists the videos that are currently in the source. The paths in `kept` bypass the filter.
+    /// Lists the files that are currently in the source. The paths in `kept` bypass the filter.
     pub(super) async fn list(
         &mut self,
         now: Timestamp,

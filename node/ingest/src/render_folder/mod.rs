@@ -3,15 +3,15 @@
 //! In-place media and watched folders share this. They differ only in how they import the frames
 //! that are ready.
 
+pub(crate) mod duplicate;
+mod read;
 mod scanner;
 pub(crate) mod tracker;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io;
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::path::PathBuf;
+use std::time::Duration;
 
 use catalog::Reply;
 use catalog::access::caller::Caller;
@@ -21,16 +21,16 @@ use coordinator::raft;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::join;
 use node_base::runtime::blocking;
-use node_storage::blob::in_place::state;
 use protocol::id::VideoId;
-use protocol::sequence::complete::{self, Completeness};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{FRAMES_MAX, FrameNumber, Settings};
 use protocol::time::{Backoff, Span, Timestamp};
-use protocol::upload::FileState;
+use protocol::upload::Intake;
+pub(crate) use read::check;
+use read::{Depth, Request};
 pub(crate) use scanner::Listed;
 use scanner::Scanner;
-use tracker::{Check, Frames, Tracker};
+use tracker::{Frames, Stamp, Tracker};
 
 /// Interval between polls.
 pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -38,6 +38,9 @@ pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
 pub(crate) const POLL_BUDGET: Duration = Duration::from_secs(1);
 /// Number of frames of one sequence that are checked in a poll.
 const CHECKS_AT_ONCE: usize = 5_000;
+/// A frame that hasn't changed for this long is assumed to have no writer. That allows for the clock
+/// of a file server being wrong.
+const RECENT_MS: i128 = 3_600_000;
 /// Backoff after a failure.
 const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(1), Span::from_secs(256));
 
@@ -209,40 +212,74 @@ impl RenderFolder {
         &mut self,
         key: &Key,
         now: Timestamp,
-        is_imported: impl Fn(FrameNumber, FileState) -> bool,
+        is_imported: impl Fn(FrameNumber, Stamp) -> bool,
     ) -> Progress {
-        let Some(Shot { tracker, .. }) = self.shots.get_mut(key) else {
+        let Some(shot) = self.shots.get_mut(key) else {
             return Progress::Done;
         };
-        let Some(root) = self.root.clone() else {
+        if self.root.is_none() {
             // A bucket doesn't list unfinished uploads.
-            tracker.trust(|_, _| true);
-            return Progress::Done;
-        };
-        tracker.trust(is_imported);
-        let files: Vec<_> = tracker.unchecked(now).take(CHECKS_AT_ONCE).collect();
-        if files.is_empty() {
+            shot.tracker.trust(|_, _| true);
             return Progress::Done;
         }
-        let key = key.clone();
-        let checks = blocking(move || {
-            let began = Instant::now();
-            let mut checks = Vec::new();
-            for (number, state) in files {
-                checks.push((number, check(&root.join(key.path(number)), state)));
-                if began.elapsed() > POLL_BUDGET {
-                    break;
-                }
+        shot.tracker.trust(is_imported);
+
+        let recent_ns = (i128::from(now.as_millis()) - RECENT_MS) * 1_000_000;
+        let unchecked = shot.tracker.unchecked(now).take(CHECKS_AT_ONCE);
+        let files = unchecked.map(|(number, stamp)| {
+            if shot.is_live || stamp.changed_ns > Some(recent_ns) {
+                (number, stamp, Depth::Content)
+            } else {
+                (number, stamp, Depth::Structure)
             }
-            checks
         });
-        for (number, check) in checks.await {
-            tracker.record(number, check, now);
-        }
-        if tracker.unchecked(now).next().is_some() {
+        let files: Vec<_> = files.collect();
+        self.read(key, files, now).await;
+
+        if self.shots[key].tracker.unchecked(now).next().is_some() {
             Progress::More
         } else {
             Progress::Done
+        }
+    }
+
+    /// Adds the missing hashes of ready `frames` to their tracker, for the time of one poll. A frame
+    /// that has changed or can't be read is no longer ready.
+    pub(crate) async fn hash(
+        &mut self,
+        key: &Key,
+        frames: &[(FrameNumber, Stamp)],
+        now: Timestamp,
+    ) {
+        let tracker = &self.shots[key].tracker;
+        let files: Vec<_> = frames
+            .iter()
+            .filter(|(number, _)| tracker.hash(*number).is_none())
+            .take(CHECKS_AT_ONCE)
+            .map(|&(number, stamp)| (number, stamp, Depth::Hash))
+            .collect();
+        self.read(key, files, now).await;
+    }
+
+    async fn read(&mut self, key: &Key, files: Vec<(FrameNumber, Stamp, Depth)>, now: Timestamp) {
+        let (Some(root), Some(shot)) = (&self.root, self.shots.get_mut(key)) else {
+            return;
+        };
+        if files.is_empty() {
+            return;
+        }
+
+        let requests: Vec<Request> = files
+            .into_iter()
+            .map(|(number, stamp, depth)| Request {
+                number,
+                path: root.join(key.path(number)),
+                stamp,
+                depth,
+            })
+            .collect();
+        for (number, check, hash) in blocking(move || read::read_all(requests)).await {
+            shot.tracker.record(number, check, hash, now);
         }
     }
 
@@ -292,6 +329,7 @@ pub(crate) async fn open(
     folder: String,
     pattern: &Pattern,
     origin: Origin,
+    intake: Option<Intake>,
 ) -> Result<VideoId, raft::Error> {
     let storage = match &origin {
         Origin::InPlace { storage } => Some(storage.as_str()),
@@ -308,6 +346,9 @@ pub(crate) async fn open(
         expected: None,
         expected_frames: None,
         settings: Settings::default(),
+        intake: intake
+            .filter(|_| catalog.level().has_intake())
+            .map(Box::new),
     }));
     Ok(match catalog.propose(caller, command.into()).await? {
         Reply::UploadCompleted { video } => video,
@@ -323,29 +364,6 @@ pub(crate) fn check_length(first: FrameNumber, last: FrameNumber) -> Result<(), 
     Err(format!(
         "Its frame numbers go from {first} to {last}, but a sequence can span at most {FRAMES_MAX} frames. Move or exclude the files that don't belong to it."
     ))
-}
-
-/// Reads the structure of a frame. Blocks on the disk.
-///
-/// Opening the file also revalidates the attributes that an NFS client has cached.
-pub(crate) fn check(path: &Path, expected: FileState) -> Check {
-    let read = || -> io::Result<Check> {
-        let file = File::open(path)?;
-        let found = match complete::check(&file)? {
-            // If it stays like this, it is used after a minute and plays normally.
-            Completeness::Complete if complete::ends_in_zeros(&file)? => Completeness::Incomplete,
-            found => found,
-        };
-        Ok(match found {
-            _ if state(&file.metadata()?) != expected => Check::Changed,
-            Completeness::Complete => Check::Complete,
-            Completeness::Incomplete | Completeness::OtherFormat => Check::Incomplete,
-        })
-    };
-    read().unwrap_or_else(|error| match error.kind() {
-        io::ErrorKind::NotFound => Check::Changed,
-        _ => Check::Unreadable,
-    })
 }
 
 /// The smallest file that [`check`] accepts, with `length` bytes of image data.

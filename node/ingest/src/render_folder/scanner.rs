@@ -20,7 +20,7 @@ use protocol::time::{Span, Timestamp};
 use rustix::fs::inotify;
 use tracing::debug;
 
-use super::tracker::Frames;
+use super::tracker::{Frames, Stamp};
 
 /// Longest interval between listings of a folder with sequences, in milliseconds.
 const IDLE_MS: u64 = 30_000;
@@ -223,7 +223,9 @@ impl Scanner {
                 self.watch(&path);
             }
             let sequences = sequences.into_iter().map(|(pattern, files)| {
-                let files = files.iter().map(|(number, it)| (*number, it.state()));
+                let files = files
+                    .iter()
+                    .map(|(number, file)| (*number, Stamp::from(*file)));
                 (pattern, files.collect())
             });
             listed.insert(path, sequences.collect());

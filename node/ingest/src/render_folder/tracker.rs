@@ -11,6 +11,8 @@
 
 use std::collections::BTreeMap;
 
+use node_base::listing::stable_files::FileStamp;
+use protocol::id::BlobHash;
 use protocol::sequence::FrameNumber;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::FileState;
@@ -19,31 +21,58 @@ use protocol::upload::FileState;
 const STABLE_FOR: Span = Span::from_millis(400);
 /// An incomplete frame that hasn't changed for this long is used, so that it is reported as damaged.
 const DAMAGED_AFTER: Span = Span::from_secs(60);
-/// Interval between checks of an incomplete frame. A write doesn't always change a coarse time.
+/// Shortest interval between checks of an incomplete frame. A write doesn't always change a coarse time.
 const RECHECK_AFTER: Span = Span::from_secs(2);
 /// Interval between attempts to read an unreadable frame.
 const RETRY_AFTER: Span = Span::from_secs(10);
 /// Frames count as deleted after this long. Until then they may be rewritten or found elsewhere.
 const GONE_AFTER: Span = Span::from_secs(60);
 
-/// The size and time of each frame.
-pub(crate) type Frames = BTreeMap<FrameNumber, FileState>;
+pub(crate) type Frames = BTreeMap<FrameNumber, Stamp>;
+
+/// The attributes that reveal a change to a frame.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Stamp {
+    pub(crate) state: FileState,
+    /// The change time (ctime), which a writer can't preserve. `None` in a bucket.
+    pub(crate) changed_ns: Option<i128>,
+}
+
+impl From<FileStamp> for Stamp {
+    fn from(stamp: FileStamp) -> Self {
+        Self {
+            state: stamp.state(),
+            changed_ns: stamp.changed_ns,
+        }
+    }
+}
+
+impl From<FileState> for Stamp {
+    fn from(state: FileState) -> Self {
+        Self {
+            state,
+            changed_ns: None,
+        }
+    }
+}
 
 /// The result of reading the structure of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Check {
     Complete,
     Incomplete,
-    /// The file has changed since it was listed.
+    /// The file has changed since it was listed, or its writer still has it open.
     Changed,
     Unreadable,
 }
 
 #[derive(Debug)]
 struct File {
-    state: FileState,
+    stamp: Stamp,
     since: Timestamp,
     checked: Option<(Check, Timestamp)>,
+    /// The hash of its content when it was last read.
+    hash: Option<BlobHash>,
 }
 
 impl File {
@@ -57,7 +86,25 @@ impl File {
 
     /// Renderers create empty files to reserve frames, which can stay empty for hours.
     fn is_pending(&self) -> bool {
-        self.state.size_bytes > 0 && !self.is_ready()
+        self.stamp.state.size_bytes > 0 && !self.is_ready()
+    }
+
+    fn is_due(&self, now: Timestamp) -> bool {
+        let Some((check, at)) = self.checked else {
+            return true;
+        };
+        let waited = now.since(at);
+
+        match check {
+            Check::Unreadable => waited >= RETRY_AFTER,
+            _ if waited < RECHECK_AFTER => false,
+            // Each check reads the whole file, so back off while its content stays the same.
+            Check::Incomplete if self.hash.is_some() => {
+                waited.as_millis() >= at.since(self.since).as_millis() * 2
+                    || now.since(self.since) >= DAMAGED_AFTER
+            }
+            _ => true,
+        }
     }
 }
 
@@ -87,26 +134,25 @@ impl Tracker {
     pub(crate) fn observe(&mut self, now: Timestamp, frames: &Frames) -> bool {
         self.listed_at = now;
         self.missing.retain(|_, at| now.since(*at) < GONE_AFTER);
-        if self
-            .files()
-            .eq(frames.iter().map(|(number, state)| (*number, *state)))
-        {
+        let stamps = self
+            .files
+            .iter()
+            .map(|(number, file)| (number, &file.stamp));
+        if stamps.eq(frames) {
             return false;
         }
         self.changed_at = now;
         let mut before = std::mem::take(&mut self.files);
-        for (&number, &state) in frames {
-            let file = before.remove(&number).filter(|it| it.state == state);
-            let (since, checked) = file.map_or((now, None), |it| (it.since, it.checked));
+        for (&number, &stamp) in frames {
+            let new = File {
+                stamp,
+                since: now,
+                checked: None,
+                hash: None,
+            };
+            let file = before.remove(&number).filter(|file| file.stamp == stamp);
             self.missing.remove(&number);
-            self.files.insert(
-                number,
-                File {
-                    state,
-                    since,
-                    checked,
-                },
-            );
+            self.files.insert(number, file.unwrap_or(new));
         }
         self.missing.extend(before.into_keys().map(|it| (it, now)));
         true
@@ -114,7 +160,9 @@ impl Tracker {
 
     /// All files, whether or not they are ready.
     pub(crate) fn files(&self) -> impl Iterator<Item = (FrameNumber, FileState)> {
-        self.files.iter().map(|(number, it)| (*number, it.state))
+        self.files
+            .iter()
+            .map(|(number, it)| (*number, it.stamp.state))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -122,39 +170,59 @@ impl Tracker {
     }
 
     /// Marks the files as ready that `is_imported` recognises, so that they aren't read again.
-    pub(crate) fn trust(&mut self, is_imported: impl Fn(FrameNumber, FileState) -> bool) {
+    pub(crate) fn trust(&mut self, is_imported: impl Fn(FrameNumber, Stamp) -> bool) {
         for (number, file) in &mut self.files {
-            if file.is_pending() && is_imported(*number, file.state) {
+            if file.is_pending() && is_imported(*number, file.stamp) {
                 file.checked = Some((Check::Complete, file.since));
             }
         }
     }
 
     /// The stable files that need a [`Check`].
-    pub(crate) fn unchecked(
-        &self,
-        now: Timestamp,
-    ) -> impl Iterator<Item = (FrameNumber, FileState)> {
+    pub(crate) fn unchecked(&self, now: Timestamp) -> impl Iterator<Item = (FrameNumber, Stamp)> {
         let files = self.files.iter().filter(move |(_, file)| {
-            let is_due = file.checked.is_none_or(|(check, at)| match check {
-                Check::Unreadable => now.since(at) >= RETRY_AFTER,
-                _ => now.since(at) >= RECHECK_AFTER,
-            });
-            file.is_pending() && is_due && self.listed_at.since(file.since) >= STABLE_FOR
+            file.is_pending() && file.is_due(now) && self.listed_at.since(file.since) >= STABLE_FOR
         });
-        files.map(|(number, it)| (*number, it.state))
+        files.map(|(number, file)| (*number, file.stamp))
     }
 
-    pub(crate) fn record(&mut self, number: FrameNumber, check: Check, now: Timestamp) {
-        if let Some(file) = self.files.get_mut(&number) {
-            file.checked = Some((check, now));
+    /// Records a check, with the file's hash if it read all of it.
+    pub(crate) fn record(
+        &mut self,
+        number: FrameNumber,
+        check: Check,
+        hash: Option<BlobHash>,
+        now: Timestamp,
+    ) {
+        let Some(file) = self.files.get_mut(&number) else {
+            return;
+        };
+
+        // Over SMB, writing to a preallocated file may change none of its attributes.
+        if check == Check::Incomplete && hash.is_some() && hash != file.hash {
+            file.since = now;
         }
+        file.checked = Some((check, now));
+        file.hash = hash;
+    }
+
+    pub(crate) fn stamp(&self, number: FrameNumber) -> Option<Stamp> {
+        self.files.get(&number).map(|file| file.stamp)
+    }
+
+    pub(crate) fn hash(&self, number: FrameNumber) -> Option<BlobHash> {
+        self.files.get(&number)?.hash
     }
 
     /// The files that can be used: complete ones, and those that stay incomplete.
     pub(crate) fn ready(&self) -> impl Iterator<Item = (FrameNumber, FileState)> {
-        let files = self.files.iter().filter(|(_, it)| it.is_ready());
-        files.map(|(number, it)| (*number, it.state))
+        self.ready_stamps()
+            .map(|(number, stamp)| (number, stamp.state))
+    }
+
+    pub(crate) fn ready_stamps(&self) -> impl Iterator<Item = (FrameNumber, Stamp)> {
+        let files = self.files.iter().filter(|(_, file)| file.is_ready());
+        files.map(|(number, file)| (*number, file.stamp))
     }
 
     /// The first file that can't be read.
@@ -203,21 +271,18 @@ mod tests {
     /// One frame, from a server whose clock is far ahead.
     fn frame(size_bytes: u64) -> Frames {
         let modified_ns = i64::MAX;
-        [(
-            1,
-            FileState {
-                size_bytes,
-                modified_ns,
-            },
-        )]
-        .into()
+        let state = FileState {
+            size_bytes,
+            modified_ns,
+        };
+        [(1, Stamp::from(state))].into()
     }
 
     /// Lists and checks the frame, and returns the size with which it is ready.
     fn poll(tracker: &mut Tracker, millis: i64, size_bytes: u64, check: Check) -> Option<u64> {
         tracker.observe(at(millis), &frame(size_bytes));
         if tracker.unchecked(at(millis)).count() == 1 {
-            tracker.record(1, check, at(millis));
+            tracker.record(1, check, None, at(millis));
         }
         tracker.ready().next().map(|it| it.1.size_bytes)
     }
@@ -258,5 +323,21 @@ mod tests {
             it.observe(at(millis), &Frames::new());
             assert_eq!((it.is_gone(1), it.is_quiet()), (is_gone, is_gone));
         }
+    }
+
+    #[test]
+    fn a_frame_whose_content_changes_without_its_attributes_is_not_used() {
+        let mut tracker = Tracker::new(at(0));
+        let ready_at = (0..400_i64).find(|&second| {
+            let now = at(second * 1000);
+            tracker.observe(now, &frame(5));
+            if tracker.unchecked(now).count() == 1 {
+                let content = BlobHash::of(&second.min(201).to_be_bytes());
+                tracker.record(1, Check::Incomplete, Some(content), now);
+            }
+            tracker.ready().count() == 1
+        });
+
+        assert_eq!(ready_at, Some(261));
     }
 }

@@ -56,7 +56,7 @@ impl Service {
             file.video = Some(video);
             let exists = self.exists(video);
             if exists {
-                let labelled = match self.add_folder(video, &path).await {
+                let labelled = match self.add_source(video, &path).await {
                     Ok(true) => self.tag(video).await,
                     other => other,
                 };
@@ -80,7 +80,7 @@ impl Service {
             };
             self.record(journal, vec![change]);
             let is_unchanged = all.get(&path) == Some(&file.stamp) && !file.needs_hash;
-            if exists && self.options.put_away && is_unchanged {
+            if exists && self.options.moves(&path, &file) && is_unchanged {
                 all.remove(&path);
                 let whole = self.options.path.join(&path);
                 self.put_away(journal, path, whole, file, now).await;

@@ -14,7 +14,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
-use catalog::sequence::SequenceCommand;
 use catalog::upload::offline::ItemId;
 use futures::Stream;
 use node_base::card_manifest::is_recording;
@@ -26,7 +25,7 @@ use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::folded;
 use protocol::time::Timestamp;
 use protocol::upload::card::CardLocation;
-use protocol::upload::{ChunkHash, FileKey, Layout};
+use protocol::upload::{ChunkHash, Detect, FileKey, Intake, Layout};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -43,7 +42,7 @@ const READ_BYTES: usize = 1 << 20;
 const HASHED_BYTES: u64 = 64 << 20;
 
 /// A file that is ready to be imported.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct ReadyFile {
     /// Path relative to the watched folder.
     pub(super) path: PathBuf,
@@ -53,6 +52,7 @@ pub(super) struct ReadyFile {
     /// The file's entry in a checksum file (MHL).
     pub(super) checksum: Option<ChecksumEntry>,
     pub(super) location: Option<CardLocation>,
+    pub(super) intake: Option<Intake>,
     /// Whether a file of this size was imported before or is in the library, so that this one may
     /// be a duplicate.
     pub(super) may_be_known: bool,
@@ -143,14 +143,22 @@ impl Service {
                 });
             }
             let name = path.file_name().unwrap_or_default().to_string_lossy();
+            // Without `detect`, only a file whose original the cluster already stores is a duplicate.
+            let mut intake = file.intake.clone();
+            if let Some(intake) = &mut intake
+                && !self.options.filter.has_detect()
+            {
+                intake.detect = intake.detect.with(Detect::DUPLICATES);
+            }
             let adopted = self.handle.adopt(
                 self.caller,
                 content,
                 stamp.size_bytes,
                 &name,
                 location.as_ref(),
+                intake.as_ref(),
             );
-            if let Some((video, was_there)) = adopted.await? {
+            if let Some((video, was_there)) = Box::pin(adopted).await? {
                 return Ok(Taken {
                     content,
                     video: Some(video),
@@ -160,55 +168,34 @@ impl Service {
                 });
             }
         }
-        let (video, content) = self.import(file, content).await?;
-        Ok(Taken {
-            content,
-            video: Some(video),
-            card,
-            is_new: true,
-            from: None,
-        })
+        self.import(file, content).await
     }
 
     /// Imports a file and applies the folder's tags to its video if the file is new. The file
     /// counts as imported only once both have succeeded. Also returns whether the tags and the move
-    /// are deferred until the node has reconnected.
+    /// are deferred until the node has reconnected. `batched` is set if a batch has stored the file.
     pub(super) async fn import_and_tag(
         &self,
         known: &ImportedFiles,
         all: &BTreeMap<PathBuf, FileStamp>,
         file: &ReadyFile,
+        batched: Option<Taken>,
     ) -> Result<(Taken, bool), Error> {
-        let taken = self.take(known, all, file).await?;
+        let taken = match batched {
+            Some(taken) => taken,
+            None => Box::pin(self.take(known, all, file)).await?,
+        };
         let before = known.get(&file.path);
         let needs_tags = taken.is_new || before.is_none_or(|before| before.is_deferred);
         let is_deferred = match taken.video {
             Some(video) if self.is_waiting_to_sync(video) => true,
             Some(video) => {
-                !self.add_folder(video, &file.path).await?
+                !self.add_source(video, &file.path).await?
                     || (needs_tags && !self.tag(video).await?)
             }
             None => false,
         };
         Ok((taken, is_deferred))
-    }
-
-    /// Records the folder of a WAV file, by which it is matched to an image sequence. Returns false
-    /// if that has to wait for a majority.
-    pub(super) async fn add_folder(&self, video: VideoId, path: &Path) -> Result<bool, Error> {
-        let is_wav = path
-            .extension()
-            .is_some_and(|it| it.eq_ignore_ascii_case("wav"));
-        let is_supported = self.handle.catalogue().level().matches_by_folder();
-        if !is_wav || !is_supported || !self.exists(video) {
-            return Ok(true);
-        }
-        let whole = self.options.path.join(path);
-        let folder = whole.parent().unwrap_or(&whole);
-        let folder = folder.to_string_lossy().into_owned();
-        let command = SequenceCommand::AddFolder { video, folder };
-        let reply = self.handle.try_propose(self.caller, command.into());
-        Ok(reply.await?.is_some())
     }
 
     /// Applies the folder's tags. Returns false if that has to wait for a majority.
@@ -241,7 +228,7 @@ impl Service {
         &self,
         ready: &ReadyFile,
         mut content: Option<BlobHash>,
-    ) -> Result<(VideoId, BlobHash), Error> {
+    ) -> Result<Taken, Error> {
         let (path, stamp, location) = (ready.whole.as_path(), ready.stamp, ready.location.clone());
         let layout = Layout::new(stamp.size_bytes).ok_or(Error::Empty)?;
         let owned = path.to_owned();
@@ -256,10 +243,16 @@ impl Service {
         let filename = path.file_name().unwrap_or_default().to_string_lossy();
         let modified = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
         let modified = Timestamp::from_millis(modified);
-        let name: &str = location
-            .as_ref()
-            .map_or(&filename, |location| &location.path);
-        let key = FileKey::new(name, stamp.size_bytes, modified, &first, &last);
+        let card = location.as_ref().map(|location| location.card);
+        let has_detect = self.options.filter.has_detect();
+        // Files with one key share their video. With `detect`, the catalogue decides that instead.
+        let name = match (&location, has_detect) {
+            (Some(location), true) => format!("{}/{}", location.card, location.path),
+            (Some(location), false) => location.path.clone(),
+            (None, true) => path.display().to_string(),
+            (None, false) => filename.clone().into_owned(),
+        };
+        let key = FileKey::new(&name, stamp.size_bytes, modified, &first, &last);
         // A file that differs only in the middle has the key of the earlier upload.
         let earlier = self.handle.finished_hash(&key);
         if earlier.is_some() && content.is_none() {
@@ -275,6 +268,7 @@ impl Service {
             // The file is on this machine, so no other node can continue the upload.
             is_here: true,
             location,
+            intake: ready.intake.clone().map(Box::new),
             ..Begin::default()
         };
         let opened = self.handle.begin(self.caller, begin).await?;
@@ -294,7 +288,15 @@ impl Service {
             }
         }
         let content = self.handle.finish_or_discard(&live, content).await?;
-        Ok((live.video(), content))
+
+        let is_duplicate = has_detect && self.handle.is_duplicate(live.upload(), live.video());
+        Ok(Taken {
+            content,
+            video: Some(live.video()),
+            card,
+            is_new: !is_duplicate,
+            from: None,
+        })
     }
 
     /// Moves the video imported from the unfinished copy `half` to the trash, now that the complete

@@ -15,11 +15,18 @@ use crate::upload::offline::add_to_manifest;
 impl Service {
     /// Lists the files that are certainly new. The others are listed once they are hashed.
     pub(super) async fn expect_new_files(&self, files: &[ReadyFile]) {
+        let entries: Vec<_> = files
+            .iter()
+            .filter(|file| !file.may_be_known)
+            .filter_map(|file| self.manifest_entry(file, None))
+            .collect();
+        self.expect_all(entries).await;
+    }
+
+    pub(super) async fn expect_all(&self, entries: Vec<(CardId, ManifestEntry)>) {
         let mut cards = BTreeMap::<CardId, Vec<ManifestEntry>>::new();
-        for file in files.iter().filter(|file| !file.may_be_known) {
-            if let Some((card, entry)) = self.manifest_entry(file, None) {
-                cards.entry(card).or_default().push(entry);
-            }
+        for (card, entry) in entries {
+            cards.entry(card).or_default().push(entry);
         }
 
         for (card, entries) in cards {
@@ -40,7 +47,7 @@ impl Service {
         }
     }
 
-    fn manifest_entry(
+    pub(super) fn manifest_entry(
         &self,
         file: &ReadyFile,
         hash: Option<BlobHash>,
@@ -56,6 +63,7 @@ impl Service {
             hash,
             modified_at: modified_ms.map(Timestamp::from_millis),
             is_folder: false,
+            sequence: None,
         };
         Some((card, entry))
     }

@@ -3,17 +3,21 @@
 //! The folder is polled, because network mounts send no change notifications. Every file becomes an
 //! ordinary upload, so data imported before a crash is not read again.
 
+mod batch;
 mod card_names;
 mod cards;
 mod deferred;
 pub mod folder;
+mod frame_checksums;
 mod import;
 pub mod imported_files;
 pub mod journal;
 mod manifest;
 mod pack;
+mod plan;
 mod sent_frames;
 mod sequences;
+mod sources;
 mod subtitles;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +33,7 @@ use globset::GlobMatcher;
 use import::{ReadyFile, Taken};
 use imported_files::{Change, File};
 use journal::Journal;
-use node_base::checksum_files::ChecksumFiles;
+use node_base::checksum_files::{self, ChecksumFiles};
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_base::listing::filter::Filter;
@@ -37,8 +41,10 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
+use plan::Plan;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::{Backoff, Span, Timestamp};
+use protocol::upload::Detect;
 use protocol::upload::card::{self, CardLocation};
 use sequences::Sequences;
 use tokio::sync::watch;
@@ -68,6 +74,8 @@ const PROBLEMS_MAX: usize = 20;
 pub struct Options {
     pub path: PathBuf,
     pub pattern: GlobMatcher,
+    /// Whether `pattern` differs from its default.
+    pub has_custom_pattern: bool,
     pub filter: Filter,
     pub stable: Span,
     pub rescan: Duration,
@@ -82,10 +90,20 @@ pub struct Options {
 }
 
 impl Options {
-    /// Whether the file at this relative path is imported even if it isn't on a card.
-    fn is_match(&self, path: &Path) -> bool {
-        self.pattern.is_match(path)
-            || (self.filter.stills && path.to_str().is_some_and(card::is_image))
+    /// Whether a file that doesn't match a checksum file is refused.
+    fn verifies_checksums(&self) -> bool {
+        self.filter
+            .detect_or(Detect::CHECKSUMS)
+            .has(Detect::CHECKSUMS)
+    }
+
+    /// Whether an imported file is moved away. A checksum file outside a card stays, because the
+    /// files that it lists can arrive later.
+    fn moves(&self, path: &Path, file: &File) -> bool {
+        self.put_away
+            && (file.card.is_some()
+                || checksum_files::base(path).is_none()
+                || self.pattern.is_match(path))
     }
 
     /// Whether the file at this relative path is the audio of an image sequence.
@@ -124,6 +142,9 @@ pub struct Service {
     steady: StabilityTracker,
     lists: ChecksumFiles,
     deliveries: Deliveries,
+    plan: Plan,
+    /// The imported files whose videos may have no folder; `None` until format level 5.
+    backfill: Option<Vec<PathBuf>>,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
     /// Skipped files that have already been logged.
@@ -151,6 +172,8 @@ impl Service {
             steady: StabilityTracker::default(),
             lists: ChecksumFiles::default(),
             deliveries: Deliveries::default(),
+            plan: Plan::default(),
+            backfill: None,
             caller: Caller::Node,
             cards: BTreeMap::new(),
             skipped: BTreeMap::new(),
@@ -211,23 +234,29 @@ impl Service {
                 .filter(|(_, it)| it.gone_since.is_none());
             frames.set_ordinary(present.filter_map(|(path, _)| path.to_str()));
         }
+        self.backfill_sources(journal.known()).await;
         Box::pin(self.poll(project, journal, now)).await;
     }
 
-    /// Lists the folder and reports newly skipped files. Returns `None` if it cannot be read.
+    /// Lists and plans the folder, and reports newly skipped files. Returns `None` if it cannot be read.
     async fn list(&mut self) -> Option<BTreeMap<PathBuf, FileStamp>> {
         let root = self.options.path.clone();
         let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
         let mut deliveries = std::mem::take(&mut self.deliveries);
-        let filter = self.options.filter.clone();
+        let mut plan = std::mem::take(&mut self.plan);
+        let options = self.options.clone();
+        let level = self.handle.catalogue().level();
         let scan = move || {
-            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries, &filter);
+            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries, &options.filter);
+            if let Ok(all) = &all {
+                plan.update(&options, level, &all.files);
+            }
             let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
             let gone: Vec<PathBuf> = gone.collect();
-            (all.map(|all| (all, gone)), deliveries)
+            (all.map(|all| (all, gone)), deliveries, plan)
         };
         let found;
-        (found, self.deliveries) = blocking(scan).await;
+        (found, self.deliveries, self.plan) = blocking(scan).await;
         match found {
             Ok((all, gone)) => {
                 self.cards.retain(|card, _| !gone.contains(card));
@@ -278,22 +307,19 @@ impl Service {
         self.finish_deferred(journal, &mut all, now).await;
         self.write_old(journal);
         let mut ready = self.steady.handle(now, self.options.stable, all.clone());
-        let unsettled = node_base::checksum_files::unsettled(&all, &ready);
+        let unsettled = checksum_files::unsettled(&all, &ready);
         ready.retain(|(path, _)| !unsettled.iter().any(|base| path.starts_with(base)));
         if self.options.cards {
             ready = stable_files::whole_cards(&all, ready);
         }
         self.failed.retain(|path, _| all.contains_key(path));
         self.detect_cards(&all);
-        // Subtitle files and all files of a card are imported, whatever the pattern.
+        // All files of a card are imported, whatever the pattern.
         let is_on_card = |path: &Path| {
             stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
         };
         let filter = |path: &Path, stamp: &FileStamp| {
-            (self.options.is_match(path)
-                || is_on_card(path)
-                || self.is_subtitle_file(path)
-                || self.options.is_sequence_audio(path))
+            (is_on_card(path) || self.plan.selects(&self.options, path))
                 && stamp.size_bytes > 0
                 && !journal.known().has(path, stamp)
         };
@@ -317,7 +343,12 @@ impl Service {
             self.count_files(folder, project, &all);
         }
         let root = self.options.path.clone();
-        let (mut lists, stamps) = (std::mem::take(&mut self.lists), all.clone());
+        let mut lists = std::mem::take(&mut self.lists);
+        let stamps = if self.options.verifies_checksums() {
+            all.clone()
+        } else {
+            BTreeMap::new()
+        };
         let (writing, root, lists, sentences) = blocking(move || {
             // /proc lists paths with all symbolic links resolved.
             let root = fs::canonicalize(&root).unwrap_or(root);
@@ -336,24 +367,32 @@ impl Service {
                 whole: root.join(&path),
                 checksum: self.lists.checksum(&path),
                 location: self.location(&path),
+                intake: self.plan.intake(&path, self.location(&path).is_some()),
                 may_be_known: self.may_be_known(journal.known(), &stamp),
                 path,
                 stamp,
             })
             .filter(|file| !writing.contains(&file.whole))
             .collect();
-        ready.sort_by_key(|file| file.may_be_known);
         Box::pin(self.expect_new_files(&ready)).await;
+        let mut batched = Box::pin(self.import_batches(journal.known(), &ready)).await;
+        ready.sort_by_key(|file| (!batched.contains_key(&file.path), file.may_be_known));
+
         let mut known_since = None;
         let mut touched: BTreeSet<PathBuf> = BTreeSet::new();
         let mut added = BTreeSet::new();
         for file in ready {
-            if file.may_be_known
+            let stored = batched.remove(&file.path);
+            if stored.is_none()
+                && file.may_be_known
                 && known_since.get_or_insert_with(Instant::now).elapsed() > KNOWN_WITHIN
             {
                 break;
             }
-            match self.import_and_tag(journal.known(), &all, &file).await {
+            match self
+                .import_and_tag(journal.known(), &all, &file, stored)
+                .await
+            {
                 Ok((taken, is_deferred)) => {
                     touched.extend(stable_files::card(&file.path).map(Path::to_owned));
                     added.extend(taken.is_new.then(|| file.path.clone()));
@@ -460,7 +499,9 @@ impl Service {
         if !self.options.cards {
             return;
         }
-        let matching = all.keys().filter(|path| self.options.is_match(path));
+        let matching = all
+            .keys()
+            .filter(|path| self.plan.makes_card(&self.options, path));
         for folder in matching.filter_map(|path| stable_files::card(path)) {
             self.cards.entry(folder.to_owned()).or_default();
         }
@@ -553,11 +594,11 @@ impl Service {
             file: Some(known.clone()),
         };
         self.record(journal, moved.into_iter().chain([change]).collect());
-        if let Some(before) = before.filter(|_| taken.is_new) {
+        if let Some(before) = before.filter(|_| taken.is_new || self.options.filter.has_detect()) {
             self.replace_unfinished_copy(&path, &before, taken.content)
                 .await;
         }
-        if self.options.put_away && !is_deferred {
+        if self.options.moves(&path, &known) && !is_deferred {
             self.put_away(journal, path, whole, known, now).await;
         }
     }

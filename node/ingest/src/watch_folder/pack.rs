@@ -7,13 +7,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use catalog::access::caller::Caller;
 use futures::Stream;
+use node_base::listing::stamp;
 use node_base::runtime::blocking;
 use node_base::upload_client::pack::Pack;
-use node_storage::blob::in_place::state;
 use protocol::id::{BlobHash, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::{ChunkHash, FileKey, FileState, Layout};
+use protocol::upload::{ChunkHash, FileKey, Layout};
 
+use super::sent_frames::HashedFrame;
+use crate::render_folder::tracker::Stamp;
 use crate::upload::begin::Begin;
 use crate::upload::registry::Handle;
 use crate::upload::{Error, writer};
@@ -26,9 +28,9 @@ pub(super) async fn upload(
     handle: &Handle,
     caller: Caller,
     video: VideoId,
-    files: Vec<(PathBuf, FileState)>,
+    files: Vec<(PathBuf, HashedFrame)>,
 ) -> Result<bool, Error> {
-    let opened = blocking(move || open(video, &files)).await;
+    let (opened, files) = blocking(move || (open(video, &files), files)).await;
     let Some((pack, key)) = opened.map_err(|error| Error::Gone(error.to_string()))? else {
         return Ok(false);
     };
@@ -44,7 +46,7 @@ pub(super) async fn upload(
     };
     let opened = handle.begin(caller, begin).await?;
     let live = opened.live;
-    // The key doesn't cover all contents, so the earlier upload may have had other frames.
+    // A frame may have changed while the earlier upload was reading it.
     let is_resumed = opened.finished.is_some() || live.session().received_bytes() > 0;
     let expected = if is_resumed {
         let shared = Arc::clone(&pack);
@@ -58,7 +60,7 @@ pub(super) async fn upload(
         let offset = live.session().offset();
         let bytes = contents(Arc::clone(&pack), offset);
         let appended = writer::append(&live, &ticket, offset, bytes).await;
-        if blocking(move || pack.check_unchanged()).await.is_err() {
+        if !blocking(move || are_unchanged(&files)).await {
             handle.abort(live.upload()).await?;
             return Ok(false);
         }
@@ -69,19 +71,32 @@ pub(super) async fn upload(
 }
 
 /// The pack, and the key that resumes its upload. `None` if a file isn't in its listed state.
-fn open(video: VideoId, files: &[(PathBuf, FileState)]) -> io::Result<Option<(Pack, FileKey)>> {
+fn open(video: VideoId, files: &[(PathBuf, HashedFrame)]) -> io::Result<Option<(Pack, FileKey)>> {
     let paths: Vec<_> = files.iter().map(|(path, _)| path.clone()).collect();
     let pack = Pack::new(&paths);
-    let mut files = files.iter();
-    if !files.all(|(path, listed)| path.metadata().is_ok_and(|it| state(&it) == *listed)) {
+    if !are_unchanged(files) {
         return Ok(None);
     }
     let pack = pack.map_err(io::Error::other)?;
     let layout = Layout::new(pack.size_bytes()).ok_or(io::ErrorKind::FileTooLarge)?;
     let first = ChunkHash::of(layout, 0, &read(&pack, 0, layout.length(0).into())?);
-    let (name, time) = (pack.fingerprint(video), Timestamp::default());
+
+    // Frames can differ in nothing but their contents.
+    let mut contents = blake3::Hasher::new();
+    for (_, frame) in files {
+        contents.update(frame.hash.as_bytes());
+    }
+    let name = format!("{} {}", pack.fingerprint(video), contents.finalize());
+    let time = Timestamp::default();
     let key = FileKey::new(&name, pack.size_bytes(), time, &first, &first);
     Ok(Some((pack, key)))
+}
+
+fn are_unchanged(files: &[(PathBuf, HashedFrame)]) -> bool {
+    files.iter().all(|(path, frame)| {
+        path.metadata()
+            .is_ok_and(|metadata| Stamp::from(stamp(&metadata)) == frame.stamp)
+    })
 }
 
 fn hash(pack: &Pack) -> io::Result<BlobHash> {

@@ -7,10 +7,12 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
 use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
+use catalog::upload::duplicate::Incoming;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
 use node_storage::sequence::Reader;
@@ -23,12 +25,15 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::sent_frames::{self, Sent};
+use super::frame_checksums::FrameChecksums;
+use super::sent_frames::{self, HashedFrame, Sent};
 use super::{Options, Status, folder, import, pack};
-use crate::render_folder::tracker::Check;
+use crate::render_folder::duplicate::Comparison;
+use crate::render_folder::tracker::{Check, Stamp};
 use crate::render_folder::{
     self, Key, NEEDS_UPGRADE, POLL_BUDGET, POLL_EVERY, Progress, RenderFolder,
 };
+use crate::upload::card_identity::offline_nodes;
 use crate::upload::registry::Handle;
 
 /// A pack takes no further frames once it has this size, or this many.
@@ -45,6 +50,7 @@ pub(super) struct Sequences {
     handle: Handle,
     status: watch::Sender<Status>,
     folder: RenderFolder,
+    checksums: FrameChecksums,
     /// `None` until the records have been read.
     sent: Option<BTreeMap<Key, Sent>>,
     /// The sequences whose frames are being moved away, which changes their folders.
@@ -66,6 +72,7 @@ impl Sequences {
             options: options.clone(),
             handle: handle.clone(),
             status: status.clone(),
+            checksums: FrameChecksums::default(),
             sent: None,
             moving: BTreeSet::new(),
             problems: Vec::new(),
@@ -83,7 +90,7 @@ impl Sequences {
 
     pub(super) async fn step(&mut self, now: Timestamp) {
         let problems = match self.poll(now).await {
-            Ok(()) => self.folder.problems(),
+            Ok(()) => [self.folder.problems(), self.checksums.problems()].concat(),
             Err(sentence) => vec![sentence],
         };
         if problems == self.problems {
@@ -138,7 +145,7 @@ impl Sequences {
             Instant::now(),
         );
         for key in due {
-            let result = self.import(caller, &key, now).await;
+            let result = Box::pin(self.import(caller, &key, now)).await;
             self.folder.finish(&key, result, now);
             if began.elapsed() > POLL_BUDGET {
                 break;
@@ -156,59 +163,210 @@ impl Sequences {
     ) -> Result<Progress, String> {
         let is_moving = self.moving.remove(key);
         let sent = self.sent.as_ref().and_then(|all| all.get(key));
-        let is_sent = move |number: FrameNumber, state: FileState| {
-            let before = sent.and_then(|it| it.frames.get(&number));
-            before.is_some_and(|it| it.matches(state))
+        let is_new = sent.is_none();
+        let is_sent = move |number: FrameNumber, stamp: Stamp| {
+            sent.is_some_and(|sent| sent.has(number, stamp))
         };
         let checked = self.folder.check(key, now, is_sent).await;
-        let tracker = &self.folder.shots[key].tracker;
-        let new = || {
-            tracker
-                .ready()
-                .filter(|(number, state)| !is_sent(*number, *state))
-        };
-        let mut size_bytes = 0;
-        let batch = new().filter(|it| it.1.size_bytes <= FILE_MAX_BYTES);
-        let batch = batch.take(PACK_FRAMES).take_while(|(_, state)| {
-            let has_room = size_bytes < PACK_BYTES;
-            size_bytes += state.size_bytes;
-            has_room
-        });
-        let batch: Vec<_> = batch.collect();
-        if batch.is_empty() {
-            if let Some((number, _)) = new().next() {
-                let (path, limit) = (key.path(number), FILE_MAX_BYTES >> 30);
-                return Err(format!(
-                    "{path} is larger than {limit} GiB, so it was skipped."
-                ));
-            }
-            let cleaned = self.clean_up(key, is_moving).await?;
-            return Ok(if checked == Progress::Done {
-                cleaned
-            } else {
-                checked
-            });
+        self.checksums
+            .forget_changed(key, &self.folder.shots[key].tracker);
+
+        if is_new && let Some(progress) = self.skip_duplicate(caller, key, now).await? {
+            return Ok(progress);
         }
-        let first = tracker.ready().next().map_or(0, |it| it.0);
-        render_folder::check_length(first, tracker.ready().last().map_or(first, |it| it.0))?;
-        let before = sent.cloned();
-        let video = self.video(caller, key, before.as_ref()).await?;
-        let frames = before.filter(|it| it.video == video).map(|it| it.frames);
-        let mut frames = frames.unwrap_or_default();
-        let files = batch.iter();
-        let files =
-            files.map(|(number, state)| (self.options.path.join(key.path(*number)), *state));
-        let uploaded = pack::upload(&self.handle, caller, video, files.collect());
+
+        let batch = self.next_batch(key)?;
+        if !batch.is_empty() {
+            self.folder.hash(key, &batch, now).await;
+            let frames = HashedFrame::among(&batch, &self.folder.shots[key].tracker);
+            let frames = self.without_unchanged(key, frames).await?;
+            if frames.is_empty() {
+                return Ok(Progress::More);
+            }
+            let frames = self.verify(key, frames).await?;
+            return self.upload(caller, key, frames, now).await;
+        }
+
+        if self.checksums.refuses_any(key) {
+            // Keep polling, because the checksum file may be corrected or removed.
+            self.verify(key, Vec::new()).await?;
+            let is_quiet = self.folder.shots[key].tracker.is_quiet();
+            return Ok(if is_quiet { Progress::Later } else { checked });
+        }
+
+        let cleaned = self.clean_up(key, is_moving).await?;
+        Ok(if checked == Progress::Done {
+            cleaned
+        } else {
+            checked
+        })
+    }
+
+    fn sent(&self, key: &Key) -> Option<&Sent> {
+        self.sent.as_ref()?.get(key)
+    }
+
+    /// Links a new shot to a sequence that has all its frames. Returns `None` if there is none.
+    async fn skip_duplicate(
+        &mut self,
+        caller: Caller,
+        key: &Key,
+        now: Timestamp,
+    ) -> Result<Option<Progress>, String> {
+        let Some(intake) = self.options.intake_of(Path::new(&key.folder)) else {
+            return Ok(None);
+        };
+        let filename = key.pattern.to_string();
+        let shot = Incoming {
+            project: caller.project(),
+            filename: &filename,
+            size_bytes: 0,
+            card: None,
+            in_place: None,
+            intake: &intake,
+        };
+        let catalogue = self.handle.catalogue();
+        let similar = catalogue.read(|all| all.similar_sequences(&shot));
+
+        let reader = Reader::new(self.handle.originals());
+        let video = match self.folder.compare(key, similar, &reader, now).await {
+            Comparison::New => return Ok(None),
+            Comparison::Undecided(progress) => return Ok(Some(progress)),
+            Comparison::Duplicate(video) => video,
+        };
+        info!(%video, folder = key.folder, "an image sequence is already in the library");
+
+        // Frames that aren't recorded as sent are uploaded next, which repairs the sequence.
+        let mut sent = Sent::new(video);
+        let offline = offline_nodes(catalogue);
+        let needs_frames = catalogue.read(|all| {
+            let sequence = all.video(video).and_then(|found| found.sequence());
+            sequence.is_none_or(|sequence| sequence.is_missing)
+                || all
+                    .packs_of(video)
+                    .any(|pack| all.needs_bytes(pack.id, &offline))
+        });
+        if !needs_frames {
+            let tracker = &self.folder.shots[key].tracker;
+            let frames: Vec<_> = tracker.ready_stamps().collect();
+            sent.add(&HashedFrame::among(&frames, tracker));
+        }
+
+        self.register(caller, key, video).await?;
+        self.record(key, Some(sent)).await?;
+        Ok(Some(Progress::More))
+    }
+
+    /// The frames for the next pack. Fails if only frames that are too large are left.
+    fn next_batch(&self, key: &Key) -> Result<Vec<(FrameNumber, Stamp)>, String> {
+        let sent = self.sent(key);
+        let mut batch = Vec::new();
+        let mut size_bytes = 0;
+        let mut too_large = None;
+
+        for (number, stamp) in self.folder.shots[key].tracker.ready_stamps() {
+            if size_bytes >= PACK_BYTES || batch.len() == PACK_FRAMES {
+                break;
+            }
+            if sent.is_some_and(|sent| sent.has(number, stamp))
+                || self.checksums.refuses(key, number)
+            {
+                continue;
+            }
+            if stamp.state.size_bytes > FILE_MAX_BYTES {
+                too_large.get_or_insert(number);
+            } else {
+                size_bytes += stamp.state.size_bytes;
+                batch.push((number, stamp));
+            }
+        }
+
+        match too_large {
+            Some(number) if batch.is_empty() => Err(format!(
+                "{} is larger than {} GiB, so it was skipped.",
+                key.path(number),
+                FILE_MAX_BYTES >> 30
+            )),
+            _ => Ok(batch),
+        }
+    }
+
+    /// Records the new change times of frames that were uploaded, and returns the other frames.
+    async fn without_unchanged(
+        &mut self,
+        key: &Key,
+        frames: Vec<HashedFrame>,
+    ) -> Result<Vec<HashedFrame>, String> {
+        let Some(sent) = self.sent(key) else {
+            return Ok(frames);
+        };
+        let (unchanged, others): (Vec<_>, Vec<_>) = frames
+            .into_iter()
+            .partition(|frame| sent.has_content(frame));
+
+        if !unchanged.is_empty() {
+            let mut sent = sent.clone();
+            sent.add(&unchanged);
+            self.record(key, Some(sent)).await?;
+        }
+        Ok(others)
+    }
+
+    /// Leaves out the frames that don't match a checksum file.
+    async fn verify(
+        &mut self,
+        key: &Key,
+        frames: Vec<HashedFrame>,
+    ) -> Result<Vec<HashedFrame>, String> {
+        if !self.options.verifies_checksums() {
+            return Ok(frames);
+        }
+
+        let mut checksums = std::mem::take(&mut self.checksums);
+        let root = self.options.path.clone();
+        let filter = self.options.filter.clone();
+        let key = key.clone();
+        let verified;
+        (verified, self.checksums) =
+            blocking(move || (checksums.verify(&root, &filter, &key, frames), checksums)).await;
+        verified
+    }
+
+    async fn upload(
+        &mut self,
+        caller: Caller,
+        key: &Key,
+        frames: Vec<HashedFrame>,
+        now: Timestamp,
+    ) -> Result<Progress, String> {
+        if frames.is_empty() {
+            return Ok(Progress::More);
+        }
+        let tracker = &self.folder.shots[key].tracker;
+        let first = tracker.ready().next().map_or(0, |(number, _)| number);
+        let last = tracker.ready().last().map_or(first, |(number, _)| number);
+        render_folder::check_length(first, last)?;
+
+        let video = self.video(caller, key, self.sent(key)).await?;
+        let files: Vec<_> = frames
+            .iter()
+            .map(|frame| (self.options.path.join(key.path(frame.number)), *frame))
+            .collect();
+        let uploaded = pack::upload(&self.handle, caller, video, files);
         if !Box::pin(uploaded).await.map_err(|error| error.sentence())? {
             self.folder.revisit(key, now);
             return Ok(Progress::Done);
         }
-        let count = batch.len() as u64;
+
+        let count = frames.len() as u64;
         info!(%video, count, "imported frames from a watched folder");
         self.status.send_modify(|status| status.taken += count);
-        frames.extend(batch);
-        self.record(key, Some(Sent { video, frames })).await?;
+
         // If the video is new because the old one was deleted, the other frames follow.
+        let before = self.sent(key).filter(|sent| sent.video == video);
+        let mut sent = before.cloned().unwrap_or_else(|| Sent::new(video));
+        sent.add(&frames);
+        self.record(key, Some(sent)).await?;
         Ok(Progress::More)
     }
 
@@ -222,7 +380,7 @@ impl Sequences {
         let catalogue = self.handle.catalogue();
         let known = || {
             let video = sent.map(|it| it.video);
-            video.filter(|id| catalogue.read(|all| all.video(*id).is_some()))
+            video.filter(|id| catalogue.read(|all| takes_packs(all, *id)))
         };
         let failed =
             |error: coordinator::raft::Error| format!("It can't be added to the library: {error}.");
@@ -233,13 +391,26 @@ impl Sequences {
         if let Some(video) = known() {
             return Ok(video);
         }
-        let folder = self.options.path.join(&key.folder);
-        let folder = folder.to_string_lossy().trim_end_matches('/').to_owned();
-        let opened = render_folder::open(catalogue, caller, folder, &key.pattern, Origin::Watched);
+        let folder = self.options.source_folder(Path::new(&key.folder));
+        let intake = self.options.intake_of(Path::new(&key.folder));
+        let opened = render_folder::open(
+            catalogue,
+            caller,
+            folder,
+            &key.pattern,
+            Origin::Watched,
+            intake,
+        );
         let video = opened.await.map_err(failed)?;
+        self.register(caller, key, video).await?;
+        Ok(video)
+    }
+
+    /// Remembers the shot's pattern, and adds the folder's tags to its video.
+    async fn register(&self, caller: Caller, key: &Key, video: VideoId) -> Result<(), String> {
         self.frames.add_sequence(&key.folder, &key.pattern);
         match import::add_tags(&self.handle, caller, &self.options.tags, video).await {
-            Ok(true) => Ok(video),
+            Ok(true) => Ok(()),
             Ok(false) => Err(DISCONNECTED.to_owned()),
             Err(error) => Err(error.sentence()),
         }
@@ -252,16 +423,19 @@ impl Sequences {
         let Some(mut sent) = sent.filter(|_| is_moving || tracker.is_quiet()).cloned() else {
             return Ok(Progress::Done);
         };
-        let count = sent.frames.len();
-        sent.frames.retain(|number, _| !tracker.is_gone(*number));
-        let files = tracker.ready().filter(|it| sent.frames.contains_key(&it.0));
-        let files: Vec<_> = files.collect();
+        let count = sent.count();
+        sent.forget_deleted(tracker);
+        let files: Vec<_> = tracker
+            .ready_stamps()
+            .filter(|(number, stamp)| sent.has(*number, *stamp))
+            .map(|(number, stamp)| (number, stamp.state))
+            .collect();
         let video = sent.video;
         // An empty record preserves the pattern for further frames, for as long as the folder exists.
         let whole = self.options.path.join(&key.folder);
-        if sent.frames.is_empty() && !blocking(move || whole.is_dir()).await {
+        if sent.count() == 0 && !blocking(move || whole.is_dir()).await {
             self.record(key, None).await?;
-        } else if sent.frames.len() < count {
+        } else if sent.count() < count {
             self.record(key, Some(sent)).await?;
         }
         if !self.options.put_away || files.is_empty() {
@@ -286,7 +460,7 @@ impl Sequences {
             let mut packs = all.packs_of(video).filter_map(Video::pack);
             let is_refused = packs.any(|it| matches!(it.state, PackState::Refused { .. }));
             let is_pending = all.pending_packs_of(video).next().is_some();
-            (is_pending, all.video(video).is_some() && !is_refused)
+            (is_pending, takes_packs(all, video) && !is_refused)
         });
         if !is_usable {
             return Ok(Progress::Done);
@@ -316,6 +490,12 @@ impl Sequences {
             format!("The record of its imported frames cannot be written: {error}.")
         })
     }
+}
+
+/// Whether `video` exists and the cluster stores its frames, unlike those of an in-place sequence.
+fn takes_packs(catalog: &Catalog, video: VideoId) -> bool {
+    let sequence = catalog.video(video).and_then(|found| found.sequence());
+    sequence.is_some_and(|sequence| sequence.storage().is_none())
 }
 
 /// Moves `files` away for the time of one poll, and fails at the first whose hash isn't in `stored`.

@@ -1,11 +1,11 @@
-//! Attaches the subtitle files in a watched folder to the videos beside them.
+//! Attaches the subtitle files in a watched folder to the videos beside them, below format level 5.
 //!
-//! The catalogue matches files by name too, but it doesn't know the subfolder of a file that is on
-//! no card, so it can't tell `Day 1/INT.mov` from `Day 2/INT.mov`.
+//! The catalogue matches files by name too, but it then doesn't know the subfolder of a file that
+//! is on no card, so it can't tell `Day 1/INT.mov` from `Day 2/INT.mov`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use catalog::Command;
 use catalog::transcript::TranscriptCommand;
@@ -18,14 +18,10 @@ use super::Service;
 use super::imported_files::ImportedFiles;
 
 impl Service {
-    pub(super) fn is_subtitle_file(&self, path: &Path) -> bool {
-        path.to_str().is_some_and(name::is_subtitle_file)
-            && self.handle.catalogue().level().has_transcripts()
-    }
-
     /// Attaches the pairs of which at least one file has just been `added`.
     pub(super) async fn attach_subtitles(&self, known: &ImportedFiles, added: &BTreeSet<PathBuf>) {
-        if added.is_empty() || !self.handle.catalogue().level().has_transcripts() {
+        let level = self.handle.catalogue().level();
+        if added.is_empty() || !level.has_transcripts() || level.pairs_sidecars() {
             return;
         }
         for attach in pairs(known, added) {

@@ -2,6 +2,8 @@
 //!
 //! The time is passed in, so no test has to wait.
 
+mod detection;
+
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -61,6 +63,7 @@ impl World {
         let mut options = Options {
             path: self.path(""),
             pattern: glob.compile_matcher(),
+            has_custom_pattern: false,
             filter: Filter::default(),
             stable: Span::from_secs(10),
             rescan: Duration::from_secs(5),

@@ -9,7 +9,7 @@ use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
 use protocol::id::NodeId;
-use protocol::upload::FileState;
+use protocol::upload::{Detect, FileState, Intake};
 use testkit::world::{at_ms, blob, video_id};
 
 const PATH: &str = "Day 4/A001/名.mov";
@@ -70,12 +70,38 @@ pub(super) fn commands() -> Vec<Command> {
                     essence_end: 1 << 32,
                     prefix: Some(blob(3)),
                 }),
+                intake: None,
             }],
         }),
         InPlaceCommand::Archived(video),
+        InPlaceCommand::Ignore(IgnoredFile {
+            folder: folder(),
+            path: "sh010/a.####.exr".to_owned(),
+            state: state(),
+        }),
     ];
     let commands = commands.into_iter();
     commands.map(Command::InPlace).collect()
+}
+
+pub(super) fn added_with_intake() -> Command {
+    let file = NewFile {
+        file: FoundFile {
+            video: video_id(3),
+            path: PATH.to_owned(),
+            state: state(),
+        },
+        fingerprint: None,
+        intake: Some(Box::new(Intake {
+            detect: Detect::FILE,
+            is_sidecar: true,
+            ..Intake::default()
+        })),
+    };
+    Command::InPlace(InPlaceCommand::Added(NewFiles {
+        folder: folder(),
+        files: vec![file],
+    }))
 }
 
 pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
@@ -87,6 +113,7 @@ pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
         InPlaceCommand::Hashed { .. } => "in_place_hashed",
         InPlaceCommand::Added(_) => "in_place_added",
         InPlaceCommand::Archived(_) => "in_place_archived",
+        InPlaceCommand::Ignore(_) => "in_place_ignore",
     }
 }
 

@@ -209,7 +209,7 @@ impl Sequences {
         }
         let began = Instant::now();
         for key in self.folder.due(now) {
-            let result = self.sync(&key, now).await;
+            let result = Box::pin(self.sync(&key, now)).await;
             let result = result.map_err(|error| error.to_string());
             self.folder.finish(&key, result, now);
             if began.elapsed() > POLL_BUDGET {

@@ -11,6 +11,7 @@ use protocol::upload::FileState;
 
 use crate::in_place::bucket::state_of;
 use crate::render_folder::Listed;
+use crate::render_folder::tracker::Stamp;
 
 /// Moves the frames out of a listing of objects.
 pub(in crate::in_place) fn take_frames(
@@ -40,10 +41,8 @@ pub(in crate::in_place) fn take_frames(
     for (folder, groups) in groups {
         for Group { pattern, numbers } in groups {
             let states = numbers.into_iter().filter_map(|number| {
-                Some((
-                    number,
-                    files.remove(&join(&folder, &pattern.filename(number)))?,
-                ))
+                let state = files.remove(&join(&folder, &pattern.filename(number)))?;
+                Some((number, Stamp::from(state)))
             });
             let states = states.collect();
             listed

@@ -1,16 +1,21 @@
 //! Brings the video of one in-place sequence in line with its files.
 
+use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::library::in_place::{IgnoredFile, InPlaceCommand, incoming_file};
 use catalog::library::video::Video;
 use catalog::sequence::{Contents, Origin, SequenceCommand};
-use protocol::id::{BlobHash, VideoId};
+use node_base::listing::frames::join;
+use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::sequence::list::FrameList;
 use protocol::time::Timestamp;
-use protocol::upload::FileState;
+use protocol::upload::{Detect, FileState, Intake};
 use tracing::info;
 
 use super::{Error, Sequences, Storage, list};
 use crate::in_place::{bucket, is_queue_full, report};
+use crate::render_folder::duplicate::Comparison;
+use crate::render_folder::tracker::Stamp;
 use crate::render_folder::{self, Key, Progress};
 
 /// The catalogue's record of a sequence.
@@ -60,7 +65,7 @@ impl Sequences {
             }
             (loaded, _) => loaded?,
         };
-        let is_listed = |number, state| list::has(&old, number, state);
+        let is_listed = |number, stamp: Stamp| list::has(&old, number, stamp.state);
         let progress = self.folder.check(key, now, is_listed).await;
         let tracker = &self.folder.shots[key].tracker;
         if let Some(new) = list::updated(&old, tracker) {
@@ -125,14 +130,71 @@ impl Sequences {
         self.check_limits(0, &list)?;
         let project = report::project(&catalog, self.project.as_deref());
         let project = project.map_err(|error| Error::Refused(format!("The storage {error}.")))?;
+
+        let intake = Intake {
+            detect: self.filter.detect_or(Detect::FILE),
+            ..Intake::default()
+        };
+        let uploads = self.similar_uploads(key, total, project, &intake);
+        match self
+            .folder
+            .compare(key, uploads, &self.lists.reader, now)
+            .await
+        {
+            Comparison::New => {}
+            Comparison::Undecided(progress) => return Ok(progress),
+            Comparison::Duplicate(video) => {
+                info!(%video, folder = key.folder, "an image sequence is already in the library");
+                self.ignore(key, total).await?;
+                return Ok(Progress::Done);
+            }
+        }
+
         let caller = Caller::Node.in_project(catalog.node(), project);
         let (folder, storage) = (key.folder.clone(), self.name.clone());
         let origin = Origin::InPlace { storage };
-        let video = render_folder::open(&catalog, caller, folder, &key.pattern, origin).await?;
+        let intake = Some(intake);
+        let video =
+            render_folder::open(&catalog, caller, folder, &key.pattern, origin, intake).await?;
         self.remember(key);
         self.lists.save(video, None, None, list).await?;
         info!(%video, folder = key.folder, pattern = %key.pattern, "found an image sequence");
         Ok(Progress::More)
+    }
+
+    /// The intact uploaded sequences of which the shot at `key` can be a duplicate.
+    fn similar_uploads(
+        &self,
+        key: &Key,
+        total: FileState,
+        project: ProjectId,
+        intake: &Intake,
+    ) -> Vec<VideoId> {
+        if !self.lists.catalog.level().has_intake() {
+            return Vec::new();
+        }
+
+        let path = join(&key.folder, &key.pattern.to_string());
+        let shot = incoming_file(project, &self.name, &path, total, intake);
+        self.lists.catalog.read(|all| {
+            let mut similar = all.similar_sequences(&shot);
+            similar.retain(|&video| {
+                all.packs_of(video).next().is_some()
+                    && !all.packs_of(video).any(|pack| all.lacks_original(pack))
+            });
+            similar
+        })
+    }
+
+    /// Makes scans skip the shot at `key` until its frames change.
+    async fn ignore(&self, key: &Key, total: FileState) -> Result<(), Error> {
+        let command = Command::InPlace(InPlaceCommand::Ignore(IgnoredFile {
+            folder: self.name.clone(),
+            path: format!("{}/{}", key.folder, key.pattern),
+            state: total,
+        }));
+        self.lists.catalog.propose(Caller::Node, command).await?;
+        Ok(())
     }
 
     /// Whether the frames at `key` are those of a deleted video, whose folder has been moved.
@@ -183,7 +245,7 @@ impl Sequences {
         now: Timestamp,
     ) -> Result<Progress, Error> {
         // The newest frame in the lost list was complete, so older files aren't being written.
-        let is_older = |_, state: FileState| state.modified_ns <= contents.modified_ns;
+        let is_older = |_, stamp: Stamp| stamp.state.modified_ns <= contents.modified_ns;
         self.folder.check(key, now, is_older).await;
         let tracker = &self.folder.shots[key].tracker;
         let (list, is_same) = list::recovered(&key.pattern, contents, tracker);

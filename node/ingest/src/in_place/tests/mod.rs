@@ -1,5 +1,6 @@
 //! Tests of in-place media, with real files, an in-memory catalogue and a fake clock.
 
+mod detection;
 mod identity;
 mod random;
 mod unreadable;
@@ -9,7 +10,6 @@ use std::path::Path;
 
 use catalog::access::caller::Caller;
 use catalog::library::in_place::Loss;
-use catalog::library::video::Video;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_storage::blob::Fetcher;

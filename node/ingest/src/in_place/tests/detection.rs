@@ -1,0 +1,55 @@
+//! Tests of `detect` on external storage.
+
+use catalog::library::video::FileKind;
+use testkit::world::upload_id;
+
+use super::*;
+
+fn detect_all() -> Filter {
+    Filter::configured(&[], Some(Detect::ALL), None, None).unwrap()
+}
+
+#[tokio::test]
+async fn documents_and_grades_need_detect_and_stay_without_it() {
+    let mut studio = Studio::new().await;
+    for name in ["a.mov", "a.cdl", "call sheet.pdf"] {
+        studio.write(name, name);
+    }
+    studio.sync().await;
+    assert_eq!(studio.catalog.read(|all| all.videos().count()), 1);
+
+    for filter in [detect_all(), Filter::default()] {
+        studio.service.options.filter = filter;
+        studio.sync().await;
+
+        for (name, kind) in [
+            ("a.cdl", FileKind::Sidecar),
+            ("call sheet.pdf", FileKind::Document),
+        ] {
+            let file = studio.video(name);
+            assert_eq!(file.kind(), kind);
+            assert!(file.state_in_place().is_some());
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_uploaded_file_gets_no_second_item_if_duplicates_are_detected() {
+    for (filter, content, expected) in [
+        (detect_all(), "one", 1),
+        (detect_all(), "two", 2),
+        (Filter::default(), "one", 2),
+    ] {
+        let mut studio = Studio::new().await;
+        propose(&studio.catalog, commands::open(1, "a.mov", 3, NodeId(1))).await;
+        let complete = commands::complete_upload(upload_id(1), BlobHash::of(b"one"), NodeId(1));
+        propose(&studio.catalog, complete).await;
+
+        studio.service.options.filter = filter;
+        studio.write("Day 1/a.mov", content);
+        studio.sync().await;
+
+        assert_eq!(studio.catalog.read(|all| all.videos().count()), expected);
+        assert!(studio.warnings.borrow().is_empty());
+    }
+}

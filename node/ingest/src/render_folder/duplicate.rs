@@ -1,0 +1,130 @@
+//! Recognises a new shot whose frames the library already has.
+
+use node_storage::sequence::Reader;
+use protocol::id::VideoId;
+use protocol::sequence::list::FrameList;
+use protocol::time::Timestamp;
+use tracing::debug;
+
+use super::tracker::Tracker;
+use super::{Key, Progress, RenderFolder};
+
+/// The result of comparing a shot with similar sequences.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Comparison {
+    New,
+    /// Import nothing yet, and compare again.
+    Undecided(Progress),
+    /// The shot has stopped changing, and this sequence has all its frames. They are all hashed.
+    Duplicate(VideoId),
+}
+
+impl RenderFolder {
+    /// Compares the ready frames with `candidates`, which come from `Catalog::similar_sequences`.
+    pub(crate) async fn compare(
+        &mut self,
+        key: &Key,
+        candidates: Vec<VideoId>,
+        reader: &Reader,
+        now: Timestamp,
+    ) -> Comparison {
+        // Hashing the frames in a bucket would download them.
+        if self.root.is_none() || self.shots[key].tracker.ready().next().is_none() {
+            return Comparison::New;
+        }
+
+        for video in candidates {
+            let catalog = reader.originals().catalog();
+            let is_indexing = catalog.read(|all| all.pending_packs_of(video).next().is_some());
+            if is_indexing && !self.shots[key].tracker.is_quiet() {
+                return Comparison::Undecided(Progress::More);
+            }
+
+            let list = match Box::pin(reader.list(video)).await {
+                Ok(list) => list,
+                Err(error) => {
+                    debug!(%video, %error, "cannot compare a shot with a sequence");
+                    continue;
+                }
+            };
+            if !may_be_in(&self.shots[key].tracker, &list) {
+                continue;
+            }
+
+            let frames: Vec<_> = self.shots[key].tracker.ready_stamps().collect();
+            self.hash(key, &frames, now).await;
+            let tracker = &self.shots[key].tracker;
+            if !may_be_in(tracker, &list) {
+                continue;
+            }
+
+            let is_reading = tracker.unchecked(now).next().is_some()
+                || tracker
+                    .ready()
+                    .any(|(number, _)| tracker.hash(number).is_none());
+            return if is_reading {
+                Comparison::Undecided(Progress::More)
+            } else if tracker.is_quiet() && !tracker.has_pending() {
+                Comparison::Duplicate(video)
+            } else {
+                // A frame that is still to come can differ.
+                Comparison::Undecided(Progress::Done)
+            };
+        }
+        Comparison::New
+    }
+}
+
+/// Whether `list` has all ready frames, as far as they are hashed.
+fn may_be_in(tracker: &Tracker, list: &FrameList) -> bool {
+    tracker.ready().all(|(number, state)| {
+        list.get(number).is_some_and(|frame| {
+            frame.has_file()
+                && frame.size_bytes == state.size_bytes
+                && frame.hash.is_some()
+                && tracker
+                    .hash(number)
+                    .is_none_or(|hash| frame.hash == Some(hash))
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BlobHash;
+    use protocol::sequence::list::{Frame, Location};
+    use protocol::upload::FileState;
+
+    use super::*;
+    use crate::render_folder::tracker::{Check, Frames};
+
+    #[test]
+    fn a_duplicate_needs_the_number_and_the_hash_of_every_frame() {
+        let now = Timestamp::default();
+        let state = FileState {
+            size_bytes: 3,
+            modified_ns: 0,
+        };
+        let own = Some(BlobHash::of(b"own"));
+        let mut tracker = Tracker::new(now);
+        tracker.observe(now, &Frames::from([(1, state.into())]));
+        tracker.record(1, Check::Complete, own, now);
+
+        let other = Some(BlobHash::of(b"new"));
+        for (number, hash, expected) in [
+            (1, own, true),
+            (2, own, false),
+            (1, other, false),
+            (1, None, false),
+        ] {
+            let mut list = FrameList::new("a.####.exr".parse().unwrap());
+            list.merge([Frame {
+                number,
+                size_bytes: 3,
+                hash,
+                location: Location::InPlace { modified_ns: 0 },
+            }]);
+            assert_eq!(may_be_in(&tracker, &list), expected);
+        }
+    }
+}

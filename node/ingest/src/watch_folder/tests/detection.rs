@@ -1,0 +1,156 @@
+//! Tests of `detect`, of source folders, and of frames that change or fail their checksum.
+
+use std::fs;
+
+use catalog::library::video::{FileKind, Video};
+use node_base::listing::stamp;
+use protocol::upload::Detect;
+
+use super::*;
+use crate::render_folder::sample_png;
+use crate::watch_folder::sequences::Sequences;
+
+fn detect_all(options: &mut Options) {
+    options.filter = Filter::configured(&[], Some(Detect::ALL), None, None).unwrap();
+}
+
+impl World {
+    fn file(&self, name: &str) -> Video {
+        self.catalogue.read(|all| {
+            let found = all.videos().find(|video| video.filename == name);
+            Video::clone(found.unwrap())
+        })
+    }
+
+    fn write_frame(&self, number: u32, bytes: &[u8]) -> PathBuf {
+        fs::create_dir_all(self.path("sh010")).unwrap();
+        let path = self.path(&format!("sh010/a.{number}.png"));
+        fs::write(&path, bytes).unwrap();
+        path
+    }
+
+    /// Starts a node that imports sequences, and returns its status after a few polls.
+    async fn import_frames(&self) -> Status {
+        let mut node =
+            self.start(|options| options.filter = Filter::default().with_sequences(true));
+        let service = &node.service;
+        let mut sequences =
+            Sequences::new(&service.options, &service.handle, &service.status).unwrap();
+
+        for second in [10, 20, 30, 40, 50] {
+            node.poll(second).await;
+            sequences.step(Timestamp::from_millis(second * 1000)).await;
+        }
+        node.status.borrow().clone()
+    }
+}
+
+#[tokio::test]
+async fn a_video_on_no_card_has_its_source_folder_and_its_library_folder() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("ep02/sh010.mov", "shot");
+    node.settle(0).await;
+
+    let video = world.file("sh010.mov");
+    assert_eq!(video.source_folders, [world.path("ep02").to_str().unwrap()]);
+    let folder = world
+        .catalogue
+        .read(|all| all.folder_path(video.folder.unwrap()));
+    assert_eq!(folder, "in/ep02");
+}
+
+#[tokio::test]
+async fn a_camera_proxy_is_no_video() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("A001/PRIVATE/M4ROOT/CLIP/C0001.MOV", "original");
+    world.write("A001/PRIVATE/M4ROOT/SUB/C0001S03.MOV", "proxy");
+    node.settle(0).await;
+
+    assert_eq!(world.videos(), ["C0001.MOV"]);
+}
+
+#[tokio::test]
+async fn detect_adds_documents_and_sidecars_and_a_custom_pattern_limits_the_media() {
+    let world = World::new();
+    for name in ["a.mov", "b.wav", "a.cdl", "call sheet.pdf"] {
+        world.write(name, name);
+    }
+    world.start(|_| {}).settle(0).await;
+    assert_eq!(world.catalogue.read(|all| all.videos().count()), 1);
+
+    let custom = |options: &mut Options| {
+        detect_all(options);
+        options.has_custom_pattern = true;
+    };
+    world.start(custom).settle(100).await;
+    assert_eq!(world.videos(), ["a.mov"]);
+    assert_eq!(world.file("a.cdl").kind(), FileKind::Sidecar);
+    assert!(world.file("call sheet.pdf").is_document());
+
+    world.start(detect_all).settle(200).await;
+    assert_eq!(world.videos(), ["a.mov", "b.wav"]);
+}
+
+#[tokio::test]
+async fn with_detect_equal_files_in_two_folders_are_two_videos() {
+    let world = World::new();
+    for path in ["edit/cut.mov", "to_client/cut.mov"] {
+        world.write(path, "cut");
+        world.renew(path, Some(7));
+    }
+    world.start(detect_all).settle(0).await;
+
+    assert_eq!(world.videos(), ["cut.mov", "cut.mov"]);
+}
+
+#[tokio::test]
+async fn a_frame_that_is_overwritten_with_the_same_size_and_time_is_imported_again() {
+    let world = World::new();
+    let first = sample_png(9);
+    let mut second = first.clone();
+    second[45] ^= 1;
+    world.write_frame(1002, &first);
+    let path = world.write_frame(1001, &first);
+    assert_eq!(world.import_frames().await.taken, 2);
+
+    for (content, expected) in [(&first, 0), (&second, 1), (&first, 1)] {
+        let before = path.metadata().unwrap();
+        // The file system's clock is coarse.
+        while stamp(&path.metadata().unwrap()) == stamp(&before) {
+            fs::write(&path, content).unwrap();
+            let file = fs::File::open(&path).unwrap();
+            file.set_modified(before.modified().unwrap()).unwrap();
+        }
+
+        let status = world.import_frames().await;
+        assert_eq!((status.taken, status.problems), (expected, Vec::new()));
+    }
+}
+
+#[tokio::test]
+async fn a_frame_that_fails_its_checksum_is_refused_until_it_is_copied_again() {
+    let world = World::new();
+    let good = sample_png(9);
+    let mut damaged = good.clone();
+    damaged[45] ^= 1;
+    world.write_frame(1001, &good);
+    world.write_frame(1002, &damaged);
+    let entries = [1001, 1002].map(|number| {
+        format!("<hash><file>sh010/a.{number}.png</file><md5>c86565ddc970c445bbb11af230c48f23</md5></hash>")
+    });
+    world.write(
+        "day.mhl",
+        &format!("<hashlist>{}</hashlist>", entries.concat()),
+    );
+    world.write("a.mov", "makes the folder report missing files");
+
+    let status = world.import_frames().await;
+    assert_eq!((status.taken, status.problems.len()), (2, 1), "{status:?}");
+    assert!(status.problems[0].starts_with("sh010/a.1002.png was not imported: its md5"));
+
+    world.write_frame(1002, &good);
+    let status = world.import_frames().await;
+    assert_eq!((status.taken, status.problems), (1, Vec::new()));
+}
