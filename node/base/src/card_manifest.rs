@@ -1,12 +1,11 @@
 //! Describes a folder by the paths, sizes and content samples of its files.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::Path;
 
+pub use ingest_plan::{file_count, is_recording};
 use protocol::id::{BlobHash, CardId, ProjectId};
-use protocol::upload::card;
 use serde::{Deserialize, Serialize};
 
 use crate::platform::FileExt as _;
@@ -14,15 +13,6 @@ use crate::platform::FileExt as _;
 /// Bytes sampled at each end of a file. Containers keep their creation time, timecode and index
 /// there. The web UI uses the same value.
 const SAMPLE_BYTES: u32 = 32 << 10;
-
-/// File extensions of photos and image sequences.
-const STILLS: [&str; 18] = [
-    "ari", "arw", "arx", "cr2", "cr3", "dng", "dpx", "exr", "heic", "hif", "jpeg", "jpg", "nef",
-    "orf", "raf", "rw2", "tif", "tiff",
-];
-
-/// Folders in which cameras keep thumbnails, which they may rewrite.
-const THUMBNAIL_FOLDERS: [&str; 2] = ["icon", "thmbnl"];
 
 /// A folder that is about to be uploaded as a card.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -110,31 +100,10 @@ impl CardManifest {
     }
 }
 
-/// The number of files that a card must have (`CardLocation::files`).
-///
-/// `paths` lists the files in its folder and those that the card already has, in any order. Stored
-/// files count, because they would otherwise make up for new ones that are still missing.
-pub fn file_count<'a>(paths: impl IntoIterator<Item = &'a str>, skipped: usize) -> u32 {
-    let paths: BTreeSet<&str> = paths.into_iter().collect();
-    u32::try_from(paths.len() + skipped).unwrap_or(u32::MAX)
-}
-
 /// Offsets and lengths of the sampled bytes.
 pub fn sample_ranges(size_bytes: u64) -> Vec<(u64, u32)> {
     let length = u32::try_from(size_bytes).map_or(SAMPLE_BYTES, |size| size.min(SAMPLE_BYTES));
     vec![(0, length), (size_bytes - u64::from(length), length)]
-}
-
-/// Whether the file is video, audio, camera raw or a photo. Cameras write these once, whereas they
-/// rewrite index files, sidecars and thumbnails.
-pub fn is_recording(path: &str) -> bool {
-    let lower = path.to_ascii_lowercase();
-    let extension = lower
-        .rsplit_once('.')
-        .map_or("", |(_, extension)| extension);
-    let folder = lower.rsplit('/').nth(1).unwrap_or_default();
-    let is_still = STILLS.contains(&extension) && !THUMBNAIL_FOLDERS.contains(&folder);
-    is_still || card::is_video(path) || card::is_audio(path) || card::is_raw(path)
 }
 
 /// Prefix of a card key that contains the card's id.

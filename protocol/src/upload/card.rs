@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use super::card_rules::Rules;
+pub use super::card_rules::{Rules, camera_root, camera_root_in, is_camera_folder_name};
 use crate::Record;
 use crate::id::{BlobHash, CardId, ProjectId};
 
@@ -117,8 +117,7 @@ impl CardId {
 }
 
 /// Builds a card's key from its name and its oldest file. The key stays the same when more clips
-/// are recorded, and differs between two cards that are both named `Untitled`. The web UI computes
-/// the same key.
+/// are recorded, and differs between two cards that are both named `Untitled`.
 ///
 /// Each item of `files` is a path, a size in bytes and a modification time in milliseconds.
 pub fn key<'a>(name: &str, files: impl IntoIterator<Item = (&'a str, u64, i64)>) -> String {

@@ -22,6 +22,9 @@ const CAMERA_FOLDERS: [&str; 7] = [
     "avchd", "bpav", "m4root", "mp_root", "pana_grp", "pxroot", "xdroot",
 ];
 
+/// Folders inside those structures, whose names alone don't show a camera.
+const INNER_CAMERA_FOLDERS: [&str; 5] = ["bdmv", "clip", "clpr", "stream", "video"];
+
 /// Folders with images that a camera, an operating system or a NAS has generated or deleted.
 const GENERATED_FOLDERS: [&str; 11] = [
     "#recycle",
@@ -102,6 +105,63 @@ impl Rules {
                 || is_below(path, &["dcim"])
                 || is_named_like_sidecar(path))
     }
+}
+
+/// The start of a file's path that is its camera card; empty if the path starts inside the card.
+///
+/// `Catalog::apply` uses this, so it can't change once format level 5 is released.
+pub fn camera_root(path: &str) -> Option<&str> {
+    let (directory, name) = split(path);
+    // The paths of the file's folders, outermost first.
+    let folders = || path.match_indices('/').map(|(end, _)| &path[..end]);
+
+    if let Some(structure) = folders().find(|folder| starts_structure(split(folder).1)) {
+        return Some(split(structure).0);
+    }
+    if !Rules::Level3.is_recording(path) {
+        return None;
+    }
+
+    reel(name)
+        .and_then(|reel| folders().find(|folder| split(folder).1.starts_with(reel)))
+        .or_else(|| has_extension(path, &RAW).then_some(directory))
+}
+
+/// Like [`camera_root`], for a path below a folder whose `name` may be that of a reel, or `DCIM`.
+pub fn camera_root_in<'a>(name: &str, path: &'a str) -> Option<&'a str> {
+    let length = camera_root(&format!("{name}/{path}"))?.len();
+    path.get(..length.saturating_sub(name.len() + 1))
+}
+
+/// Whether cameras create a folder with this lower-case name on every card.
+pub fn is_camera_folder_name(name: &str) -> bool {
+    starts_structure(&name.to_ascii_uppercase()) || INNER_CAMERA_FOLDERS.contains(&name)
+}
+
+/// Whether a folder is the top of a camera's structure. Users name folders `Private` and `Contents`
+/// too, but rarely in capitals.
+fn starts_structure(name: &str) -> bool {
+    matches!(name, "PRIVATE" | "CONTENTS")
+        || name.eq_ignore_ascii_case("dcim")
+        || CAMERA_FOLDERS
+            .iter()
+            .any(|known| name.eq_ignore_ascii_case(known))
+        || has_extension(name, &["rdc", "rdm"])
+}
+
+/// The reel in a name such as `A001C003.mxf`, `A_0001C003.mxf` or `A001_08011200_C003.mov`.
+fn reel(name: &str) -> Option<&str> {
+    let is_digit = |character: char| character.is_ascii_digit();
+    let number = name.strip_prefix(|camera: char| camera.is_ascii_uppercase())?;
+    let number = number.strip_prefix('_').unwrap_or(number);
+    let rest = number.trim_start_matches(is_digit);
+
+    let has_clip = rest
+        .split('_')
+        .filter_map(|field| field.strip_prefix('C'))
+        .any(|clip| clip.starts_with(is_digit));
+    let is_reel = has_clip && (3..=4).contains(&(number.len() - rest.len()));
+    name.strip_suffix(rest).filter(|_| is_reel)
 }
 
 /// Whether a file is hidden, or is in a folder that a camera, an operating system or a NAS manages.
@@ -192,6 +252,34 @@ mod tests {
 
     fn is_imported(rules: Rules, path: &str) -> bool {
         rules.is_video(path) || rules.is_audio(path) || rules.is_image(path)
+    }
+
+    #[test]
+    fn a_camera_card_is_the_folder_above_its_structure() {
+        for (path, root) in [
+            ("DCIM/100CANON/IMG_0001.JPG", Some("")),
+            (
+                "camera/A001/PRIVATE/M4ROOT/CLIP/C0001.MP4",
+                Some("camera/A001"),
+            ),
+            ("名/A1.RDM/A1_C1.RDC/A1_C1_001.R3D", Some("名")),
+            ("Day 1/take.braw", Some("Day 1")),
+            (
+                "Day 1/A001R1AB/A001C003_240131_R1AB.mxf",
+                Some("Day 1/A001R1AB"),
+            ),
+            ("A001/A001C003/A001C003.0001.ari", Some("A001")),
+            ("selects/A001C003.mov", None),
+            ("A001C003/A001C003.1001.dpx", None),
+            ("S010/S010_Comp.mov", None),
+            ("Private/Contents/a.mov", None),
+            ("ascmhl/0001.mhl", None),
+        ] {
+            assert_eq!(camera_root(path), root, "{path}");
+        }
+        assert_eq!(camera_root_in("A001", "A001C003.mxf"), Some(""));
+        assert_eq!(camera_root_in("DCIM", "100/A.JPG"), Some(""));
+        assert_eq!(camera_root_in("Day", "B/DCIM/A.JPG"), Some("B"));
     }
 
     #[test]

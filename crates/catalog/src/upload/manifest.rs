@@ -7,6 +7,7 @@
 use imbl::OrdMap;
 use protocol::Record;
 use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::sequence::name::Pattern;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::FILES_MAX;
 
@@ -25,13 +26,13 @@ pub const ENTRIES_MAX: usize = 2 * FILES_MAX;
 /// Space for the entries of one part, which must fit into a log entry.
 const PART_BYTES: usize = 48 << 10;
 /// The most that an encoded entry needs, apart from its path.
-const ENTRY_BYTES: usize = 64;
+const ENTRY_BYTES: usize = 80;
 /// How long after its last change a manifest is kept without a card.
 const KEPT_WITHOUT_CARD: Span = Span::from_secs(30 * 24 * 3600);
 
 pub(crate) type ManifestTable = OrdMap<CardId, OrdMap<String, ManifestRecord>>;
 
-/// A file or an empty folder in a client's folder.
+/// A file, an empty folder or a shot in a client's folder. A shot's path ends in its pattern.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ManifestEntry {
     /// Relative to the card's folder, separated by `/`.
@@ -41,6 +42,9 @@ pub struct ManifestEntry {
     pub hash: Option<BlobHash>,
     pub modified_at: Option<Timestamp>,
     pub is_folder: bool,
+    /// For a shot, the sequence in which a node has found all its frames.
+    #[since(5)]
+    pub sequence: Option<VideoId>,
 }
 
 /// Entries to add to a card's manifest, or to replace in it.
@@ -57,6 +61,16 @@ pub struct ManifestRecord {
     pub entry: ManifestEntry,
     /// Decides between the two sides of an outage.
     pub reported_at: Timestamp,
+}
+
+impl ManifestEntry {
+    /// The pattern of a shot; `None` for other entries.
+    pub fn pattern(&self) -> Option<Pattern> {
+        if self.is_folder || self.hash.is_some() || self.modified_at.is_some() {
+            return None;
+        }
+        self.path.rsplit('/').next()?.parse().ok()
+    }
 }
 
 impl ManifestPart {
@@ -102,6 +116,33 @@ impl Catalog {
                     .chain([path])
                     .any(|folder| self.has_card_path(card, folder))
             })
+    }
+
+    /// The sequences in the library that have the frames of a card's folder.
+    pub fn shots_of_card(&self, card: CardId) -> impl Iterator<Item = &Video> {
+        self.manifest(card)
+            .filter_map(|record| self.video(record.entry.sequence?))
+            .map(AsRef::as_ref)
+    }
+
+    /// Whether the file at `slot` is a WAV file with the name of a shot in its folder. It is an item
+    /// then, even if a video beside it has that name too.
+    pub(super) fn is_audio_of_listed_shot(&self, slot: &Slot) -> bool {
+        let manifest = self.manifests.get(&slot.card);
+        let Some(manifest) = manifest.filter(|_| self.level().lists_shots_on_cards()) else {
+            return false;
+        };
+        let start = slot.path.rfind('/').map_or(0, |slash| slash + 1);
+        let (directory, name) = slot.path.split_at(start);
+        let card_name = self.card(slot.card).map_or("", |card| card.name.as_str());
+        let folder = format!("{card_name}/{directory}");
+
+        manifest
+            .range(directory.to_owned()..)
+            .take_while(|(path, _)| path.starts_with(directory))
+            .filter(|(path, _)| !path[start..].contains('/'))
+            .filter_map(|(_, record)| record.entry.pattern())
+            .any(|pattern| pattern.audio_match(&folder, name).is_some())
     }
 
     /// The hash that a client has reported for a path, with or without a manifest.
@@ -242,6 +283,9 @@ impl Catalog {
     }
 
     fn is_met(&self, card: CardId, entry: &ManifestEntry) -> bool {
+        if let Some(sequence) = entry.sequence {
+            return self.video(sequence).is_some();
+        }
         if entry.size_bytes == 0 {
             // A card keeps a recording whose file has become empty.
             return entry.is_folder || self.has_card_path(card, &entry.path);

@@ -76,7 +76,7 @@ pub(crate) async fn destination(
     })
 }
 
-fn matcher(api: &Api, project: ProjectId) -> Matcher<'_> {
+pub(super) fn matcher(api: &Api, project: ProjectId) -> Matcher<'_> {
     Matcher {
         catalog: &api.catalog,
         blobs: &api.blobs,

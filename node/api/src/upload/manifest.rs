@@ -42,7 +42,7 @@ pub(crate) async fn extend_manifest(
         size_bytes: file.size_bytes,
         hash: file.blake3,
         modified_at: file.modified_ms.map(Timestamp::from_millis),
-        is_folder: false,
+        ..Default::default()
     });
     let folders = request.empty_folders.into_iter().map(|path| ManifestEntry {
         path,

@@ -11,9 +11,9 @@ use catalog::upload::card::Card;
 use node_ingest::upload::card_identity::successor;
 use protocol::format_level::FormatLevel;
 use protocol::http as body;
-use protocol::http::library::original::{CopyShortfall, SafetyState};
+use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{CardId, NodeId};
-use protocol::upload::card::{File, Rules};
+use protocol::upload::card::{File, Rules, camera_root_in};
 
 use super::video::status;
 
@@ -37,9 +37,11 @@ pub(crate) fn card(
         is_single_copy: safe_to_erase && tally.is_single_copy,
         safety_detail,
         archive: super::archive::of_card(catalog, permissions, card.id),
+        is_camera_card: false,
     };
     let files = catalog.files_of_card(card.id);
-    for (_, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
+    for (path, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
+        shown.is_camera_card = shown.is_camera_card || camera_root_in(&card.name, path) == Some("");
         if file.is_media() {
             shown.videos += 1;
         } else {
@@ -88,6 +90,8 @@ pub(crate) fn contents(
         shown.collect()
     };
     let all_files = (catalog.count_paths(card.id) as u64).max(gaps.expected.unwrap_or(0).into());
+    // The download of a card has no frames, even if they are stored.
+    let shots = catalog.shots_of_card(card.id).count() as u64;
     let sorted = protocol::upload::card::sort(&shapes);
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
@@ -101,7 +105,7 @@ pub(crate) fn contents(
             })
             .collect(),
         others: shown(sorted.others),
-        missing_files: all_files.saturating_sub(files.len() as u64),
+        missing_files: all_files.saturating_sub(files.len() as u64) + shots,
         empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
     }
 }
@@ -162,6 +166,8 @@ struct Tally {
     /// Complete files that lack a required copy, including the lost ones.
     at_risk: u32,
     lost: u32,
+    /// Files and shots that differ from a checksum file.
+    mismatched: u32,
     /// Files whose content has changed in the client's folder.
     outdated: u32,
     /// Files that went to another card because their paths were taken, and that aren't safe.
@@ -191,23 +197,18 @@ impl Tally {
                     .or_insert_with(|| catalog.safety(file, is_online))
                     .as_ref()
             });
-            let Some(safety) = safety else {
-                tally.uploading += 1;
-                continue;
-            };
-            let (state, copies) = (safety.state, safety.available_copies);
-            tally.shortfall = CopyShortfall::worst(tally.shortfall, safety.shortfall);
-            tally.is_single_copy |= safety.is_single_copy;
-            tally.complete += 1;
-            tally.at_risk += u32::from(state != SafetyState::Safe);
-            tally.lost += u32::from(state == SafetyState::Lost);
-            tally.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
-            tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
+            tally.add(catalog, file, safety);
+        }
+        // A shot counts as one file, which is as safe as its least safe pack.
+        for shot in catalog.shots_of_card(card.id) {
+            tally.expected = tally.expected.map(|files| files.saturating_add(1));
+            tally.add(catalog, shot, catalog.safety(shot, is_online).as_ref());
         }
         for other in second_cards(catalog, card.id) {
             for (_, file) in catalog.files_of_card(other) {
                 let safety = catalog.safety(file, is_online);
                 let safety = safety.filter(|safety| safety.state == SafetyState::Safe);
+                tally.mismatched += u32::from(catalog.fails_checksum(file.id));
                 tally.displaced += u32::from(safety.is_none());
                 tally.is_single_copy |= safety.as_ref().is_some_and(|safety| safety.is_single_copy);
                 let shortfall = safety.and_then(|safety| safety.shortfall);
@@ -215,6 +216,23 @@ impl Tally {
             }
         }
         tally
+    }
+
+    fn add(&mut self, catalog: &Catalog, file: &Video, safety: Option<&OriginalSafety>) {
+        let Some(safety) = safety else {
+            self.uploading += 1;
+            return;
+        };
+
+        let (state, copies) = (safety.state, safety.available_copies);
+        self.shortfall = CopyShortfall::worst(self.shortfall, safety.shortfall);
+        self.is_single_copy |= safety.is_single_copy;
+        self.complete += 1;
+        self.at_risk += u32::from(state != SafetyState::Safe);
+        self.lost += u32::from(state == SafetyState::Lost);
+        self.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
+        self.copies = Some(self.copies.map_or(copies, |fewest| fewest.min(copies)));
+        self.mismatched += u32::from(catalog.fails_checksum(file.id));
     }
 
     /// Whether the card is safe to erase, and the reason in full sentences.
@@ -229,6 +247,11 @@ impl Tally {
             format!(
                 "No node has a copy of {} of its {total} files. Upload the card again to repair them.",
                 self.lost
+            )
+        } else if self.mismatched > 0 {
+            format!(
+                "A checksum file doesn't match {} of its {total} files. Copy them from their source again, and upload the card again.",
+                self.mismatched
             )
         } else if total > stored {
             format!(
@@ -328,6 +351,7 @@ mod tests {
             "Only 3 of its 4 files are stored",
         );
         check(|it| it.uploading = 1, "Only 3 of its 4 files have finished");
+        check(|it| it.mismatched = 1, "A checksum file doesn't match 1 of");
         check(|it| it.outdated = 1, "The latest version of 1 of");
         check(|it| it.displaced = 1, "Some files were stored on a second");
         check(|it| it.at_risk = 1, "Required copies are missing for 1 of");

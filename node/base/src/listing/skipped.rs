@@ -9,28 +9,11 @@
 use std::fs::FileType;
 use std::path::Path;
 
+use ingest_plan::DEPTH_MAX;
+pub(super) use ingest_plan::is_system_file;
+
 use super::filter::Filter;
 use super::stable_files::is_unfinished;
-
-/// Maximum depth of subfolders to read.
-const DEPTH_MAX: usize = 24;
-
-/// Names that operating systems create on removable media. The web UI has the same list.
-const SYSTEM_FILES: [&str; 13] = [
-    ".ds_store",
-    ".documentrevisions-v100",
-    ".fseventsd",
-    ".metadata_never_index",
-    ".spotlight-v100",
-    ".temporaryitems",
-    ".trashes",
-    ".volumeicon.icns",
-    "$recycle.bin",
-    "desktop.ini",
-    "lost+found",
-    "system volume information",
-    "thumbs.db",
-];
 
 /// Why a file or folder is not listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -102,9 +85,4 @@ pub(super) fn reason(path: &Path, kind: FileType, filter: Option<&Filter>) -> Op
     } else {
         (!kind.is_file()).then_some(Reason::Special)
     }
-}
-
-/// Whether an operating system created the entry, so that skipping it need not be reported.
-pub(super) fn is_system_file(name: &str) -> bool {
-    name.starts_with("._") || SYSTEM_FILES.contains(&name.to_ascii_lowercase().as_str())
 }

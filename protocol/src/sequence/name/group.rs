@@ -1,6 +1,6 @@
 //! Pure: sorts the files of a folder into sequences and other files.
 //!
-//! The web UI has the same rules. Both are tested with `cases.json`.
+//! `cases.json` has examples.
 
 use std::collections::BTreeMap;
 

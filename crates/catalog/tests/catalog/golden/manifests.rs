@@ -6,7 +6,7 @@ use catalog::upload::card::CardCommand;
 use catalog::upload::manifest::{ManifestEntry, ManifestPart, ManifestRecord};
 use catalog::upload::offline::{PendingManifest, SyncStep};
 use protocol::id::NodeId;
-use testkit::world::{at_ms, blob, card_id};
+use testkit::world::{at_ms, blob, card_id, video_id};
 
 pub(super) fn command() -> Command {
     Command::Card(CardCommand::Manifest(part()))
@@ -24,7 +24,10 @@ pub(super) fn offline_command() -> Command {
 pub(super) fn record() -> Record {
     Record::Manifest(ManifestRecord {
         card: card_id(1),
-        entry: entry(),
+        entry: ManifestEntry {
+            sequence: Some(video_id(1)),
+            ..entry()
+        },
         reported_at: at_ms(3),
     })
 }
@@ -43,5 +46,6 @@ fn entry() -> ManifestEntry {
         hash: Some(blob(1)),
         modified_at: Some(at_ms(2)),
         is_folder: false,
+        sequence: None,
     }
 }

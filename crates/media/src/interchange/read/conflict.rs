@@ -3,16 +3,11 @@
 use protocol::fields::Fields;
 use protocol::media::FrameRate;
 use protocol::media::timecode::Timecode;
+use protocol::upload::card::is_camera_folder_name;
 
 use super::names::{is_sibling, key_of_reel, stem};
 use super::range::converted;
 use super::{Candidate, Cut, Place, Point, Range};
-
-/// Folders that cameras create on every card, normalised by [`key_of_reel`].
-const CAMERA_FOLDERS: [&str; 12] = [
-    "avchd", "bdmv", "bpav", "clip", "clpr", "contents", "dcim", "m4root", "private", "stream",
-    "video", "xdroot",
-];
 
 /// The facts that distinguish a video from others with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -83,7 +78,7 @@ type Check = fn(&Cut, &Candidate) -> Option<(String, String)>;
 /// How many of the event's folders and its episode the video has too.
 pub(super) fn common_folders(cut: &Cut, video: &Candidate) -> usize {
     let own = video.origin.folders.iter();
-    let own = own.filter(|own| !CAMERA_FOLDERS.contains(&key_of_reel(own).as_str()));
+    let own = own.filter(|own| !is_camera_folder_name(&key_of_reel(own)));
     cut.place().shared(&Place::new(own, &video.origin.fields))
 }
 

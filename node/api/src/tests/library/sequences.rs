@@ -38,7 +38,7 @@ impl Node {
         self.shot_with("/renders/secret", |_| {}).await
     }
 
-    async fn empty_shot(&self, folder: &str) -> VideoId {
+    pub(crate) async fn empty_shot(&self, folder: &str) -> VideoId {
         let open = json!({"pattern": "sh010.####.exr", "folder": folder}).to_string();
         let opened = self.json(Method::POST, "/api/v1/sequences", &open).await;
         assert_eq!(opened.status, StatusCode::CREATED, "{:?}", opened.body);
@@ -73,7 +73,12 @@ impl Node {
     }
 
     /// Uploads a pack and lists its frames.
-    async fn add_frames(&self, video: VideoId, numbers: impl Iterator<Item = i64>, take: u8) {
+    pub(crate) async fn add_frames(
+        &self,
+        video: VideoId,
+        numbers: impl Iterator<Item = i64>,
+        take: u8,
+    ) {
         let reader = Reader::new(self.api.originals.clone());
         let (previous, old) = reader.newest(video).await.expect("a sequence");
         let mut bytes = Vec::new();

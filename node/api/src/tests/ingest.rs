@@ -1,0 +1,199 @@
+//! Tests of `/api/v1/ingest`: plans, and the safety of the cards that they prepare.
+
+use catalog::access::caller::Caller;
+use protocol::http::upload::card::CardContents;
+use protocol::http::upload::ingest::{IngestAction, IngestPlan};
+use protocol::id::{BlobHash, ProjectId};
+use serde_json::{Value, json};
+use testkit::commands;
+
+use super::access::users::test_project;
+use super::*;
+
+/// A request for the folder `/mnt/Coast`, with the samples and hashes of its files.
+fn request(files: &[(&str, &str)]) -> Value {
+    let files: Vec<Value> = files
+        .iter()
+        .map(|(path, content)| {
+            json!({
+                "path": path,
+                "size_bytes": content.len(),
+                "sample": BlobHash::of(content.repeat(2).as_bytes()),
+                "blake3": BlobHash::of(content.as_bytes()),
+            })
+        })
+        .collect();
+    json!({
+        "listing": {"name": "Coast", "source_folder": "/mnt/Coast", "files": files},
+        "options": {"detect": "all"},
+    })
+}
+
+async fn post(node: &Node, step: &str, body: &Value) -> Answer {
+    let path = format!("/api/v1/ingest/{step}");
+    node.json(Method::POST, &path, &body.to_string()).await
+}
+
+async fn card(node: &Node, plan: &IngestPlan) -> CardContents {
+    let id = plan.card.as_ref().unwrap().id;
+    node.get(&format!("/api/v1/cards/{id}")).await.json()
+}
+
+/// Uploads a file that is on no card. Its content is its name.
+async fn store(node: &Node, number: u128, name: &str) -> VideoId {
+    let (video, upload) = fixture::open(&node.catalog, number, name, name.len() as u64).await;
+    let hash = BlobHash::of(name.as_bytes());
+    let spool = node.data.path().join("file");
+    std::fs::write(&spool, name).unwrap();
+    node.api.blobs.adopt(&spool, &hash).unwrap();
+
+    let complete = commands::complete_upload(upload, hash, node.catalog.node());
+    node.catalog.propose(Caller::Node, complete).await.unwrap();
+    video
+}
+
+#[tokio::test]
+async fn a_duplicate_is_sampled_hashed_and_then_put_on_the_card() {
+    let node = Node::new().await;
+    let video = store(&node, 2, "a.mov").await;
+    let body = request(&[("a.mov", "a.mov"), ("empty", "")]);
+    for (missing, action) in [
+        ("sample", IngestAction::Sample),
+        ("blake3", IngestAction::Hash),
+        ("modified_ms", IngestAction::Stored),
+    ] {
+        let mut partial = body.clone();
+        partial["listing"]["files"][0][missing] = Value::Null;
+        let plan: IngestPlan = post(&node, "plan", &partial).await.json();
+        assert_eq!(plan.files[0].action, action);
+    }
+    assert_eq!(node.catalog.read(|all| all.cards().count()), 0);
+
+    for _ in 0..2 {
+        let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+        assert_eq!(plan.files[0].video, Some(video));
+        let shown = card(&node, &plan).await.card;
+        assert_eq!((shown.videos, shown.other_files), (1, 1));
+        assert!(shown.safe_to_erase && !shown.is_camera_card, "{shown:?}");
+    }
+
+    let mut changed = body;
+    changed["listing"]["files"][0]["blake3"] = json!(BlobHash::of(b"other"));
+    let plan: IngestPlan = post(&node, "prepare", &changed).await.json();
+    assert_eq!(plan.files[0].action, IngestAction::Send);
+    assert!(!card(&node, &plan).await.card.safe_to_erase);
+}
+
+#[tokio::test]
+async fn a_file_in_another_project_is_no_duplicate() {
+    let (node, _) = Node::studio().await;
+    store(&node, 2, "a.mov").await;
+    let prepare = async |role: &str, project: ProjectId| {
+        let mut body = request(&[("a.mov", "a.mov")]);
+        body["project"] = json!(project);
+        node.by(role, "POST", "/api/v1/ingest/prepare", &body.to_string())
+            .await
+    };
+
+    for (project, action) in [
+        (ProjectId::LIBRARY, IngestAction::Stored),
+        (test_project(), IngestAction::Send),
+    ] {
+        let plan: IngestPlan = prepare("admin", project).await.json();
+        assert_eq!((plan.project, plan.files[0].action), (project, action));
+    }
+    prepare("viewer", test_project())
+        .await
+        .check_problem(403, "forbidden");
+    prepare("outsider", test_project())
+        .await
+        .check_problem(404, "project_not_found");
+}
+
+#[tokio::test]
+async fn a_card_is_safe_only_while_its_confirmed_shot_is_in_the_library() {
+    let node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    let body = request(&[
+        ("a.mov", "a.mov"),
+        ("sh010.1001.exr", "frame 1001, take 1"),
+        ("sh010.1002.exr", "frame 1002, take 1"),
+    ]);
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    let video = node.empty_shot(&plan.shots[0].folder).await;
+    node.add_frames(video, 1001..=1002, 1).await;
+    let confirm = async |numbers: [i64; 2], take: u8| {
+        let frames = numbers.map(|number| {
+            let hash = BlobHash::of(format!("frame {number}, take {take}").as_bytes());
+            json!({"number": number, "blake3": hash})
+        });
+        let shot = json!({
+            "project": plan.project, "card": plan.card.as_ref().unwrap().key,
+            "path": plan.shots[0].path, "video": video, "frames": frames,
+        });
+        post(&node, "confirm", &shot).await
+    };
+
+    for (numbers, take) in [([1001, 1001], 1), ([1001, 1003], 1), ([1001, 1002], 2)] {
+        confirm(numbers, take)
+            .await
+            .check_problem(409, "frames_not_stored");
+    }
+    assert!(!card(&node, &plan).await.card.safe_to_erase);
+    assert_eq!(
+        confirm([1001, 1002], 1).await.status,
+        StatusCode::NO_CONTENT
+    );
+    assert!(card(&node, &plan).await.card.safe_to_erase);
+
+    let again: IngestPlan = post(&node, "prepare", &body).await.json();
+    let shown = card(&node, &again).await;
+    assert!(shown.card.safe_to_erase && !again.shots[0].needs_confirmation);
+    assert_eq!(shown.missing_files, 1);
+
+    node.call(Method::DELETE, &format!("/api/v1/videos/{video}"), &[], "")
+        .await;
+    assert!(!card(&node, &plan).await.card.safe_to_erase);
+}
+
+#[tokio::test]
+async fn the_audio_of_a_shot_stays_an_item_beside_a_video_with_its_name() {
+    let node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    store(&node, 3, "a.wav").await;
+
+    let body = request(&[("a.mov", "a.mov"), ("a.wav", "a.wav"), ("a.1.exr", "x")]);
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    assert_eq!(card(&node, &plan).await.card.videos, 2);
+}
+
+#[tokio::test]
+async fn invalid_options_are_refused_before_any_upload() {
+    let node = Node::new().await;
+    for (option, value, code) in [
+        ("fields", json!({"Shot Name": "a"}), "bad_field"),
+        ("pattern", json!("a.exr"), "bad_pattern"),
+        ("into_path", json!("../a"), "bad_filename"),
+    ] {
+        let mut body = request(&[("a.mov", "x")]);
+        body["options"][option] = value;
+        post(&node, "prepare", &body).await.check_problem(422, code);
+    }
+
+    let mut body = request(&[]);
+    body["listing"]["skipped"] = json!(vec![""; 200_001]);
+    post(&node, "plan", &body)
+        .await
+        .check_problem(413, "listing_too_large");
+}
+
+#[tokio::test]
+async fn frames_are_files_below_format_level_3() {
+    let node = Node::at_second_level().await;
+    let plan: IngestPlan = post(&node, "prepare", &request(&[("a.1.exr", "x")]))
+        .await
+        .json();
+
+    assert!(plan.is_final && !plan.uses_intake && plan.shots.is_empty());
+    assert!(plan.warnings[0].contains("require format level 3"));
+}

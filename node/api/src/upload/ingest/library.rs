@@ -1,0 +1,322 @@
+//! Answers a plan's questions from the catalogue, the originals and the frame lists.
+//!
+//! Each question locks the catalogue by itself, so that a large plan delays no commit.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::access::users::LIBRARY_NAME;
+use catalog::upload::duplicate::Incoming;
+use ingest_plan::{
+    CardLookup, Draft, Duplicate, Library, Occupant, StoredCard, StoredSequence, UNREADABLE,
+    is_recording,
+};
+use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_ingest::upload::card_identity::{CardHistory, offline_nodes};
+use node_storage::sequence::Reader;
+use protocol::format_level::FormatLevel;
+use protocol::http::upload::ingest::{IngestFile, IngestListing, IngestRequest};
+use protocol::id::{BlobHash, FolderId, NodeId, ProjectId, VideoId};
+use protocol::sequence::list::FrameList;
+use protocol::upload::{Detect, Intake};
+use tokio::time::Instant;
+use tracing::debug;
+
+use crate::access::permissions::Access;
+use crate::state::Api;
+use crate::upload::card_match::matcher;
+
+/// How long one plan waits for the frame lists of sequences that have just arrived by another path.
+const INDEXED_WITHIN: Duration = Duration::from_secs(5);
+const POLL_EVERY: Duration = Duration::from_millis(50);
+
+/// The target project of one listing.
+pub(super) struct ProjectLibrary {
+    api: Api,
+    project: ProjectId,
+    into: Option<FolderId>,
+    offline: BTreeSet<NodeId>,
+    /// The card with its name, once it is identified.
+    card: Option<(StoredCard, String)>,
+    /// The paths of the card's intact recordings whose samples match.
+    pub(super) sampled_paths: BTreeSet<String>,
+    /// The candidates of each shot.
+    sequences: Vec<Vec<StoredSequence>>,
+}
+
+impl ProjectLibrary {
+    pub(super) fn new(api: &Api, project: ProjectId, into: Option<FolderId>) -> Self {
+        Self {
+            api: api.clone(),
+            project,
+            into,
+            offline: offline_nodes(&api.catalog),
+            card: None,
+            sampled_paths: BTreeSet::new(),
+            sequences: Vec::new(),
+        }
+    }
+
+    /// Identifies the draft's card, and reads the frame lists that its shots are compared with.
+    pub(super) async fn fetch(
+        &mut self,
+        caller: Caller,
+        access: &Access,
+        request: &IngestRequest,
+        draft: &Draft,
+    ) {
+        if draft.card_name.is_some() {
+            let Some(manifest) = samples(&request.listing, draft) else {
+                return;
+            };
+            Box::pin(self.identify_card(access, manifest, request.options.detect)).await;
+        }
+
+        let projects = self.projects_of_shots(caller, request, draft);
+        let has_only_shots = request.options.pattern.is_some()
+            || (request.listing.name.is_some() && draft.card_name.is_none());
+        if has_only_shots
+            && let Some(&first) = projects.first()
+            && projects.iter().all(|project| *project == first)
+        {
+            self.project = first;
+        }
+
+        let deadline = Instant::now() + INDEXED_WITHIN;
+        for (index, project) in projects.into_iter().enumerate() {
+            let (videos, is_exact) = self.candidates(draft, index, project);
+            let mut found = Vec::new();
+            for video in videos {
+                while !is_exact && is_pending(&self.api, video) && Instant::now() < deadline {
+                    tokio::time::sleep(POLL_EVERY).await;
+                }
+                let stored = Box::pin(stored_sequence(&self.api, video, is_exact)).await;
+                found.extend(stored);
+            }
+            self.sequences.push(found);
+        }
+    }
+
+    async fn identify_card(&mut self, access: &Access, manifest: CardManifest, detect: Detect) {
+        let history = CardHistory::default();
+        let found = matcher(&self.api, self.project)
+            .identify(&manifest, &history)
+            .await;
+        let unreachable: BTreeSet<String> = found.unreachable_paths.into_iter().collect();
+        self.sampled_paths = found.stored_paths.into_iter().collect();
+        // Without `duplicates`, a card that can be read from its archive isn't sent again.
+        let wants_copies = detect.has(Detect::DUPLICATES) || self.sampled_paths.is_empty();
+
+        let id = found.id;
+        let mut paths = BTreeMap::new();
+        self.api.catalog.read(|all| {
+            for path in all.card(id).into_iter().flat_map(|card| &card.empty) {
+                paths.insert(path.clone(), Occupant::Empty);
+            }
+            for (path, file) in all.files_of_card(id) {
+                let occupant = match file.blob {
+                    _ if !access.0.sees(file.project) => Occupant::Hidden,
+                    None => Occupant::Uploading,
+                    Some(hash) => Occupant::File {
+                        video: file.id,
+                        hash,
+                        needs_bytes: all.lacks_original(file)
+                            || unreachable.contains(path)
+                            || (is_recording(path) && !self.sampled_paths.contains(path))
+                            || (wants_copies && all.needs_bytes(file.id, &self.offline)),
+                    },
+                };
+                paths.insert(path.to_owned(), occupant);
+            }
+        });
+
+        let key = found.key;
+        self.card = Some((StoredCard { id, key, paths }, manifest.name));
+    }
+
+    /// Unless the request names a destination, frames follow a shot that was moved to another project.
+    fn projects_of_shots(
+        &self,
+        caller: Caller,
+        request: &IngestRequest,
+        draft: &Draft,
+    ) -> Vec<ProjectId> {
+        if request.project.is_some() || request.options.into.is_some() {
+            return vec![self.project; draft.shots.len()];
+        }
+
+        let shots = draft.shots.iter().zip(&draft.plan.shots);
+        shots
+            .map(|(shot, planned)| {
+                self.api.catalog.read(|all| {
+                    all.project_for_frames(caller, None, &planned.folder, &shot.pattern)
+                })
+            })
+            .collect()
+    }
+
+    /// The sequences to compare a shot with, and whether that is the one with its folder and pattern.
+    fn candidates(&self, draft: &Draft, index: usize, project: ProjectId) -> (Vec<VideoId>, bool) {
+        let shot = &draft.shots[index];
+        let planned = &draft.plan.shots[index];
+        let intake = &draft.plan.intakes[planned.intake];
+        let first = shot.frames.first().map(|(number, _)| *number);
+
+        self.api.catalog.read(|all| {
+            let equivalent = all.equivalent_pattern(project, &planned.folder, &shot.pattern, first);
+            let pattern = equivalent.as_ref().unwrap_or(&shot.pattern);
+            if let Some(exact) = all.find_sequence(project, &planned.folder, pattern) {
+                return (vec![exact.id], true);
+            }
+            // Two versions can share their name and their first frames, so the source must count.
+            if intake.ignores_source {
+                return (Vec::new(), false);
+            }
+
+            let incoming = Incoming {
+                project,
+                filename: &planned.pattern,
+                size_bytes: shot.size_bytes,
+                card: None,
+                in_place: None,
+                intake,
+            };
+            (all.similar_sequences(&incoming), false)
+        })
+    }
+
+    fn incoming<'a>(&'a self, file: &'a IngestFile, intake: &'a Intake) -> Incoming<'a> {
+        let path = file.path.as_str();
+        Incoming {
+            project: self.project,
+            filename: path.rsplit_once('/').map_or(path, |(_, name)| name),
+            size_bytes: file.size_bytes,
+            card: self
+                .card
+                .as_ref()
+                .map(|(card, name)| (card.id, name.as_str(), path)),
+            in_place: None,
+            intake,
+        }
+    }
+}
+
+impl Library for ProjectLibrary {
+    fn level(&self) -> FormatLevel {
+        self.api.catalog.level()
+    }
+
+    fn destination(&self) -> (ProjectId, String) {
+        self.api.catalog.read(|all| {
+            let name = all
+                .project(self.project)
+                .map_or(LIBRARY_NAME, |project| project.name.as_str());
+            let shown = match self.into.map(|folder| all.folder_path(folder)) {
+                Some(path) if !path.is_empty() => format!("{name}/{path}"),
+                _ => name.to_owned(),
+            };
+            (self.project, shown)
+        })
+    }
+
+    fn card(&self) -> CardLookup<'_> {
+        self.card
+            .as_ref()
+            .map_or(CardLookup::NeedsSamples, |(card, _)| {
+                CardLookup::Found(card)
+            })
+    }
+
+    fn may_be_duplicate(&self, file: &IngestFile, intake: &Intake) -> bool {
+        let incoming = self.incoming(file, intake);
+        self.api.catalog.read(|all| all.may_be_duplicate(&incoming))
+    }
+
+    fn duplicate_of(&self, file: &IngestFile, intake: &Intake) -> Option<Duplicate> {
+        let incoming = self.incoming(file, intake);
+        let hash = file.blake3?;
+        let is_damaged = self.api.blobs.is_damaged(&hash);
+
+        self.api.catalog.read(|all| {
+            let video = all.duplicate_of(&incoming, hash)?;
+            let needs_bytes = is_damaged || all.needs_bytes(video, &self.offline);
+            Some(Duplicate { video, needs_bytes })
+        })
+    }
+
+    fn sequences(&self, shot: usize) -> &[StoredSequence] {
+        self.sequences
+            .get(shot)
+            .map(Vec::as_slice)
+            .unwrap_or_default()
+    }
+}
+
+/// The samples that identify the card; `None` until the client has sent them all.
+fn samples(listing: &IngestListing, draft: &Draft) -> Option<CardManifest> {
+    let mut files = Vec::new();
+    for index in draft.identifying_files(listing) {
+        let file = &listing.files[index];
+        let sample = file.sample?;
+        if sample != UNREADABLE {
+            files.push(ManifestFile {
+                path: file.path.clone(),
+                size_bytes: file.size_bytes,
+                sample,
+            });
+        }
+    }
+    Some(CardManifest {
+        name: draft.card_name.clone()?,
+        project: None,
+        files,
+    })
+}
+
+fn is_pending(api: &Api, video: VideoId) -> bool {
+    api.catalog
+        .read(|all| all.pending_packs_of(video).next().is_some())
+}
+
+/// Reads a sequence; `None` if it or its folder on external storage is gone. If its list can't be
+/// read, it has no frames, so all are sent.
+pub(super) async fn stored_sequence(
+    api: &Api,
+    video: VideoId,
+    is_exact: bool,
+) -> Option<StoredSequence> {
+    // Check this first, because a pack can be indexed while the list is being read.
+    let is_pending = is_pending(api, video);
+    let list = Reader::new(api.originals.clone()).list(video).await;
+    let offline = offline_nodes(&api.catalog);
+
+    api.catalog.read(|all| {
+        let record = all.video(video)?;
+        let sequence = record.sequence().filter(|sequence| !sequence.is_missing)?;
+        let list = list.unwrap_or_else(|error| {
+            debug!(%video, %error, "cannot read a frame list to plan an upload");
+            Arc::new(FrameList::new(sequence.pattern.clone()))
+        });
+        let available: BTreeSet<BlobHash> = all
+            .packs_of(video)
+            .filter(|pack| pack.is_only_in_archives() || !all.needs_bytes(pack.id, &offline))
+            .filter_map(|pack| pack.blob)
+            .collect();
+
+        Some(StoredSequence {
+            video,
+            project: record.project,
+            is_exact,
+            is_in_place: sequence.storage().is_some(),
+            is_pending,
+            available_packs: list
+                .packs
+                .iter()
+                .map(|pack| available.contains(pack))
+                .collect(),
+            list,
+        })
+    })
+}

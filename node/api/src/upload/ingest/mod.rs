@@ -1,0 +1,193 @@
+//! Serves `/api/v1/ingest`: plans the upload of a listing, and prepares its card.
+
+pub(crate) mod confirm;
+mod library;
+mod record;
+
+use std::time::Duration;
+
+use axum::extract::State;
+use catalog::access::caller::Caller;
+use ingest_plan::{Draft, Mode};
+use node_base::runtime::blocking;
+use protocol::format_level::FormatLevel;
+use protocol::http::problem::Problem;
+use protocol::http::upload::ingest::{IngestListing, IngestPlan, IngestRequest};
+use protocol::id::{FolderId, ProjectId};
+use protocol::upload::{Detect, IntakeError};
+use tracing::debug;
+
+use self::library::ProjectLibrary;
+use crate::access::permissions::Access;
+use crate::cluster::connection;
+use crate::cluster::format_level::require_level;
+use crate::error::{Error, sentence};
+use crate::server::extract::Json;
+use crate::state::Api;
+
+/// Time limit for catching up with the leader. Uploads must also work when an outage has just begun.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
+
+/// Plan an upload
+///
+/// Returns the card and the image sequences of a listing, and for each file whether to send it.
+/// Until the plan `is_final`, add the samples and hashes that it asks for, and repeat the request.
+/// This request changes nothing.
+#[utoipa::path(post, path = "/api/v1/ingest/plan", tag = "uploads", request_body = IngestRequest,
+    responses((status = 200, body = IngestPlan), (status = 404, body = Problem), (status = 409, body = Problem), (status = 413, body = Problem), (status = 422, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn plan_ingest(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(request): Json<IngestRequest>,
+) -> Result<Json<IngestPlan>, Error> {
+    let planned = Box::pin(plan(&api, caller, &access, request)).await?;
+    Ok(Json(planned.draft.plan))
+}
+
+/// Plan an upload and prepare its card
+///
+/// Works like `POST /api/v1/ingest/plan`. It also records the card's manifest, file count and empty
+/// files, and the card paths and source folders of the files that are already stored. Send the other
+/// files once this request has returned a final plan.
+#[utoipa::path(post, path = "/api/v1/ingest/prepare", tag = "uploads", request_body = IngestRequest,
+    responses((status = 200, body = IngestPlan), (status = 404, body = Problem), (status = 409, body = Problem), (status = 413, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn prepare_ingest(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(request): Json<IngestRequest>,
+) -> Result<Json<IngestPlan>, Error> {
+    let mut planned = Box::pin(plan(&api, caller, &access, request)).await?;
+
+    let caller = caller.in_project(api.catalog.node(), planned.draft.plan.project);
+    Box::pin(planned.record(&api, caller, &access)).await?;
+    Ok(Json(planned.draft.plan))
+}
+
+/// A completed plan, with the listing and the library that it compares.
+struct Planned {
+    listing: IngestListing,
+    draft: Draft,
+    library: ProjectLibrary,
+}
+
+async fn plan(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    request: IngestRequest,
+) -> Result<Planned, Error> {
+    catch_up(api).await?;
+    let project = target_project(api, access, &request)?;
+
+    let obstacle = sequence_obstacle(api);
+    let (request, draft) = blocking(move || {
+        let draft = make_draft(&request, obstacle);
+        (request, draft)
+    })
+    .await;
+    let mut draft = draft.map_err(|error| from_plan_error(&error))?;
+
+    let caller = caller.in_project(api.catalog.node(), project);
+    let mut library = ProjectLibrary::new(api, project, request.options.into);
+    library.fetch(caller, access, &request, &draft).await;
+
+    let listing = request.listing;
+    let planned = blocking(move || {
+        draft.compare(&listing, &library);
+        Planned {
+            listing,
+            draft,
+            library,
+        }
+    });
+    Ok(planned.await)
+}
+
+/// An outdated replica would report deleted files as stored.
+async fn catch_up(api: &Api) -> Result<(), Error> {
+    if connection::is_excluded(api) {
+        let detail = format!(
+            "{}, so it accepts no uploads. Use another node.",
+            connection::REMOVED
+        );
+        return Err(Error::unavailable("not_leader", detail));
+    }
+
+    let caught_up = tokio::time::timeout(CATCH_UP_WITHIN, api.catalog.linearize()).await;
+    if !matches!(caught_up, Ok(Ok(()))) {
+        debug!("planning an upload without the leader");
+    }
+    Ok(())
+}
+
+/// Checks the destination and the permission to upload into it.
+fn target_project(api: &Api, access: &Access, request: &IngestRequest) -> Result<ProjectId, Error> {
+    let options = &request.options;
+    let mut requested = request.project;
+    if let Some(folder) = options.into {
+        let owner = api
+            .catalog
+            .read(|all| all.project_of_folder(folder))
+            .filter(|owner| access.0.sees(*owner) && requested.is_none_or(|named| named == *owner))
+            .ok_or_else(|| Error::folder_not_found(&folder.to_string()))?;
+        requested = Some(owner);
+    }
+    let project = access.project(&api.catalog, requested)?;
+
+    let is_top = options
+        .into
+        .is_none_or(|folder| folder == FolderId::top(project))
+        && options.into_path.trim_matches('/').is_empty();
+    if !is_top {
+        require_level(api, FormatLevel::has_folders, "Uploading into a folder")?;
+    }
+    Ok(project)
+}
+
+/// Why the cluster can't take image sequences.
+fn sequence_obstacle(api: &Api) -> Option<&'static str> {
+    if api.catalog.is_disconnected() {
+        return Some("Image sequences can't be uploaded while this site is disconnected.");
+    }
+    (!api.catalog.level().has_image_sequences())
+        .then_some("Image sequences require format level 3.")
+}
+
+/// With an `obstacle`, frames are planned as files, unless a pattern names them.
+fn make_draft(
+    request: &IngestRequest,
+    obstacle: Option<&str>,
+) -> Result<Draft, ingest_plan::Error> {
+    let draft = Draft::new(&request.listing, &request.options, Mode::Upload)?;
+    let obstacle = obstacle.filter(|_| request.options.pattern.is_none());
+    let Some((obstacle, shot)) = obstacle.zip(draft.plan.shots.first()) else {
+        return Ok(draft);
+    };
+
+    let mut options = request.options.clone();
+    options.detect = options.detect.without(Detect::SEQUENCES);
+    let mut as_files = Draft::new(&request.listing, &options, Mode::Upload)?;
+    as_files.plan.warnings.push(format!(
+        "The frames of {} are uploaded as separate files and won't play as one video. {obstacle}",
+        shot.path
+    ));
+    Ok(as_files)
+}
+
+fn from_plan_error(error: &ingest_plan::Error) -> Error {
+    let detail = sentence(error);
+    match error {
+        ingest_plan::Error::TooManyEntries(_) | ingest_plan::Error::TooManyCardFiles(_) => {
+            Error::listing_too_large(detail)
+        }
+        ingest_plan::Error::BadPattern(_) => Error::bad_request("bad_pattern", detail),
+        ingest_plan::Error::Intake(IntakeError::Field(_) | IntakeError::FieldsTooLarge) => {
+            Error::bad_request("bad_field", detail)
+        }
+        ingest_plan::Error::Intake(IntakeError::Source | IntakeError::Destination) => {
+            Error::bad_filename(detail)
+        }
+    }
+}
