@@ -62,6 +62,18 @@ pub fn encode_at<T: Encode>(level: FormatLevel, value: &T) -> Result<Vec<u8>, Er
     encode_in::<RECORD_MAX, T>(level, false, value)
 }
 
+/// Encodes `value` at the lowest format level from `level` on that can store it.
+///
+/// # Errors
+/// [`Error::TooLarge`] if the record would exceed [`RECORD_MAX`].
+pub fn encode_from<T: Encode>(level: FormatLevel, value: &T) -> Result<Vec<u8>, Error> {
+    match encode_at(level, value) {
+        // Encoding stops at the first newer field, and a later one may be newer still.
+        Err(Error::NeedsLevel { needed }) => encode_from(needed, value),
+        encoded => encoded,
+    }
+}
+
 /// Encodes `value` at format level `level`, dropping newer fields. Use it for messages whose
 /// receiver doesn't need those fields.
 ///

@@ -163,10 +163,7 @@ impl Folder {
 }
 
 fn write<T: Encode>(path: &Path, value: &T) -> io::Result<()> {
-    let body = match codec::encode_at(FormatLevel::THIRD, value) {
-        Err(codec::Error::NeedsLevel { needed }) => codec::encode_at(needed, value),
-        body => body,
-    };
+    let body = codec::encode_from(FormatLevel::THIRD, value);
     let body = body.map_err(io::Error::other)?;
     let temporary = path.with_extension(TEMPORARY);
     let checksum = crc32fast::hash(&body).to_le_bytes();

@@ -101,10 +101,12 @@ impl Catalog {
         ids.filter_map(|id| self.videos.get(&id))
     }
 
-    /// The video created by `upload`, even long after the upload is complete.
+    /// The video that `upload` created or was merged into, even long after the upload is complete.
     pub fn video_of_upload(&self, upload: UploadId) -> Option<&Arc<Video>> {
-        let id = self.index.videos.by_upload.get(&upload)?;
-        self.videos.get(id)
+        let index = &self.index.videos;
+        let created = index.by_upload.get(&upload).copied();
+        let id = created.or_else(|| index.duplicates.item_of_upload(upload))?;
+        self.videos.get(&id)
     }
 
     /// Number of videos with `status`.

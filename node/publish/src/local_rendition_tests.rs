@@ -152,6 +152,7 @@ impl Site {
             copies: vec![fixture::ME],
             render: Some(render.unwrap()),
             failure: None,
+            intake: None,
         });
         let stored = self
             .catalog

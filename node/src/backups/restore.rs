@@ -353,6 +353,7 @@ mod tests {
             expected: None,
             expected_frames: None,
             settings: Settings::default(),
+            intake: None,
         }));
         catalog.propose(Caller::Node, open.into()).await.unwrap();
         for (bytes, number) in packs.iter().zip(10..) {

@@ -43,7 +43,7 @@ pub enum Outcome {
     /// The file is on disk and on its card.
     Stored {
         video: VideoId,
-        /// `None` if the card already had the file.
+        /// `None` if the card already had the file, or it is a duplicate.
         upload: Option<UploadId>,
         storage: Option<Storage>,
     },

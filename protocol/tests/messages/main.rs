@@ -102,6 +102,7 @@ fn upload_requests(golden: &mut Golden) {
         location: Some(location()),
         project: None,
         sequence: None,
+        intake: None,
     };
     let known = upload::Known {
         hash: hash(),
@@ -109,7 +110,23 @@ fn upload_requests(golden: &mut Golden) {
         filename: "a.mov".to_owned(),
         proof: Proof::new(&[1; 32], &hash(), b"parts"),
         location: None,
+        intake: None,
     };
+    let intake = upload::Intake {
+        source_folder: "/mnt/名".to_owned(),
+        detect: upload::Detect::CARD,
+        ..Default::default()
+    };
+    let planned = upload::Open {
+        intake: Some(Box::new(intake.clone())),
+        ..open.clone()
+    };
+    golden.check("upload_request_open_intake", &Request::Open(planned));
+    let planned = upload::Known {
+        intake: Some(Box::new(intake)),
+        ..known.clone()
+    };
+    golden.check("upload_request_known_intake", &Request::Known(planned));
     let finish = upload::Finish {
         upload: upload_id(),
         hash: hash(),
@@ -146,6 +163,7 @@ fn batches(golden: &mut Golden) {
         location: location(),
         size_bytes: 300,
         hash: hash(),
+        intake: None,
     };
     let stored = Outcome::Stored {
         video: video(),

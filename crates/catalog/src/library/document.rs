@@ -15,6 +15,11 @@ impl Video {
         self.kind() == FileKind::Document
     }
 
+    /// Whether it is a sidecar file because of its intake, and not because of a path on a card.
+    pub(crate) fn is_planned_sidecar(&self) -> bool {
+        self.is_sidecar() && self.slots.is_empty() && self.detect.is_some()
+    }
+
     /// Whether the library lists it, so that it can have tags and bins.
     pub fn is_listed(&self) -> bool {
         matches!(self.kind(), FileKind::Media | FileKind::Document)
@@ -31,14 +36,15 @@ impl Catalog {
         let has_other_role = file.probe.is_some()
             || file.sequence.is_some()
             || file.pack.is_some()
-            || file.in_place.is_some()
+            || (file.in_place.is_some() && !file.is_document())
             || file.is_part()
             || file.stays_on_nodes();
         if !self.level().has_documents() || has_other_role {
             return false;
         }
         if file.slots.is_empty() {
-            return file.is_document() || is_document(&file.filename);
+            return file.is_document()
+                || (is_document(&file.filename) && !file.is_planned_sidecar());
         }
         // As a sidecar file, it would lose the tags and bins that users have given it.
         let has_labels = file.blob.is_some() && file.labels != Labels::default();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, VideoId};
 
-use super::Holding;
+use super::{Holding, Source};
 use crate::Catalog;
 use crate::cluster::membership::{AddCopy, DropCopy};
 use crate::context::Context;
@@ -91,7 +91,7 @@ impl Catalog {
         // The last copy can only be dropped for in-place media, whose file remains on external
         // storage.
         let is_last = Holding::of(&video).is_some_and(|holding| holding.depends_on(node));
-        if is_last && video.state_in_place().is_none() {
+        if is_last && video.source() != Source::InPlace {
             return Err(refusal(&video, node, "the last one"));
         }
         video.remove_copy(node);

@@ -258,7 +258,9 @@ impl Catalog {
         let own = self.project(project).and_then(|project| project.copies);
         let copies = match source {
             // Once the external file is gone, the cluster's copies are the only ones.
-            Source::Uploaded | Source::InPlaceMissing => self.copies_in(project),
+            Source::Uploaded | Source::InPlaceMissing | Source::InPlaceUploaded => {
+                self.copies_in(project)
+            }
             Source::InPlace => own.unwrap_or(0),
         };
         let sites = self.site_rules(project).originals.len();

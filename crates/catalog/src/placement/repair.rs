@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 use protocol::name::TAGS_PER_VIDEO_MAX;
+use protocol::upload::Detect;
 
 use crate::Catalog;
 use crate::context::Context;
@@ -24,8 +25,9 @@ impl Catalog {
     /// Repairs the videos that lack `blob`, which has just been uploaded to `nodes`. `upload` is
     /// the video of that upload, which is still open.
     ///
-    /// If `can_edit` says that the uploader can edit the project, a repaired video in it takes the
-    /// place of `upload`, and this returns its id. Otherwise the caller completes the upload.
+    /// If `can_edit` says that the uploader can edit the project, the item that `upload` is a
+    /// duplicate of, or else a repaired video in the project, takes its place, and this returns that
+    /// id. Otherwise the caller completes the upload.
     pub(crate) fn repair_with_upload(
         &mut self,
         context: &mut Context,
@@ -35,7 +37,21 @@ impl Catalog {
         can_edit: bool,
     ) -> Option<VideoId> {
         let mut repaired = self.repair_originals(context, blob, nodes);
-        if can_edit && !nodes.is_empty() {
+        let open = self
+            .video(upload)?
+            .upload
+            .and_then(|open| self.upload(open));
+        let intake = open.and_then(|open| open.intake.clone());
+
+        if let Some(intake) = intake.as_deref()
+            && intake.detect.has(Detect::DUPLICATES)
+        {
+            if can_edit
+                && let Some(item) = self.merge_duplicate(context, upload, intake, blob, nodes)
+            {
+                return Some(item);
+            }
+        } else if can_edit && !nodes.is_empty() {
             repaired.extend(self.copy_to_archived(context, upload, blob, nodes));
         }
         if repaired.is_empty() || !can_edit || self.has_user_work(upload) {
@@ -45,19 +61,11 @@ impl Catalog {
         let repaired = repaired.into_iter().filter_map(|id| self.video(id));
         let mut video = repaired
             .filter(|video| video.project == upload.project && video.pack.is_none())
-            .filter_map(|video| merged(video, &upload))
+            .filter_map(|video| video.merged_with(&upload))
             .min_by_key(|video| video.filename != upload.filename)?;
         let (id, charge) = (video.id, self.charge(upload.id).copied());
-        // Release the upload id and the card paths first, so that deleting the video leaves them
-        // alone. Deleting an unfinished upload can't fail.
-        self.load_video(Video {
-            upload: None,
-            slots: BTreeSet::new(),
-            ..upload.clone()
-        });
-        drop(self.delete_video(context, upload.id));
+        self.discard_upload(context, &upload);
         if let Some(open) = upload.upload {
-            self.remove_upload(context, open);
             video.upload = Some(open);
             video.is_upload_terminated = false;
         }
@@ -74,7 +82,25 @@ impl Catalog {
         } else {
             self.reclassify_file(context, video);
         }
+        if let Some(intake) = &intake {
+            self.inherit_sources(context, id, &upload, intake);
+        }
         Some(id)
+    }
+
+    /// Removes an open upload and its video, whose card paths the caller gives to another video.
+    pub(crate) fn discard_upload(&mut self, context: &mut Context, upload: &Video) {
+        // Release the upload id and the card paths first, so that deleting the video leaves them
+        // alone. Deleting an unfinished upload can't fail.
+        self.load_video(Video {
+            upload: None,
+            slots: BTreeSet::new(),
+            ..upload.clone()
+        });
+        drop(self.delete_video(context, upload.id));
+        if let Some(open) = upload.upload {
+            self.remove_upload(context, open);
+        }
     }
 
     /// Records copies on `nodes` for the archived video that `upload` repeats, and returns it.
@@ -213,22 +239,24 @@ impl Catalog {
     }
 }
 
-/// Adds the card paths, tags, bins, fields and annotation of `upload` to `video`; `None` if that
-/// exceeds a limit, a field or the description has two values, or `upload` has another grade.
-fn merged(video: &Video, upload: &Video) -> Option<Video> {
-    let mut video = video.clone();
-    video.slots.extend(upload.slots.iter().cloned());
-    video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
-    video.annotation.merge(&upload.annotation);
-    if video.is_listed() {
-        let labels = &upload.labels;
-        video.labels.tags.extend(labels.tags.iter().cloned());
-        video.labels.bins.extend(labels.bins.iter().copied());
+impl Video {
+    /// Adds the card paths, tags, bins, fields and annotation of `upload`; `None` if that exceeds a
+    /// limit, a field or the description has two values, or `upload` has another grade.
+    pub(crate) fn merged_with(&self, upload: &Self) -> Option<Self> {
+        let mut video = self.clone();
+        video.slots.extend(upload.slots.iter().cloned());
+        video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+        video.annotation.merge(&upload.annotation);
+        if video.is_listed() {
+            let labels = &upload.labels;
+            video.labels.tags.extend(labels.tags.iter().cloned());
+            video.labels.bins.extend(labels.bins.iter().copied());
+        }
+        let fits = video.slots.len() <= SLOTS_PER_VIDEO_MAX
+            && (upload.grade.is_none() || upload.grade == video.grade)
+            && !video.annotation.conflicts_with(&upload.annotation)
+            && video.labels.tags.len() <= TAGS_PER_VIDEO_MAX
+            && video.labels.bins.len() <= BINS_PER_VIDEO_MAX;
+        fits.then_some(video)
     }
-    let fits = video.slots.len() <= SLOTS_PER_VIDEO_MAX
-        && (upload.grade.is_none() || upload.grade == video.grade)
-        && !video.annotation.conflicts_with(&upload.annotation)
-        && video.labels.tags.len() <= TAGS_PER_VIDEO_MAX
-        && video.labels.bins.len() <= BINS_PER_VIDEO_MAX;
-    fits.then_some(video)
 }

@@ -46,6 +46,16 @@ pub enum Source {
     InPlace,
     /// In-place media whose file is no longer on the external storage.
     InPlaceMissing,
+    /// In-place media that was uploaded too. It needs the copies of an upload, because the uploader
+    /// may erase the source.
+    InPlaceUploaded,
+}
+
+impl Source {
+    /// Whether external storage has the file.
+    pub const fn is_on_storage(self) -> bool {
+        matches!(self, Self::InPlace | Self::InPlaceUploaded)
+    }
 }
 
 /// Selects videos by the safety of their originals.
@@ -112,8 +122,9 @@ impl Video {
     pub(crate) fn source(&self) -> Source {
         match self.in_place.as_deref() {
             None => Source::Uploaded,
-            Some(location) if location.missing.is_none() => Source::InPlace,
-            Some(_) => Source::InPlaceMissing,
+            Some(location) if location.missing.is_some() => Source::InPlaceMissing,
+            Some(_) if self.merged_uploads.is_empty() => Source::InPlace,
+            Some(_) => Source::InPlaceUploaded,
         }
     }
 }
@@ -133,7 +144,7 @@ impl Catalog {
     /// Whether the original is lost: no node, archive or external storage has it intact.
     pub fn lacks_original(&self, video: &Video) -> bool {
         video.blob.is_some()
-            && video.source() != Source::InPlace
+            && !video.source().is_on_storage()
             && video.intact_copies().next().is_none()
             && video.intact_archives().is_empty()
     }
@@ -381,7 +392,7 @@ impl Catalog {
             SafetyState::External
         } else if lasting >= required && missing_sites.is_empty() {
             SafetyState::Safe
-        } else if available > 0 || !rewritten.is_empty() || holding.source == Source::InPlace {
+        } else if available > 0 || !rewritten.is_empty() || holding.source.is_on_storage() {
             SafetyState::AtRisk
         } else if holding.intact.is_empty() && holding.archives.is_empty() {
             SafetyState::Lost

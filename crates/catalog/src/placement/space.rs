@@ -4,7 +4,7 @@
 
 use protocol::id::NodeId;
 
-use super::{Holding, Source};
+use super::Holding;
 use crate::Catalog;
 use crate::archive::Tier;
 use crate::library::video::Video;
@@ -57,7 +57,7 @@ impl Catalog {
     ) -> Vec<NodeId> {
         let is_lost = holding.intact.is_empty()
             && holding.archives.is_empty()
-            && holding.source != Source::InPlace;
+            && !holding.source.is_on_storage();
         let policy = self.policy(holding);
         if is_lost || policy.copies == 0 {
             return Vec::new();

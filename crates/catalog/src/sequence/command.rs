@@ -6,6 +6,7 @@ use protocol::job::Unit;
 use protocol::sequence::name::Pattern;
 use protocol::sequence::set::FrameSet;
 use protocol::sequence::{NumberRange, Settings};
+use protocol::upload::Intake;
 
 use super::source::SourceFolder;
 use super::{Contents, Origin};
@@ -87,6 +88,9 @@ pub struct OpenSequence {
     pub expected_frames: Option<FrameSet>,
     /// Settings that are `None` stay unchanged.
     pub settings: Settings,
+    /// Applies only to a new sequence.
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// Replaces the frame list. Refused with [`Rejection::WrongState`] if the current list isn't

@@ -13,6 +13,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
+use crate::upload::duplicate::check_intake;
 
 /// How long a sequence without frames is kept after it was last opened.
 const EMPTY_KEPT_FOR: Span = Span::from_secs(24 * 3600);
@@ -98,6 +99,7 @@ impl Catalog {
         }
         limits::check_filename(&filename, &self.settings)?;
         check_folder(&open.folder)?;
+        check_intake(open.intake.as_deref())?;
         if open.pattern.format().is_none() {
             let state = "not an EXR, DPX, PNG, TIFF or JPEG sequence";
             return Err(refusal(&filename, state));
@@ -124,7 +126,12 @@ impl Catalog {
             earlier_lists: Vec::new(),
             source: None,
         };
-        let video = Video::new(open.video, filename, project, context.at);
+        let mut video = Video::new(open.video, filename, project, context.at);
+        if let Some(intake) = &open.intake {
+            video.take_in(intake);
+            // A sequence is never a sidecar file.
+            video.is_stored_only = false;
+        }
         Ok((video, sequence))
     }
 

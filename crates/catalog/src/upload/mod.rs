@@ -2,6 +2,7 @@
 
 mod admission;
 pub mod card;
+pub mod duplicate;
 pub mod link;
 pub mod manifest;
 pub mod offline;
@@ -12,7 +13,7 @@ pub mod span;
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::FileKey;
+use protocol::upload::{FileKey, Intake};
 
 use super::Catalog;
 use super::command::{Command, CompleteUpload};
@@ -44,6 +45,8 @@ pub struct Upload {
     /// The donor: the node that received the upload before it moved, if it still has chunks that
     /// the current node lacks.
     pub donor: Option<NodeId>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// Opens an upload and creates its video in state `uploading`.
@@ -58,6 +61,8 @@ pub struct OpenUpload {
     /// Set if the file is a pack with frames of this image sequence.
     #[since(3)]
     pub sequence: Option<VideoId>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 impl OpenUpload {
@@ -95,7 +100,7 @@ impl Catalog {
                 video: open.video,
             });
         }
-        if self.index.videos.by_upload.contains_key(&upload) {
+        if self.video_of_upload(upload).is_some() {
             return Err(Rejection::Exists {
                 what: format!("upload {upload}"),
             });
@@ -108,6 +113,7 @@ impl Catalog {
             });
         }
         limits::check_filename(&command.filename, &self.settings)?;
+        duplicate::check_intake(command.intake.as_deref())?;
         limits::at_most(
             "the file's size in bytes",
             size_bytes,
@@ -144,13 +150,26 @@ impl Catalog {
             size_bytes,
             node,
             sequence,
+            intake,
         } = command;
+        let intake = intake.filter(|_| sequence.is_none());
         let pack = sequence.map(|sequence| Pack {
             sequence,
             number: 0,
             state: PackState::Uploading,
         });
         let is_stored_only = pack.is_some() || self.stores_only(&filename);
+        let mut file = Video {
+            size_bytes,
+            upload: Some(upload),
+            is_stored_only,
+            pack: pack.map(Box::new),
+            ..Video::new(video, filename, project, at)
+        };
+        if let Some(intake) = &intake {
+            file.take_in(intake);
+        }
+
         self.put_upload(
             context,
             Upload {
@@ -159,19 +178,11 @@ impl Catalog {
                 node,
                 opened_at: at,
                 key,
+                intake,
                 ..Default::default()
             },
         );
-        self.put_video(
-            context,
-            Video {
-                size_bytes,
-                upload: Some(upload),
-                is_stored_only,
-                pack: pack.map(Box::new),
-                ..Video::new(video, filename, project, at)
-            },
-        );
+        self.put_video(context, file);
         self.detect_document(context, video);
     }
 

@@ -1,13 +1,16 @@
 //! Pure: uploads across nodes: resume by file key, move, mirror, deduplicate.
 
+use std::collections::BTreeSet;
+
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
-use protocol::upload::FileKey;
+use protocol::upload::{FileKey, Intake};
 
+use super::duplicate::{Incoming, check_intake};
 use super::{OpenUpload, Upload};
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::video::{Status, Video};
+use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
 use crate::render::job::{Job, Kind};
@@ -30,6 +33,10 @@ pub enum IngestCommand {
     /// working.
     #[since(2)]
     Terminate { upload: UploadId } = 5,
+    /// Records the source and the detection of a duplicate that needs no upload. The destination
+    /// applies only if the video has no folder.
+    #[since(5)]
+    AddSource { video: VideoId, intake: Box<Intake> } = 6,
 }
 
 /// Opens an upload with a file key, which lets any node find it again.
@@ -64,6 +71,8 @@ pub struct AdoptOriginal {
     pub filename: String,
     pub size_bytes: u64,
     pub blob: BlobHash,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// Reports that `node` has fetched all chunks from the donor, which can now delete its copies.
@@ -110,10 +119,10 @@ impl Catalog {
                 state: "unfinished".to_owned(),
             });
         }
-        if video.is_upload_terminated {
+        if video.has_terminated(upload) {
             return Ok(Reply::Already);
         }
-        video.is_upload_terminated = true;
+        video.terminate(upload);
         self.put_video(context, video);
         Ok(Reply::Done)
     }
@@ -130,6 +139,7 @@ impl Catalog {
             IngestCommand::Terminate { upload } => self.terminate_upload(context, upload),
             IngestCommand::Mirror(command) => self.mirror_upload(context, command),
             IngestCommand::Adopt(command) => self.adopt_original(context, command),
+            IngestCommand::AddSource { video, intake } => self.add_source(context, video, &intake),
         }
     }
 
@@ -224,17 +234,44 @@ impl Catalog {
             filename,
             size_bytes,
             blob,
+            intake,
         } = command;
         limits::check_filename(&filename, &self.settings)?;
+        check_intake(intake.as_deref())?;
+        let project = context.project();
+        let not_stored = || Rejection::NotFound {
+            what: "original with these bytes".to_owned(),
+        };
+
+        if let Some(intake) = intake.as_deref()
+            && self.video(id).is_none()
+        {
+            let file = Incoming {
+                project,
+                filename: &filename,
+                size_bytes,
+                card: None,
+                in_place: None,
+                intake,
+            };
+            if let Some(video) = self.duplicate_of(&file, blob) {
+                if self.needs_bytes(video, &BTreeSet::new()) {
+                    return Err(not_stored());
+                }
+                self.add_source(context, video, intake)?;
+                return Ok(Reply::UploadCompleted { video });
+            }
+        }
+
         // Consider only originals of which a node has a copy. After a restore from a backup there
         // may be none, and the file must then be uploaded.
         let known = || {
             let videos = self.originals_of_blob(&blob);
             videos.filter(|video| video.intact_copies().next().is_some())
         };
-        let project = context.project();
         let same_name = known().find(|video| {
-            let is_same = video.filename == filename && video.project == project;
+            let is_same =
+                intake.is_none() && video.filename == filename && video.project == project;
             (is_same && !self.is_unfit_for_reuse(video) || video.id == id)
                 && video.pack.is_none()
                 && self.videos.contains_key(&video.id)
@@ -245,11 +282,7 @@ impl Catalog {
         let known = known().next();
         let copies = match known {
             Some(known) if known.size_bytes == size_bytes => known.intact_copies().collect(),
-            _ => {
-                return Err(Rejection::NotFound {
-                    what: "original with these bytes".to_owned(),
-                });
-            }
+            _ => return Err(not_stored()),
         };
         if self.original(id).is_some() {
             return Err(Rejection::Exists {
@@ -257,22 +290,19 @@ impl Catalog {
             });
         }
         self.check_project_quota(project, size_bytes)?;
-        let is_stored_only = self.stores_only(&filename);
-        self.put_video(
-            context,
-            Video {
-                id,
-                is_stored_only,
-                filename,
-                size_bytes,
-                created_at: context.at,
-                blob: Some(blob),
-                copies,
-                status: Status::Probing,
-                project: context.project(),
-                ..Default::default()
-            },
-        );
+
+        let mut file = Video {
+            is_stored_only: self.stores_only(&filename),
+            size_bytes,
+            blob: Some(blob),
+            copies,
+            ..Video::new(id, filename, project, context.at)
+        };
+        if let Some(intake) = &intake {
+            file.take_in(intake);
+        }
+        let is_stored_only = file.is_stored_only;
+        self.put_video(context, file);
         if !is_stored_only {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));

@@ -316,6 +316,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             filename: words[2].to_owned(),
             size_bytes: words[3].parse().expect("a size"),
             blob: blob(number(words[4])),
+            intake: None,
         })),
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),

@@ -29,6 +29,7 @@ pub fn read(path: &Path, location: CardLocation, size_bytes: u32) -> Option<(Fil
         location,
         size_bytes,
         hash: BlobHash::of(&bytes),
+        intake: None,
     };
     (stamp(&file)? == before).then_some((listed, bytes))
 }

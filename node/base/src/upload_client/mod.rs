@@ -20,7 +20,7 @@ use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{
-    ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
+    ANSWER_MAX, Answer, CHUNK_SIZE, Detect, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
     PROOF_LABEL, Put, QueryStatus, Refused, Request,
 };
 use quinn::Connection;
@@ -181,6 +181,7 @@ pub async fn known(
         filename: source.filename().to_owned(),
         proof,
         location: source.location().cloned(),
+        intake: source.intake.clone(),
     });
     match ask(connection, &request).await? {
         Answer::Known {
@@ -265,7 +266,12 @@ pub async fn upload(
     send_missing(connection, source, &opened, &on_event).await?;
     let shared = Arc::clone(source);
     let hash = blocking(move || shared.root()).await?;
-    finish(connection, opened.upload, hash, &on_event).await
+    let mut finished = finish(connection, opened.upload, hash, &on_event).await?;
+
+    let intake = source.intake.as_deref();
+    finished.was_there = finished.video != opened.video
+        && intake.is_some_and(|intake| intake.detect.has(Detect::DUPLICATES));
+    Ok(finished)
 }
 
 type OnEvent = Arc<dyn Fn(Event) + Send + Sync>;
@@ -326,6 +332,7 @@ async fn open_at(
         location,
         project: source.project,
         sequence: source.sequence,
+        intake: source.intake.clone(),
     });
     match ask(connection, &request).await? {
         Answer::Opened(opened)

@@ -14,7 +14,7 @@ use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::media::isobmff::{IndexLocation, find_index};
 use protocol::time::Timestamp;
 use protocol::upload::card::CardLocation;
-use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
+use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Intake, Layout, Proof};
 
 use super::pack::Pack;
 use super::{Error, STREAMS};
@@ -43,6 +43,8 @@ pub struct Source {
     pub project: Option<ProjectId>,
     /// Hash of the whole file, if the caller has already read it. It saves a read in comparisons.
     pub hash: Option<BlobHash>,
+    /// From the file's plan. It isn't sent to a node of an earlier release.
+    pub intake: Option<Box<Intake>>,
     /// The image sequence that a pack of frames belongs to.
     pub(super) sequence: Option<VideoId>,
     /// Hashes of the chunks that have been read so far.
@@ -194,6 +196,7 @@ impl Source {
             secret: None,
             project: None,
             hash: None,
+            intake: None,
             sequence: None,
             hashes: Mutex::new(vec![None; layout.chunks() as usize]),
             buffers: Arc::default(),

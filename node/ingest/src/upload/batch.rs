@@ -9,13 +9,12 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::command::CompleteUpload;
-use catalog::library::video::Video;
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, Card, CardCommand};
 use catalog::{Catalog, Command};
-use node_base::runtime::blocking;
+use node_base::runtime::{blocking, spawn};
 use node_storage::blob::store::Claim;
-use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::batch::{self, File, Outcome};
 use protocol::upload::card::{self, CardLocation};
 use protocol::upload::display_name;
@@ -23,7 +22,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tracing::info;
 
 use super::card::NAME_CHARS_MAX;
-use super::card_identity::{file_at, is_unreachable, offline_nodes, stored_id, successor};
+use super::card_identity::{file_at, offline_nodes, stored_id, successor};
 use super::{Begin, Error, Handle};
 
 /// How long a batch waits for its turn, for example behind those of slow clients.
@@ -94,16 +93,52 @@ impl Batch {
 }
 
 impl Handle {
+    /// Stores small files of one card, each given with its content. The caller must upload the
+    /// declined ones by themselves.
+    ///
+    /// # Errors
+    /// The batch exceeds a limit, a file doesn't have its listed size and hash, or storing fails.
+    pub async fn store_batch(
+        &self,
+        caller: Caller,
+        owner: Option<BlobHash>,
+        files: Vec<(File, Vec<u8>)>,
+    ) -> Result<Vec<Outcome>, Error> {
+        self.check_member()?;
+        if files
+            .iter()
+            .any(|(file, bytes)| bytes.len() != file.size_bytes as usize)
+        {
+            return Err(Error::FileMismatch);
+        }
+
+        let (list, contents): (Vec<File>, Vec<Vec<u8>>) = files.into_iter().unzip();
+        let batch = Box::pin(self.begin_batch(caller, owner, list)).await?;
+        let mut wanted = Vec::with_capacity(batch.wanted_bytes());
+        for (bytes, is_wanted) in contents.into_iter().zip(batch.wanted()) {
+            if is_wanted {
+                wanted.extend_from_slice(&bytes);
+            }
+        }
+
+        let finished = spawn(self.clone().finish_batch(batch, wanted));
+        finished.await.unwrap_or(Err(Error::ShuttingDown))
+    }
+
     /// Decides which of `files` the client must send, and reserves what they need.
     pub(super) async fn begin_batch(
         &self,
         caller: Caller,
         owner: Option<BlobHash>,
-        files: Vec<File>,
+        mut files: Vec<File>,
     ) -> Result<Batch, Error> {
         if !batch::is_valid(&files) {
             return Err(Error::Invalid("the batch exceeds a limit".to_owned()));
         }
+        for file in &mut files {
+            file.intake = self.storable_intake(file.intake.as_deref())?;
+        }
+
         let turn = self.inner().batches.clone().acquire_owned();
         let turn = tokio::time::timeout(TURN_WITHIN, turn).await;
         let turn = turn.ok().and_then(Result::ok);
@@ -151,7 +186,8 @@ impl Handle {
             if let Some(stored) = file_at(all, location.card, &location.path) {
                 let is_kept = stored.blob == Some(file.hash)
                     && stored.project == project
-                    && is_intact(all, &stored, &offline)
+                    && !all.needs_bytes(stored.id, &offline)
+                    && !all.is_waiting_to_sync(stored.id)
                     && !self.inner().blobs.is_damaged(&file.hash)
                     && is_up_to_date(all.card(location.card)?, location);
                 return is_kept.then_some(Step::Keep(stored.id));
@@ -164,6 +200,10 @@ impl Handle {
             {
                 return None;
             }
+            // Equal files at two paths of one batch stay separate, as they do without an intake.
+            if let Some(intake) = &mut file.intake {
+                intake.ignores_source = false;
+            }
             Some(Step::Store(OpenUpload {
                 upload: UploadId::from_uuid(uuid::Uuid::now_v7()),
                 video: VideoId::from_uuid(uuid::Uuid::now_v7()),
@@ -171,6 +211,7 @@ impl Handle {
                 size_bytes: file.size_bytes.into(),
                 node,
                 sequence: None,
+                intake: file.intake.take(),
             }))
         };
         self.catalogue().read(|all| {
@@ -209,7 +250,12 @@ impl Handle {
             let (video, upload) = match step {
                 Step::Decline => return None,
                 Step::Keep(video) => (*video, None),
-                Step::Store(open) => (open.video, Some(open.upload)),
+                Step::Store(open) => {
+                    let video = self
+                        .catalogue()
+                        .read(|all| Some(all.video_of_upload(open.upload)?.id))?;
+                    (video, (video == open.video).then_some(open.upload))
+                }
             };
             // A file goes to the trash if its uploader has just lost the permission.
             let stored = self.catalogue().read(|all| all.video(video)?.blob);
@@ -256,15 +302,6 @@ impl Handle {
         }
         Ok(())
     }
-}
-
-/// Whether sending the file again would repair nothing.
-fn is_intact(catalog: &Catalog, video: &Video, offline: &BTreeSet<NodeId>) -> bool {
-    video.damaged_copies.is_empty()
-        && !catalog.lacks_original(video)
-        && !catalog.is_waiting_to_sync(video.id)
-        && !video.is_only_in_archives()
-        && !is_unreachable(video, offline)
 }
 
 /// Whether the card has recorded everything that `location` says.

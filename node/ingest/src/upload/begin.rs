@@ -10,7 +10,7 @@ use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
 use protocol::upload::card::CardLocation;
-use protocol::upload::{ChunkHash, FileKey, Layout, display_name};
+use protocol::upload::{ChunkHash, FileKey, Intake, Layout, display_name};
 use tracing::{info, warn};
 
 use super::Error;
@@ -47,6 +47,8 @@ pub struct Begin<'a> {
     pub location: Option<CardLocation>,
     /// If set, the file is a pack of frames for this image sequence.
     pub sequence: Option<VideoId>,
+    /// The source, destination and detection of the file, from its plan.
+    pub intake: Option<Box<Intake>>,
 }
 
 /// An upload that was opened or found again.
@@ -79,12 +81,22 @@ impl Handle {
         confirms_hash: bool,
     ) -> Result<Opened, Error> {
         let caller = self.prepare_pack(caller, &begin)?;
-        let mut location = begin.location.take();
+        let mut location = begin.location.clone();
         if let Some(location) = &location {
             Self::check_location(location)?;
         }
+        let intake = begin.intake.take().filter(|_| begin.sequence.is_none());
+        begin.intake = self.storable_intake(intake.as_deref())?;
+
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
+        // An earlier upload was resumed, or the format level has no intakes.
+        let is_unrecorded = opened.live.meta().intake != intake && !opened.live.is_private();
+        if let Some(intake) = intake.as_deref().filter(|_| is_unrecorded) {
+            self.record_source(caller, opened.live.video(), intake, location.as_ref())
+                .await?;
+        }
+
         if confirms_hash {
             let confirmed = location
                 .as_mut()
@@ -124,7 +136,16 @@ impl Handle {
         let mut begin = begin;
         // A watched folder must not import a file again after its video was moved.
         if !begin.is_trusted {
-            begin.key = begin.key.map(|key| self.key_in(caller.project(), key));
+            begin.key = begin
+                .key
+                .map(|key| self.key_in_project(caller.project(), key));
+        }
+        if let Some(given) = begin.key {
+            let key = self.key_of_source(caller.project(), &begin, given);
+            // A watched folder has compared its file only with the finished upload of the given key.
+            begin.is_fresh |=
+                begin.is_trusted && key != given && self.finished_hash(&key).is_some();
+            begin.key = Some(key);
         }
         // Never resume an upload that belongs to another API token.
         begin.key = begin.key.filter(|key| self.is_free(key, begin.owner));
@@ -279,6 +300,7 @@ impl Handle {
             deferred_location: None,
             is_terminated: false,
             sequence: begin.sequence,
+            intake: begin.intake,
         };
         // A file made of parts reuses the disk space of those parts.
         let is_joined = matches!(meta.shape, Shape::Joined { .. });
@@ -334,13 +356,44 @@ impl Handle {
 
     /// The key for uploading a file to `project`. A client's key identifies only the file, so if
     /// an upload to another project has it, this upload gets a key of its own.
-    fn key_in(&self, project: ProjectId, key: FileKey) -> FileKey {
+    fn key_in_project(&self, project: ProjectId, key: FileKey) -> FileKey {
+        self.key_in(&project.to_string(), key, &|video| {
+            self.is_in_other_project(video, project)
+        })
+    }
+
+    /// Like [`Self::key_in_project`], for an equal file from a conflicting source.
+    fn key_of_source(&self, project: ProjectId, begin: &Begin<'_>, key: FileKey) -> FileKey {
+        let Some(intake) = &begin.intake else {
+            return key;
+        };
+
+        let mut source = vec![intake.source_folder.clone()];
+        source.extend(
+            begin
+                .location
+                .iter()
+                .map(|location| location.card.to_string()),
+        );
+        source.extend(
+            intake
+                .fields
+                .iter()
+                .map(|(name, value)| format!("{name}={value}")),
+        );
+        self.key_in(&source.join("\n"), key, &|video| {
+            self.has_other_source(video, project, begin)
+        })
+    }
+
+    /// Returns `key`, or one for `scope` if the upload that has `key` is outside that scope.
+    fn key_in(&self, scope: &str, key: FileKey, is_outside: &dyn Fn(VideoId) -> bool) -> FileKey {
         let video_of = |key: &FileKey| {
             let local = self.by_key(key).map(|live| live.video());
             local.or_else(|| self.begun(key).map(|open| open.video))
         };
-        let own = project_key(project, key);
-        let is_taken = video_of(&key).is_some_and(|video| self.is_in_other_project(video, project));
+        let own = scoped_key(scope, key);
+        let is_taken = video_of(&key).is_some_and(is_outside);
         if is_taken || video_of(&own).is_some() {
             own
         } else {
@@ -389,6 +442,7 @@ impl Handle {
                 && name::is_same(&meta.filename, filename)
                 && live.session().hash(0) == Some(&first)
                 && !self.is_in_other_project(meta.video, project)
+                && !self.has_other_source(meta.video, project, begin)
         });
         let Some(live) = found else { return Ok(None) };
         let shared = Arc::clone(&live);
@@ -409,12 +463,14 @@ impl Handle {
             // The client then sends the file again, which repairs the original.
             Stage::Finished(hash) if self.inner().blobs.is_damaged(&hash) => true,
             _ if self.has_item(video) => false,
-            Stage::Finished(_) => catalogue.read(|all| {
+            Stage::Finished(hash) => catalogue.read(|all| {
                 let found = all.video_of_upload(upload).or_else(|| all.video(video));
                 found.is_none_or(|video| {
                     all.lacks_original(video)
                         || is_unreachable(video, &offline)
                         || video.is_only_in_archives()
+                        || (!video.merged_uploads.is_empty()
+                            && (video.blob != Some(hash) || all.needs_bytes(video.id, &offline)))
                         || is_superseded(all, video.id)
                 })
             }),
@@ -438,11 +494,11 @@ impl Handle {
     }
 }
 
-/// Derives a key that is specific to `project`, and the same on every node.
-fn project_key(project: ProjectId, key: FileKey) -> FileKey {
+/// Derives a key that is specific to `scope`, and the same on every node.
+fn scoped_key(scope: &str, key: FileKey) -> FileKey {
     let mut bytes = [0; 32];
     bincode::encode_into_slice(key, &mut bytes, bincode::config::standard())
         .expect("a key has 32 bytes");
     let hash = ChunkHash::from_bytes(bytes);
-    FileKey::new(&project.to_string(), 0, Timestamp::default(), &hash, &hash)
+    FileKey::new(scope, 0, Timestamp::default(), &hash, &hash)
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use catalog::access::caller::Caller;
+use catalog::library::video::Video;
 use catalog::upload::card::AddFile;
 use coordinator::raft;
 use node_base::runtime::blocking;
@@ -13,7 +14,7 @@ use tracing::warn;
 
 use super::Error;
 use super::active_upload::ActiveUpload;
-use super::card_identity::{Incoming, Matcher, accepts_empty_file, stored_id};
+use super::card_identity::{Incoming, Matcher, accepts_empty_file, file_at, stored_id};
 use super::offline::{add_to_card, uploader};
 use super::registry::Handle;
 
@@ -38,6 +39,16 @@ impl Handle {
         }
     }
 
+    /// The file that is stored at a client's `location`.
+    pub(super) fn file_on_card(
+        &self,
+        location: &CardLocation,
+        project: ProjectId,
+    ) -> Option<Arc<Video>> {
+        self.catalogue()
+            .read(|all| file_at(all, stored_id(all, location.card, project), &location.path))
+    }
+
     /// Adds an upload to a card so that no existing recording is replaced; see
     /// [`Matcher::destination`]. If that depends on the file's hash, [`Self::file_deferred`] does it
     /// later.
@@ -59,8 +70,15 @@ impl Handle {
             first_chunk,
         };
         let matcher = self.matcher(stored.project);
+        // Without any hash to compare, a duplicate of the file at this path would start a second card.
+        let may_be_stored = first_chunk.is_none()
+            && stored.blob.is_none()
+            && live.meta().detects_duplicates()
+            && self
+                .file_on_card(&location, stored.project)
+                .is_some_and(|other| other.blob.is_some() && other.size_bytes == stored.size_bytes);
         if self.catalogue().level().checks_card_contents()
-            && Box::pin(matcher.needs_hash(&location, file)).await
+            && (may_be_stored || Box::pin(matcher.needs_hash(&location, file)).await)
         {
             let live = Arc::clone(live);
             return blocking(move || {

@@ -53,7 +53,7 @@ pub fn accepts_empty_file(catalog: &Catalog, card: CardId, path: &str) -> bool {
 
 /// The nodes that are offline. It is empty while this node is disconnected, because it can't add a
 /// copy to a video then.
-pub(super) fn offline_nodes(catalog: &raft::Handle) -> BTreeSet<NodeId> {
+pub fn offline_nodes(catalog: &raft::Handle) -> BTreeSet<NodeId> {
     if catalog.is_disconnected() {
         return BTreeSet::new();
     }

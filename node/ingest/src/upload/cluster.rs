@@ -206,6 +206,7 @@ impl Handle {
             deferred_location: None,
             is_terminated: false,
             sequence: video.pack().map(|pack| pack.sequence),
+            intake: open.intake.clone(),
         };
         let layout = Layout::new(meta.size_bytes).ok_or(Error::Empty)?;
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());

@@ -181,14 +181,22 @@ fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<V
     let (location, own) = (meta.deferred_location.as_ref()?, catalog.video(meta.video)?);
     let card = stored_id(catalog, location.card, own.project);
     let file = file_at(catalog, card, &location.path).filter(|file| file.blob == Some(blob))?;
+    // Clients set the fields of an intake again, on the video that the upload returns.
+    let has_planned_fields = meta
+        .intake
+        .as_ref()
+        .is_some_and(|intake| intake.fields == own.fields);
     let is_unused = own.blob.is_none()
         && own.labels.tags.is_empty()
         && own.labels.bins.is_empty()
-        && own.fields.is_empty()
+        && (own.fields.is_empty() || has_planned_fields)
         && own.annotation.is_empty()
         && own.grade.is_none()
         && !catalog.has_user_work(own.id);
-    let takes_copy = file.is_sidecar() || !catalog.lacks_original(&file);
+    // In-place media keeps a copy only if the catalogue merges the upload into it.
+    let needs_merge =
+        file.in_place.is_some() && file.merged_uploads.is_empty() && meta.detects_duplicates();
+    let takes_copy = !needs_merge && (file.is_sidecar() || !catalog.lacks_original(&file));
     // After a crash, the upload may already point to the card's video.
     (file.id == own.id || (is_unused && takes_copy)).then_some(file.id)
 }
@@ -222,7 +230,7 @@ async fn announce(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> 
 }
 
 impl Handle {
-    /// Points a complete upload to the video that it has repaired, which replaces its own.
+    /// Points a complete upload to the existing video that has replaced its own.
     pub(super) async fn follow_repair(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
         let upload = live.upload();
         let found = self

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
-use catalog::upload::OpenUpload;
 use catalog::upload::resume::{AdoptOriginal, IngestCommand};
+use catalog::upload::{OpenUpload, duplicate};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft;
 use futures::{StreamExt, TryStreamExt};
@@ -15,16 +15,28 @@ use node_storage::blob;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::CardLocation;
-use protocol::upload::{Known, Proof, display_name};
+use protocol::upload::{Intake, Known, Proof, display_name};
 use tracing::{info, warn};
 
 use super::Error;
-use super::card_identity::Incoming;
+use super::card_identity::{Incoming, offline_nodes};
+use super::intake::card_of;
 use super::offline::store_duplicate;
 use super::registry::Handle;
 
 /// Number of ranges of an original that are requested from another node concurrently.
 const PARTS_AT_ONCE: usize = 8;
+
+/// How a file whose original is already stored enters the library.
+#[derive(Debug, Clone, Copy)]
+enum Adoption {
+    /// It is a duplicate of this item.
+    Existing(VideoId),
+    /// The catalogue creates its video, unless a duplicate has just arrived.
+    New,
+    /// It has to be uploaded.
+    Declined,
+}
 
 impl Handle {
     /// Creates a video from an original that the cluster already has, if the client presents a
@@ -61,6 +73,7 @@ impl Handle {
             size_bytes,
             filename,
             location,
+            intake,
             ..
         } = known;
         let file = Incoming {
@@ -69,7 +82,17 @@ impl Handle {
             blob: Some(*hash),
             first_chunk: None,
         };
+        let uses_intake = self.storable_intake(intake.as_deref())?.is_some();
         let location = match location.clone() {
+            // `adopt` finds the video by its path, even if the intake detects no duplicates.
+            Some(location)
+                if uses_intake
+                    && self
+                        .same_on_card(&location, ProjectId::LIBRARY, *hash)
+                        .is_some() =>
+            {
+                Some(location)
+            }
             Some(location) => matcher.destination(location, file).await,
             None => None,
         };
@@ -79,6 +102,7 @@ impl Handle {
             *size_bytes,
             filename,
             location.as_ref(),
+            intake.as_deref(),
         )
         .await
     }
@@ -97,8 +121,9 @@ impl Handle {
 
     /// Finds or creates the video for an original that the cluster already has.
     ///
-    /// A video with the same name and content is reused; otherwise a new one is created. Returns
-    /// the video and whether it already existed, or `None` if the file has to be stored.
+    /// A duplicate reuses its item. Without an intake, that is any video with the same name and
+    /// content. Returns the video and whether it already existed, or `None` if the file has to be
+    /// stored.
     pub async fn adopt(
         &self,
         caller: Caller,
@@ -106,7 +131,9 @@ impl Handle {
         size_bytes: u64,
         filename: &str,
         location: Option<&CardLocation>,
+        intake: Option<&Intake>,
     ) -> Result<Option<(VideoId, bool)>, Error> {
+        let stored_intake = self.storable_intake(intake)?;
         if !self.has_original(&blob, size_bytes) {
             return Ok(None);
         }
@@ -127,10 +154,26 @@ impl Handle {
             filename,
             size_bytes,
             blob,
+            intake: stored_intake,
         };
-        let Some(made) = self.adopt_original(caller, adopt).await? else {
+        let adoption = self.plan_adoption(caller.project(), &adopt, location);
+        let is_recorded = matches!(adoption, Adoption::New) && adopt.intake.is_some();
+        let made = match adoption {
+            Adoption::Existing(item) => Some(item),
+            Adoption::New => self.adopt_original(caller, adopt).await?,
+            Adoption::Declined => None,
+        };
+        let Some(made) = made else {
             return Ok(None);
         };
+
+        if let Some(intake) = intake.filter(|_| !is_recorded) {
+            self.record_source(caller, made, intake, location).await?;
+            // The item was found in a replica that may not have had its deletion yet.
+            if catalogue.read(|all| all.video(made).is_none()) {
+                return Ok(None);
+            }
+        }
         if let Some(location) = location {
             match self.file(caller, Some(made), location).await {
                 // Some cameras write identical small files to every card, which can exceed the
@@ -146,6 +189,54 @@ impl Handle {
         }
         info!(video = %made, %blob, "created a video from an original that is already stored");
         Ok(Some((made, made != video)))
+    }
+
+    /// The video in `project` that has the content `blob` at `location`.
+    fn same_on_card(
+        &self,
+        location: &CardLocation,
+        project: ProjectId,
+        blob: BlobHash,
+    ) -> Option<VideoId> {
+        let file = self.file_on_card(location, project)?;
+        (file.blob == Some(blob) && file.project == project).then_some(file.id)
+    }
+
+    /// Applies the rule for duplicates with the card and the offline nodes, which `adopt` lacks.
+    fn plan_adoption(
+        &self,
+        project: ProjectId,
+        adopt: &AdoptOriginal,
+        location: Option<&CardLocation>,
+    ) -> Adoption {
+        let Some(intake) = adopt.intake.as_deref() else {
+            return Adoption::New;
+        };
+        let offline = offline_nodes(self.catalogue());
+        let at_path =
+            location.and_then(|location| self.same_on_card(location, project, adopt.blob));
+
+        self.catalogue().read(|all| {
+            let without_card = duplicate::Incoming {
+                project,
+                filename: &adopt.filename,
+                size_bytes: adopt.size_bytes,
+                card: None,
+                in_place: None,
+                intake,
+            };
+            let file = duplicate::Incoming {
+                card: card_of(all, location, project),
+                ..without_card
+            };
+
+            match at_path.or_else(|| all.duplicate_of(&file, adopt.blob)) {
+                Some(item) if !all.needs_bytes(item, &offline) => Adoption::Existing(item),
+                // Otherwise the catalogue would choose an item that the card rules out.
+                None if all.duplicate_of(&without_card, adopt.blob).is_none() => Adoption::New,
+                _ => Adoption::Declined,
+            }
+        })
     }
 
     /// Proposes `adopt`, or applies the same rule to the local view. Returns the video.
@@ -174,7 +265,7 @@ impl Handle {
             });
             found.map(|video| video.id)
         });
-        if same_name.is_some() {
+        if same_name.is_some() && adopt.intake.is_none() {
             return Ok(same_name);
         }
         let open = OpenUpload {
@@ -183,6 +274,7 @@ impl Handle {
             filename: adopt.filename,
             size_bytes: adopt.size_bytes,
             node: catalogue.node(),
+            intake: adopt.intake,
             ..Default::default()
         };
         let is_stored =

@@ -226,11 +226,7 @@ impl Handle {
 
     /// Checks the quota of an API token. The catalogue checks it again when the upload is
     /// registered.
-    pub(super) fn check_quota(
-        &self,
-        owner: Option<BlobHash>,
-        size_bytes: u64,
-    ) -> Result<(), Error> {
+    pub fn check_quota(&self, owner: Option<BlobHash>, size_bytes: u64) -> Result<(), Error> {
         let Some(owner) = owner else {
             return if self.requires_account() {
                 Err(Error::Unauthorized)

@@ -22,6 +22,7 @@ pub mod card_identity;
 pub mod cluster;
 pub mod generated;
 mod handover;
+mod intake;
 mod known_files;
 pub mod offline;
 mod pack;

@@ -183,6 +183,7 @@ impl Peer {
                 owner,
                 location: open.location,
                 sequence: open.sequence,
+                intake: open.intake,
                 ..Begin::default()
             },
             level(&self.connection).confirms_finished_uploads(),

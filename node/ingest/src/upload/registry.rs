@@ -261,8 +261,8 @@ impl Handle {
         match self.find(upload) {
             Ok(live) => Ok(live.meta().owner),
             Err(error) => self.inner.catalogue.read(|catalogue| {
-                let video = catalogue.video_of_upload(upload).ok_or(error)?;
-                Ok(catalogue.owner(video.id))
+                catalogue.video_of_upload(upload).ok_or(error)?;
+                Ok(catalogue.owner_of_upload(upload))
             }),
         }
     }

@@ -16,7 +16,7 @@ use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::CardLocation;
-use protocol::upload::{ChunkHash, ChunkMap, FileKey, Layout};
+use protocol::upload::{ChunkHash, ChunkMap, Detect, FileKey, Intake, Layout};
 
 use super::shape::Shape;
 
@@ -24,7 +24,7 @@ use super::shape::Shape;
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Meta {
     pub upload: UploadId,
-    /// Changes if the complete upload repairs a video whose original was lost.
+    /// Changes if the complete upload is a duplicate, or repairs a video whose original was lost.
     pub video: VideoId,
     /// File key, by which a client without stored state resumes the upload; HTTP uploads have none.
     pub key: Option<FileKey>,
@@ -47,6 +47,8 @@ pub struct Meta {
     /// If set, the file is a pack of frames for this image sequence.
     #[since(3)]
     pub sequence: Option<VideoId>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 impl Meta {
@@ -59,7 +61,14 @@ impl Meta {
             size_bytes: self.size_bytes,
             node,
             sequence: self.sequence,
+            intake: self.intake.clone(),
         }
+    }
+
+    /// Whether the catalogue merges the upload into an existing item if it is a duplicate.
+    pub(super) fn detects_duplicates(&self) -> bool {
+        let intake = self.intake.as_deref();
+        intake.is_some_and(|intake| intake.detect.has(Detect::DUPLICATES))
     }
 
     /// How the file is divided into chunks; `None` if no file can have this size.

@@ -1,5 +1,6 @@
 //! Pure: the permissions and audit log entries of image sequences.
 
+use protocol::id::VideoId;
 use protocol::time::Span;
 
 use super::{Authorization, Requirement};
@@ -28,6 +29,15 @@ impl Catalog {
             authorization.silent()
         } else {
             authorization
+        }
+    }
+
+    /// Adds a source folder to a file. Right after its upload, that needs no audit log entry.
+    pub(super) fn on_source(&self, by: &Actor, video: VideoId) -> Authorization {
+        let authorization = self.on_video(video, Permission::Edit, Action::VideoFolder);
+        match self.video(video) {
+            Some(video) if self.continues_upload(by, video) => authorization.silent(),
+            _ => authorization,
         }
     }
 
@@ -65,13 +75,7 @@ impl Catalog {
             SequenceCommand::SetSource { video, .. } => {
                 self.on_video(*video, Permission::Edit, ACTION).silent()
             }
-            SequenceCommand::AddFolder { video, .. } => {
-                let authorization = self.on_video(*video, Permission::Edit, Action::VideoFolder);
-                match self.video(*video) {
-                    Some(video) if self.continues_upload(by, video) => authorization.silent(),
-                    _ => authorization,
-                }
-            }
+            SequenceCommand::AddFolder { video, .. } => self.on_source(by, *video),
             SequenceCommand::SetDefaults { project, .. } => Authorization {
                 needs: Requirement::In(Permission::Edit, [*project].into()),
                 action: Some(ACTION),

@@ -94,6 +94,12 @@ impl Catalog {
         self.record_arrival(id, blob);
         let can_edit = reason.is_none();
         if let Some(video) = self.repair_with_upload(context, id, blob, copy.as_slice(), can_edit) {
+            // The client already knows the upload's own video id.
+            if file.intake.is_some() {
+                self.offline
+                    .receipts
+                    .insert(merge_key(file.video), Some(video));
+            }
             return video;
         }
         if let Ok(video) = self.video_or_refuse(id) {
@@ -134,6 +140,7 @@ impl Catalog {
             filename: file.filename.clone(),
             size_bytes,
             node: file.node,
+            intake: file.intake.clone(),
             ..Default::default()
         };
         let at = file.at.min(context.at);

@@ -6,8 +6,8 @@ use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::FileKey;
 use protocol::upload::card::CardLocation;
+use protocol::upload::{FileKey, Intake};
 
 use super::Render;
 use crate::access::caller::Actor;
@@ -68,6 +68,8 @@ pub struct File {
     pub render: Option<Render>,
     /// Why `node` can't probe or render it. The cluster tries again after the import.
     pub failure: Option<Failure>,
+    #[since(5)]
+    pub intake: Option<Box<Intake>>,
 }
 
 /// An empty file on a card.

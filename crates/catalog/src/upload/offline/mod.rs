@@ -59,7 +59,7 @@ impl Catalog {
             .is_some_and(|key| self.offline.receipts.contains_key(&key))
     }
 
-    /// The video that a synced upload was merged into, because its card already had that content.
+    /// The video that a synced upload was merged into, because it was a duplicate.
     pub fn merged_into(&self, upload: VideoId) -> Option<VideoId> {
         let video = self.offline.receipts.get(&merge_key(upload)).copied()??;
         (self.original(upload).is_none() && self.video(video).is_some()).then_some(video)

@@ -32,6 +32,7 @@ impl Item {
         (new.upload, &new.filename, new.size_bytes, new.at)
             == (old.upload, &old.filename, old.size_bytes, old.at)
             && (new.by, new.token, new.key) == (old.by, old.token, old.key)
+            && new.intake == old.intake
             && (old.location.is_none() || new.location == old.location)
             && (old.blob.is_none() || new.blob == old.blob)
             && (old.render.is_none() || generation(new) == generation(old))

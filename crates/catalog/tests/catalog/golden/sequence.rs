@@ -56,6 +56,7 @@ pub(super) fn commands() -> [Command; 12] {
             expected: Some(range(1001, 1100)),
             expected_frames: None,
             settings: settings(),
+            intake: None,
         })),
         SequenceCommand::SetFrames(Box::new(SetFrames {
             video,

@@ -149,6 +149,7 @@ impl Shot {
             expected,
             expected_frames: None,
             settings: Settings::default(),
+            intake: None,
         })));
         let Reply::UploadCompleted { video } = reply else {
             panic!("{reply:?}");

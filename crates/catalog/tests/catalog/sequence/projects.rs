@@ -30,6 +30,7 @@ pub(crate) fn open(number: u64, settings: Settings) -> Command {
         expected: None,
         expected_frames: None,
         settings,
+        intake: None,
     })))
 }
 

@@ -212,6 +212,7 @@ fn corrections_survive_a_newer_file_its_removal_and_the_trash() {
         filename: "1.srt".to_owned(),
         size_bytes: 1,
         blob: blob(10),
+        intake: None,
     })));
     library.assert_files(1, &[(12, 1)]);
     let video = video_id(1);

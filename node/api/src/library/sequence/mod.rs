@@ -22,6 +22,7 @@ use protocol::http::problem::Problem;
 use protocol::id::{ProjectId, VideoId};
 use protocol::sequence::Settings;
 use protocol::sequence::name::Selection;
+use protocol::upload::Intake;
 
 use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
@@ -102,6 +103,10 @@ pub(crate) async fn open(
     });
     let (video, fields) = known.unwrap_or_else(|| (id, Fields::new()));
     super::fields::check(&fields, &changes)?;
+    if let Some(Err(error)) = request.intake.as_ref().map(Intake::check) {
+        return Err(Error::bad_request("bad_body", sentence(&error)));
+    }
+    let intake = request.intake.filter(|_| api.catalog.level().has_intake());
     let open = SequenceCommand::Open(Box::new(command::OpenSequence {
         video: id,
         pattern,
@@ -110,6 +115,7 @@ pub(crate) async fn open(
         expected,
         expected_frames,
         settings: request.settings,
+        intake: intake.map(Box::new),
     }));
     let mut commands = vec![Command::from(open)];
     if let Some(source) = source {

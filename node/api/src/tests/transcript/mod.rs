@@ -23,7 +23,7 @@ impl Answer {
 }
 
 impl Node {
-    fn with_spool(mut self) -> Self {
+    pub(super) fn with_spool(mut self) -> Self {
         let options = upload::Options {
             reserve_bytes: 0,
             ..upload::Options::default()

@@ -78,6 +78,7 @@ pub(super) async fn create_in(
         owner: handlers::owner(&request),
         location: metadata.location(),
         sequence: metadata.sequence()?,
+        intake: metadata.intake()?,
         ..Begin::default()
     };
     let (length, is_part) = match creation {
@@ -128,7 +129,7 @@ async fn join(
     let mut response = StatusCode::CREATED.into_response();
     let answer = response.headers_mut();
     locate(path, live.upload(), answer)?;
-    head_and_patch::video(handle, live.video(), answer);
+    head_and_patch::video(handle, live.upload(), live.video(), answer);
     Ok(response)
 }
 

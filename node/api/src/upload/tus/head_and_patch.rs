@@ -20,8 +20,8 @@ use node_ingest::upload::{self, Handle, Opened};
 use protocol::id::{BlobHash, UploadId, VideoId};
 
 use super::headers::{
-    self, COPIES, Checksum, STORAGE, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH, UPLOAD_EXPIRES,
-    UPLOAD_LENGTH, UPLOAD_METADATA, UPLOAD_OFFSET, VIDEO_ID,
+    self, COPIES, Checksum, DUPLICATE, STORAGE, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH,
+    UPLOAD_EXPIRES, UPLOAD_LENGTH, UPLOAD_METADATA, UPLOAD_OFFSET, VIDEO_ID,
 };
 use super::problem::Error;
 use super::ticket;
@@ -64,7 +64,7 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     if meta.shape.is_part() {
         answer.insert(UPLOAD_CONCAT, HeaderValue::from_static("partial"));
     } else if opened.finished.is_some() {
-        video(handle, opened.live.video(), answer);
+        video(handle, upload, opened.live.video(), answer);
     }
     add_metadata_header(meta.metadata, answer);
     add_upload_headers(handle, &opened, answer);
@@ -89,7 +89,7 @@ fn head_of_completed(handle: &Handle, upload: UploadId) -> Option<Response> {
     let answer = response.headers_mut();
     answer.insert(UPLOAD_OFFSET, HeaderValue::from(size_bytes));
     answer.insert(UPLOAD_LENGTH, HeaderValue::from(size_bytes));
-    video(handle, id, answer);
+    video(handle, upload, id, answer);
     Some(response)
 }
 
@@ -115,7 +115,7 @@ fn head_of_joined(
     answer.insert(UPLOAD_LENGTH, HeaderValue::from(meta.size_bytes));
     if matches!(meta.stage, Stage::Finished(_)) {
         answer.insert(UPLOAD_OFFSET, HeaderValue::from(meta.size_bytes));
-        video(handle, live.video(), answer);
+        video(handle, live.upload(), live.video(), answer);
     } else {
         // The request that started the concatenation may have been cancelled.
         handle.join_in_background(live);
@@ -233,7 +233,7 @@ pub(super) async fn receive(
         }
         answer.insert(UPLOAD_OFFSET, HeaderValue::from(expected));
         if !live.is_private() {
-            video(handle, live.video(), answer);
+            video(handle, live.upload(), live.video(), answer);
         }
         return Ok(());
     };
@@ -265,7 +265,7 @@ pub(super) async fn receive(
             finished => finished,
         }?;
         handle.wait_for_copies(live.video()).await;
-        video(handle, live.video(), answer);
+        video(handle, live.upload(), live.video(), answer);
     }
     answer.insert(UPLOAD_OFFSET, HeaderValue::from(reached));
     Ok(())
@@ -364,9 +364,12 @@ impl Check for ChecksumVerifier {
 }
 
 /// Adds the headers of a complete upload: its video, and where that is stored.
-pub(super) fn video(handle: &Handle, video: VideoId, answer: &mut HeaderMap) {
+pub(super) fn video(handle: &Handle, upload: UploadId, video: VideoId, answer: &mut HeaderMap) {
     let id = HeaderValue::try_from(handle.listed_video(video).to_string());
     answer.insert(VIDEO_ID, id.expect("an id is plain text"));
+    if handle.is_duplicate(upload, video) {
+        answer.insert(DUPLICATE, HeaderValue::from_static("?1"));
+    }
     if let Some(storage) = handle.storage(video) {
         let storage = HeaderValue::try_from(storage.header());
         answer.insert(STORAGE, storage.expect("the header is plain text"));

@@ -15,6 +15,7 @@ use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
 use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
+use protocol::upload::Intake;
 use protocol::upload::card::CardLocation;
 
 /// The supported protocol version.
@@ -37,7 +38,7 @@ pub const CHECKSUMS: [(&str, Algorithm); 7] = [
 
 /// Maximum size of `Upload-Metadata` in bytes. It is stored with the upload and returned to
 /// clients.
-pub const METADATA_BYTES_MAX: usize = 8 << 10;
+pub const METADATA_BYTES_MAX: usize = 16 << 10;
 
 pub const TUS_RESUMABLE: HeaderName = HeaderName::from_static("tus-resumable");
 pub const TUS_VERSION: HeaderName = HeaderName::from_static("tus-version");
@@ -54,6 +55,9 @@ pub const UPLOAD_EXPIRES: HeaderName = HeaderName::from_static("upload-expires")
 pub const METHOD_OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-override");
 /// Id of the video created from a complete upload.
 pub const VIDEO_ID: HeaderName = HeaderName::from_static("reelmesh-video-id");
+
+/// `?1` if an existing item has taken the place of a complete upload.
+pub const DUPLICATE: HeaderName = HeaderName::from_static("reelmesh-duplicate");
 
 /// What is guaranteed for a complete upload; see [`protocol::upload::Storage::header`].
 pub const STORAGE: HeaderName = HeaderName::from_static("reelmesh-storage");
@@ -73,7 +77,7 @@ pub const ALLOWED: &str = "Authorization, Content-Type, Reelmesh-Blake3, Reelmes
     X-HTTP-Method-Override, X-Request-ID, X-Requested-With";
 
 /// Response headers that cross-origin scripts can read.
-pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Storage, Reelmesh-Upload-Ticket, Reelmesh-Video-Id, Tus-Checksum-Algorithm, Tus-Extension, \
+pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Duplicate, Reelmesh-Storage, Reelmesh-Upload-Ticket, Reelmesh-Video-Id, Tus-Checksum-Algorithm, Tus-Extension, \
     Tus-Max-Size, Tus-Resumable, Tus-Version, Upload-Concat, Upload-Defer-Length, Upload-Expires, \
     Upload-Length, Upload-Metadata, Upload-Offset";
 
@@ -90,6 +94,10 @@ pub enum Error {
     MetadataTooLong,
     #[error("The `sequence` key of the Upload-Metadata header must be the ID of a video.")]
     Sequence,
+    #[error(
+        "The `intake` key of the Upload-Metadata header must be the JSON of an intake from a plan."
+    )]
+    Intake,
     #[error("The Upload-Defer-Length header must be 1.")]
     DeferLength,
     #[error("The {0} and {1} headers cannot be combined.")]
@@ -376,6 +384,19 @@ impl Metadata {
         let value = self.values.get("sequence").filter(|it| !it.is_empty());
         value
             .map(|it| it.parse().map_err(|_| Error::Sequence))
+            .transpose()
+    }
+
+    /// The file's source, destination and detection. A value that isn't a JSON object is the client's
+    /// own metadata, which can have any key.
+    ///
+    /// # Errors
+    /// The object is not an intake.
+    pub fn intake(&self) -> Result<Option<Box<Intake>>, Error> {
+        self.values
+            .get("intake")
+            .filter(|value| value.trim_start().starts_with('{'))
+            .map(|value| serde_json::from_str(value).map_err(|_| Error::Intake))
             .transpose()
     }
 

@@ -59,7 +59,7 @@ async fn list(State(handle): State<Handle>, request: Request) -> Response {
         ("Tus-Resumable" = String, Header, description = "`1.0.0`"),
         ("Upload-Length" = Option<u64>, Header, nullable = false, description = "Size of the file in bytes"),
         ("Upload-Defer-Length" = Option<u8>, Header, nullable = false, description = "`1` if the size is not known yet"),
-        ("Upload-Metadata" = Option<String>, Header, nullable = false, description = "Comma-separated keys with base64 values, such as `filename` and `project`"),
+        ("Upload-Metadata" = Option<String>, Header, nullable = false, description = "Comma-separated keys with base64 values, such as `filename`, `project` and `intake`"),
         ("Upload-Concat" = Option<String>, Header, nullable = false, description = "`partial`, or `final;` and the URLs of partial uploads")),
     responses(
         (status = 201, headers(("Location" = String, description = "Path of the upload"))),
@@ -73,7 +73,7 @@ async fn create(State(handle): State<Handle>, request: Request) -> Response {
     params(("upload" = UploadId, Path), ("Tus-Resumable" = String, Header, description = "`1.0.0`")),
     security(("token" = []), ("cookie" = []), ("upload_ticket" = [])),
     responses(
-        (status = 200, headers(("Upload-Offset" = u64), ("Upload-Length" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
+        (status = 200, headers(("Upload-Offset" = u64), ("Upload-Length" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Duplicate" = String, description = "`?1` if that video existed before"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
         (status = 412, body = Problem), (status = 423, body = Problem)))]
 async fn offset(State(handle): State<Handle>, request: Request) -> Response {
     Handler::call(one, request, handle).await
@@ -101,7 +101,7 @@ async fn received(State(handle): State<Handle>, request: Request) -> Response {
     request_body(content = String, content_type = "application/offset+octet-stream"),
     security(("token" = []), ("cookie" = []), ("upload_ticket" = [])),
     responses(
-        (status = 204, headers(("Upload-Offset" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
+        (status = 204, headers(("Upload-Offset" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Duplicate" = String, description = "`?1` if that video existed before"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
         (status = 412, body = Problem), (status = 423, body = Problem), (status = 507, body = Problem),
         (status = "4XX", body = Problem, description = "Status 460 means that the checksum does not match")))]
 async fn append(State(handle): State<Handle>, request: Request) -> Response {

@@ -19,7 +19,7 @@ pub(super) fn is_terminated(catalogue: &Catalogue, upload: UploadId) -> bool {
     let key = key(upload);
     catalogue.read(|state| {
         let video = state.video_of_upload(upload);
-        video.is_some_and(|video| video.is_upload_terminated)
+        video.is_some_and(|video| video.has_terminated(upload))
             || state.stored_replies(&key).is_some()
     })
 }

@@ -69,3 +69,30 @@ async fn terminating_a_finished_upload_removes_its_url_and_keeps_the_video() {
         assert!(first.handle.catalogue().read(is_there));
     }
 }
+
+#[tokio::test]
+async fn a_duplicate_reports_the_existing_video_and_has_a_url_of_its_own() {
+    let first = Fixture::new();
+    let dir = tempfile::tempdir().unwrap();
+    let second = second(&first, dir.path());
+    // The intake is `{"detect":"all"}`.
+    let creation = [
+        ("upload-length", "4"),
+        ("upload-metadata", "intake eyJkZXRlY3QiOiJhbGwifQ=="),
+    ];
+
+    let mut uploads = Vec::new();
+    for is_duplicate in [false, true] {
+        let (_, created) = first.ask("POST ", &creation, "").await;
+        let path = created["location"].to_str().unwrap().to_owned();
+        let (_, headers) = first.patch(&path, 0, "same").await;
+        assert_eq!(headers.contains_key("reelmesh-duplicate"), is_duplicate);
+        assert_eq!(ask(&second, "HEAD", &path).await, 200);
+        uploads.push((path, headers["reelmesh-video-id"].clone()));
+    }
+    assert_eq!(uploads[0].1, uploads[1].1);
+
+    assert_eq!(ask(&second, "DELETE", &uploads[1].0).await, 204);
+    assert_eq!(ask(&second, "HEAD", &uploads[1].0).await, 404);
+    assert_eq!(ask(&second, "HEAD", &uploads[0].0).await, 200);
+}

@@ -49,7 +49,7 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
         return None;
     }
     catalogue.read(|state| {
-        let owner = state.owner(state.video_of_upload(upload)?.id)?;
+        let owner = state.owner_of_upload(upload)?;
         let is_known = state.account(&owner).is_some();
         let secrets = secrets(state, &owner);
         let is_signed = secrets

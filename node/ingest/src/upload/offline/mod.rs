@@ -104,6 +104,7 @@ fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> 
         copies: Vec::new(),
         render: None,
         failure: None,
+        intake: open.intake.clone(),
     })
 }
 
@@ -126,6 +127,7 @@ fn admitted(catalog: &raft::Handle, caller: Caller, open: OpenUpload) -> Result<
         copies: Vec::new(),
         render: None,
         failure: None,
+        intake: open.intake,
     })
 }
 

@@ -12,6 +12,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::UploadId;
 use rustix::fs::FallocateFlags;
 use tracing::warn;
@@ -169,10 +170,7 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
 
 fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
     let path = dir.join("session");
-    let bytes = match codec::encode(meta) {
-        Err(codec::Error::NeedsLevel { needed }) => codec::encode_at(needed, meta),
-        encoded => encoded,
-    };
+    let bytes = codec::encode_from(FormatLevel::FIRST, meta);
     let bytes = bytes.map_err(|source| Error::Meta {
         path: path.clone(),
         source,

@@ -25,6 +25,7 @@ fn meta(size_bytes: u64) -> Meta {
         deferred_location: None,
         is_terminated: false,
         sequence: None,
+        intake: None,
     }
 }
 

@@ -21,6 +21,7 @@ fn file(path: &str, content: &str) -> (File, Vec<u8>) {
         },
         size_bytes: u32::try_from(content.len()).unwrap(),
         hash: BlobHash::of(content.as_bytes()),
+        intake: None,
     };
     (listed, content.into())
 }

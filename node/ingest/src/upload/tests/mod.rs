@@ -30,6 +30,7 @@ mod batches;
 mod cards;
 mod drain;
 mod generated;
+mod intakes;
 mod offline;
 mod packs;
 mod roam;

@@ -54,6 +54,7 @@ async fn a_known_file_is_not_sent_but_needs_proof_of_possession() {
         filename: "x.mov".to_owned(),
         proof: protocol::upload::Proof::new(&[0; 32], &hash, b"no"),
         location: None,
+        intake: None,
     });
     transport::stream::write_frame(&mut send, &request, DEADLINE)
         .await

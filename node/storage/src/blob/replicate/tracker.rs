@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
 use catalog::library::video::Video;
-use catalog::placement::{Holding, Policy, Presence, Source};
+use catalog::placement::{Holding, Policy, Presence};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Backoff, Span, Timestamp};
 
@@ -370,7 +370,7 @@ fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a BTree
     for (holding, videos) in catalog.holdings() {
         let has_source = !holding.intact.is_empty()
             || !holding.archives.is_empty()
-            || holding.source == Source::InPlace;
+            || holding.source.is_on_storage();
         let policy = catalog.policy(holding);
         let is_gone = |node: &NodeId| view.presence(*node, 0) == Presence::Gone;
         let is_settled = policy.is_settled(&holding.intact)

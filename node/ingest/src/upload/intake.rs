@@ -1,0 +1,114 @@
+//! Checks the intake of an upload, and records it for a video that wasn't created with it.
+
+use std::path::Path;
+
+use catalog::access::caller::Caller;
+use catalog::sequence::SequenceCommand;
+use catalog::upload::duplicate::Incoming;
+use catalog::upload::resume::IngestCommand;
+use catalog::{Catalog, Command};
+use coordinator::raft;
+use protocol::id::{CardId, ProjectId, UploadId, VideoId};
+use protocol::upload::card::CardLocation;
+use protocol::upload::{Detect, Intake};
+use tracing::warn;
+
+use super::card_identity::stored_id;
+use super::{Begin, Error, Handle};
+
+impl Handle {
+    /// Whether `video`, the result of the finished `upload`, is an item that existed before.
+    pub fn is_duplicate(&self, upload: UploadId, video: VideoId) -> bool {
+        self.catalogue().read(|all| {
+            all.video(video)
+                .is_some_and(|item| item.upload != Some(upload))
+        })
+    }
+
+    /// Checks an intake, and returns it if the cluster's format level can store it.
+    pub(super) fn storable_intake(
+        &self,
+        intake: Option<&Intake>,
+    ) -> Result<Option<Box<Intake>>, Error> {
+        let checked = intake.map_or(Ok(()), Intake::check);
+        checked.map_err(|error| Error::Invalid(error.to_string()))?;
+
+        let is_supported = self.catalogue().level().has_intake();
+        Ok(intake.filter(|_| is_supported).cloned().map(Box::new))
+    }
+
+    /// Records as much of `intake` for an existing video as the format level allows. The file is
+    /// stored either way, so a rejection or a missing majority is no error.
+    pub(super) async fn record_source(
+        &self,
+        caller: Caller,
+        video: VideoId,
+        intake: &Intake,
+        location: Option<&CardLocation>,
+    ) -> Result<(), Error> {
+        let level = self.catalogue().level();
+        // A card's paths are enough for all of its files but a shot's audio.
+        let needs_folder = !intake.source_folder.is_empty()
+            && location.is_none_or(|location| is_wav(&location.path));
+
+        let command = if level.has_intake() {
+            let intake = Box::new(intake.clone());
+            Command::Ingest(IngestCommand::AddSource { video, intake })
+        } else if level.matches_by_folder() && needs_folder {
+            let folder = intake.source_folder.clone();
+            Command::Sequence(SequenceCommand::AddFolder { video, folder })
+        } else {
+            return Ok(());
+        };
+
+        match Box::pin(self.try_propose(caller, command)).await {
+            Err(Error::Catalogue(raft::Error::Rejected(why))) => {
+                warn!(%video, %why, "cannot record the source of an upload");
+                Ok(())
+            }
+            proposed => proposed.map(drop),
+        }
+    }
+
+    /// Whether the rule for duplicates forbids that `begin` resumes the upload of `video`.
+    pub(super) fn has_other_source(
+        &self,
+        video: VideoId,
+        project: ProjectId,
+        begin: &Begin<'_>,
+    ) -> bool {
+        let intake = begin.intake.as_deref();
+        let Some(intake) = intake.filter(|intake| intake.detect.has(Detect::DUPLICATES)) else {
+            return false;
+        };
+
+        self.catalogue().read(|all| {
+            let file = Incoming {
+                project,
+                filename: begin.filename,
+                size_bytes: begin.size_bytes,
+                card: card_of(all, begin.location.as_ref(), project),
+                in_place: None,
+                intake,
+            };
+            all.video(video)
+                .is_some_and(|item| all.conflicts_with_incoming(item, &file))
+        })
+    }
+}
+
+/// A client's location in the form of [`Incoming::card`].
+pub(super) fn card_of<'a>(
+    catalog: &Catalog,
+    location: Option<&'a CardLocation>,
+    project: ProjectId,
+) -> Option<(CardId, &'a str, &'a str)> {
+    let location = location?;
+    let card = stored_id(catalog, location.card, project);
+    Some((card, location.name.as_str(), location.path.as_str()))
+}
+
+fn is_wav(path: &str) -> bool {
+    let extension = Path::new(path).extension();
+    extension.is_some_and(|extension| extension.eq_ignore_ascii_case("wav"))
+}
