@@ -34,22 +34,6 @@ pub fn require_confirmation(question: &str) -> Result<(), Error> {
     Err(error.hint("add --yes to confirm it"))
 }
 
-/// Asks a yes-or-no question whose default is yes. Returns `None` for Escape or Ctrl-C.
-pub(super) fn offer(question: &str) -> Option<bool> {
-    let terminal = Term::stderr();
-    terminal.write_str(&format!("{question} [Y/n] ")).ok()?;
-    let (answer, echo) = loop {
-        match terminal.read_key() {
-            Ok(Key::Enter | Key::Char('y' | 'Y')) => break (Some(true), "yes"),
-            Ok(Key::Char('n' | 'N')) => break (Some(false), "no"),
-            Ok(Key::Escape) | Err(_) => break (None, ""),
-            Ok(_) => {}
-        }
-    };
-    drop(terminal.write_line(echo));
-    answer
-}
-
 pub(super) fn password() -> Result<String, Error> {
     read().map_err(|error| {
         Error::new(Kind::Usage, format!("cannot read the password: {error}"))

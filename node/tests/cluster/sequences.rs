@@ -219,7 +219,45 @@ fn a_folder_stays_a_card_unless_sequences_are_requested() {
     assert_eq!(last_event(&lines, "safe")["files"], 2);
     let card = last_event(&lines, "card");
     assert_eq!(card["other_files"], 1);
-    assert_eq!(card["safe_to_erase"], false);
+    assert_eq!(card["safe_to_erase"], true, "{card}");
+}
+
+#[test]
+fn a_folder_is_safe_only_with_all_frames_that_its_checksum_file_lists() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let folder = cluster.path("scan");
+    write_frame(&folder, 1001, 10);
+    write_frame(&folder, 1002, 20);
+    let frame = folder.join("sh010.1002.png");
+    let intact = fs::read(&frame).unwrap();
+    let entry = format!("<file>sh010.1002.png</file><size>{}</size>", intact.len());
+    let list = format!("<hashlist version=\"1.1\"><hash>{entry}</hash></hashlist>");
+    fs::write(folder.join("scan.mhl"), list).unwrap();
+    let upload = |code, option: &str| {
+        let args = format!("upload --detect all --into Scans {option}");
+        run(url, code, &args, Some(&folder))
+    };
+
+    let lines = upload(0, "--dry-run");
+    assert_eq!(
+        last_event(&lines, "plan")["plan"]["shots"][0]["path"],
+        "sh010.####.png"
+    );
+    assert!(run(url, 0, "ls", None).is_empty());
+    assert!(run(url, 0, "cards ls", None).is_empty());
+
+    fs::write(&frame, &intact[1..]).unwrap();
+    assert_eq!(counts(&upload(5, "--wait-safe")), [1, 0, 1]);
+    assert_eq!(run(url, 0, "cards ls", None)[0]["safe_to_erase"], false);
+
+    fs::write(&frame, &intact).unwrap();
+    let lines = upload(0, "--wait-safe");
+    assert_eq!(counts(&lines), [1, 1, 0]);
+    assert_eq!(last_event(&lines, "card")["safe_to_erase"], true);
+    let videos = run(url, 0, "ls", None);
+    assert_eq!(videos.len(), 1);
+    assert_eq!(videos[0]["folder_path"], "Scans/scan");
 }
 
 #[test]

@@ -42,11 +42,12 @@ const HEALTH_CHECK_MAX: Duration = Duration::from_secs(2);
 const ONCE_ONLY_SUFFIXES: [&str; 3] = ["/restart", "/tokens", "/video"];
 
 /// Path prefixes that do not support `Idempotency-Key`, so changes to them are never sent twice.
-const ONCE_ONLY: [&str; 9] = [
+const ONCE_ONLY: [&str; 10] = [
     "/api-tokens",
     "/cluster/",
     "/groups",
     "/imports",
+    "/ingest/",
     "/me",
     "/origin/sweep",
     "/people",

@@ -106,7 +106,9 @@ fn read(item: Item) -> Option<(batch::File, Vec<u8>)> {
         checksum_files::compare(&item.path, checksum).ok()?;
     }
     let size_bytes = u32::try_from(item.size_bytes?).ok()?;
-    upload_client::batch::read(&item.path, item.location?, size_bytes)
+    let (mut file, bytes) = upload_client::batch::read(&item.path, item.location?, size_bytes)?;
+    file.intake = item.intake;
+    Some((file, bytes))
 }
 
 /// Prints the same events as an ordinary upload.

@@ -1,40 +1,47 @@
-//! Lists a folder to upload: its files, their card paths, and hashes from checksum files.
+//! Turns the plan of a listing into the files and shots to send.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use node_base::card_manifest::{CardManifest, ManifestFile, file_count, is_recording};
-use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
+use node_base::card_manifest::id_of_key;
+use node_base::checksum_files::ChecksumEntry;
 use node_base::listing::skipped::Reason;
-use node_base::listing::stable_files::FileStamp;
-use node_base::listing::{self, Listing};
-use node_base::platform::slash_path;
-use protocol::http::upload::card::ExpectedFile;
+use node_base::upload_client::Finished;
+use protocol::http::upload::ingest::{IngestAction, IngestRole};
 use protocol::id::{BlobHash, CardId, VideoId};
-use protocol::sequence::name::Arrival;
-use protocol::upload::card::{self, CardLocation, Clips, check_path};
+use protocol::upload::card::CardLocation;
+use protocol::upload::{Detect, Intake};
+use serde_json::{Value, json};
 
-use super::super::{Error, Kind};
-use super::sequence::find::{self, Shot};
+use super::choices::Choices;
+use super::grade::Grading;
+use super::listing::{Listed, Scope};
+use super::plan::{self, Planned};
+use super::sequence::planned::{self as shots, ShotPlan};
 use super::subtitles;
+use crate::{Error, Kind};
 
 /// A file to upload.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Item {
     pub(super) path: PathBuf,
-    /// As listed in its folder. `None` for a file that was named on the command line.
+    /// As listed in its folder. `None` for a file that is on no card.
     pub(super) size_bytes: Option<u64>,
-    /// `None` for a file that was named on the command line.
     pub(super) location: Option<CardLocation>,
-    /// The id of its card in the API. In a project, it can differ from the id in `place`.
+    /// The id of its card in the API. In a project, it can differ from the id in `location`.
     pub(super) card: Option<CardId>,
+    pub(super) intake: Option<Box<Intake>>,
+    /// Whether the cluster acts on the intake. Otherwise [`super::legacy`] makes up for it.
+    pub(super) uses_intake: bool,
     /// Expected hash from a checksum file.
     pub(super) checksum: Option<ChecksumEntry>,
     /// Whether the file is only stored and not rendered, such as a sidecar.
     pub(super) is_kept: bool,
-    /// The file that the card already has at this path, with its hash.
-    pub(super) stored: Option<(VideoId, BlobHash)>,
-    /// Hash of the file, if the card has one to compare it with and it can be read.
+    pub(super) is_shot_audio: bool,
+    pub(super) grading: Grading,
+    /// The video that already has this file, which then isn't sent.
+    pub(super) stored: Option<VideoId>,
+    /// Hash of the file, if there was one to compare it with and it can be read.
     pub(super) hash: Option<BlobHash>,
 }
 
@@ -44,336 +51,195 @@ impl Item {
         Self {
             is_kept: subtitles::is_subtitles(&path),
             path,
-            size_bytes: None,
-            location: None,
-            card: None,
-            checksum: None,
-            stored: None,
-            hash: None,
+            ..Self::default()
         }
+    }
+
+    /// The result for a file that needn't be sent.
+    pub(super) fn finished(&self) -> Option<Finished> {
+        Some(Finished {
+            video: self.stored?,
+            hash: self.hash?,
+            was_there: true,
+            was_sent: false,
+            storage: None,
+        })
     }
 
     pub(super) fn card_path(&self) -> Option<&str> {
         Some(self.location.as_ref()?.path.as_str())
     }
+}
 
-    /// An unreadable file may have changed, so it gets a hash that matches no content.
-    pub(super) fn reported_hash(&self) -> BlobHash {
-        self.hash
-            .unwrap_or_else(|| blake3::Hash::from([0; 32]).into())
+/// Why a file or folder is not uploaded.
+#[derive(Debug)]
+pub(super) struct Skipped {
+    /// As in the `skipped` event.
+    pub(super) reason: Value,
+    /// A clause, such as `it is hidden`.
+    pub(super) detail: String,
+    pub(super) may_hold_data: bool,
+    pub(super) is_unreadable: bool,
+}
+
+impl Skipped {
+    pub(super) fn message(&self, path: &Path) -> String {
+        format!("{} was skipped: {}", path.display(), self.detail)
     }
 }
 
-/// A folder to upload as one card.
-#[derive(Debug)]
+impl From<Reason> for Skipped {
+    fn from(reason: Reason) -> Self {
+        Self {
+            reason: json!(reason),
+            detail: reason.text().to_owned(),
+            may_hold_data: reason.may_hold_data(),
+            is_unreadable: reason == Reason::Unreadable,
+        }
+    }
+}
+
+/// The upload of a folder, or of the files that were named in one.
+#[derive(Debug, Default)]
 pub(super) struct Folder {
-    pub(super) card: CardId,
+    /// `None` for named files, and for a folder that has only image sequences.
+    pub(super) card: Option<CardId>,
+    pub(super) is_camera_card: bool,
+    /// Whether a node has recorded its manifest and its empty files.
+    pub(super) is_prepared: bool,
     pub(super) name: String,
     pub(super) items: Vec<Item>,
     /// Empty files.
     pub(super) empty: Vec<CardLocation>,
-    /// Warnings about its checksum files, as complete sentences.
+    /// Complete sentences.
     pub(super) warnings: Vec<String>,
-    pub(super) manifest: CardManifest,
-    /// All files of the card, without their hashes.
-    pub(super) listing: Vec<ExpectedFile>,
-    pub(super) empty_folders: Vec<String>,
-    /// Files and folders that are not uploaded.
-    pub(super) skipped: BTreeMap<PathBuf, Reason>,
-    /// Its image sequences, whose files are not part of the card.
-    pub(super) shots: Vec<Shot>,
+    pub(super) skipped: BTreeMap<PathBuf, Skipped>,
+    pub(super) shots: Vec<ShotPlan>,
+    /// Number of its shots, including those that `--frames` excludes.
+    pub(super) shot_count: usize,
 }
 
 impl Folder {
-    /// Whether it has other files than those of image sequences.
-    pub(super) const fn is_card(&self) -> bool {
-        !self.items.is_empty()
-    }
-
-    /// Adds a warning if the card has frames that `--sequences` would upload as a video.
-    pub(super) fn suggest_sequences(&mut self) {
-        let locations = self.items.iter().filter_map(|item| item.location.as_ref());
-        let on_card: Vec<PathBuf> = locations
-            .map(|location| PathBuf::from(&location.path))
-            .collect();
-        if find::is_camera_card(on_card.iter()) {
-            return;
-        }
-        let paths: Vec<PathBuf> = self.items.iter().map(|item| item.path.clone()).collect();
-        if let Some(shot) = find::among(&paths, Arrival::Finished).first() {
-            self.warnings.push(format!(
-                "The frames of {} are stored as separate files of the card. To upload image sequences as videos, add --sequences.",
-                shot.path().display()
-            ));
-        }
-    }
-
-    /// The locations of its files, including the empty ones.
-    pub(super) fn locations(&mut self) -> impl Iterator<Item = &mut CardLocation> {
-        let items = self.items.iter_mut();
-        items
-            .filter_map(|item| item.location.as_mut())
-            .chain(&mut self.empty)
-    }
-
-    /// Sets and returns the number of files that its card must have, if the card already has files
-    /// at the paths `stored`.
-    pub(super) fn count_files(&mut self, stored: &[&str]) -> u32 {
-        let skipped = self.skipped.values();
-        let skipped = skipped.filter(|reason| reason.may_hold_data()).count();
-        // The card lacks the frames, so it must never be reported as safe to erase.
-        let skipped = skipped + self.shots.len();
-        let paths = self.locations().map(|location| location.path.as_str());
-        let files = file_count(paths.chain(stored.iter().copied()), skipped);
-        for location in self.locations() {
-            location.files = Some(files);
-        }
-        files
-    }
-}
-
-/// Removes the files of image sequences from `files`, unless they are on a camera card.
-fn take_shots(root: &Path, files: &mut BTreeMap<PathBuf, FileStamp>) -> Vec<Shot> {
-    if find::is_camera_card(files.keys()) {
-        return Vec::new();
-    }
-    let paths: Vec<PathBuf> = files.keys().map(|path| root.join(path)).collect();
-    let shots = find::among(&paths, Arrival::Finished);
-    for path in shots.iter().flat_map(Shot::files) {
-        files.remove(path.strip_prefix(root).unwrap_or(&path));
-    }
-    shots
-}
-
-/// Lists the files of a folder. Blocks on the disk.
-pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error> {
-    let cannot = |error: std::io::Error| {
-        let message = format!("cannot read folder {}: {error}", root.display());
-        Error::new(Kind::Failed, message)
-    };
-    // Resolve `.` and `..`, which have no name of their own.
-    let whole = root.canonicalize().map_err(cannot)?;
-    let name = whole.file_name().unwrap_or_default().to_string_lossy();
-    let name = if name.is_empty() { "card" } else { &*name }.to_owned();
-    let Listing {
-        mut files,
-        skipped,
-        empty_folders,
-        ..
-    } = listing::finished(root).map_err(cannot)?;
-    let shots = if finds_sequences {
-        take_shots(root, &mut files)
-    } else {
-        Vec::new()
-    };
-    let named = named_files(root, &files)?;
-    let known = named.iter().map(|(_, text, stamp)| {
-        let modified_ms = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
-        (&**text, stamp.size_bytes, modified_ms)
-    });
-    // A fallback id, for nodes that cannot identify a card by its content.
-    let card = CardId::of_key(&card::key(&name, known.clone()));
-    let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
-    // Other files don't identify a card that has recordings, so they needn't be read.
-    let has_recordings = named
-        .iter()
-        .any(|(_, text, stamp)| stamp.size_bytes > 0 && is_recording(text));
-    let mut lists = ChecksumFiles::default();
-    let warnings = lists.refresh(root, &files);
-    let mut folder = Folder {
-        card,
-        name: name.clone(),
-        items: Vec::new(),
-        empty: Vec::new(),
-        warnings,
-        manifest: CardManifest {
-            name: name.clone(),
-            project: None,
-            files: Vec::new(),
-        },
-        listing: known.map(expected_file).collect(),
-        empty_folders: card_paths(&empty_folders),
-        skipped: skipped
-            .into_iter()
-            .map(|(path, reason)| (root.join(path), reason))
-            .collect(),
-        shots,
-    };
-    for (path, text, stamp) in named {
-        let location = CardLocation {
-            card,
-            name: name.clone(),
-            path: text.clone(),
-            files: None,
-            expected: None,
+    pub(super) fn new(
+        choices: &Choices<'_>,
+        listed: &Listed,
+        planned: &Planned,
+    ) -> Result<Self, Error> {
+        let plan = &planned.plan;
+        let skipped = listed.skipped.iter();
+        let mut folder = Self {
+            card: plan.card.as_ref().map(|card| card.id),
+            is_camera_card: plan.camera_cards.iter().any(String::is_empty),
+            is_prepared: !planned.is_local,
+            name: listed.listing.name.clone().unwrap_or_default(),
+            warnings: listed.warnings.clone(),
+            skipped: skipped
+                .map(|(path, reason)| (listed.root.join(path), Skipped::from(*reason)))
+                .collect(),
+            shots: shots::of(choices, listed, planned)?,
+            shot_count: plan.shots.len(),
+            ..Self::default()
         };
-        if stamp.size_bytes == 0 {
-            folder.empty.push(location);
-        } else {
-            // A file that cannot be read is reported when its upload fails.
-            if !has_recordings || is_recording(&text) {
-                let sampled = ManifestFile::read(root, &text, stamp.size_bytes);
-                folder.manifest.files.extend(sampled);
+        for warning in &plan.warnings {
+            folder.warnings.push(format!("Warning: {warning}"));
+        }
+        folder.warnings.extend(suggest_sequences(choices, listed));
+
+        for (index, file) in plan.files.iter().enumerate() {
+            if file.shot.is_some() {
+                continue;
             }
-            folder.items.push(Item {
-                stored: None,
-                hash: None,
-                card: Some(card),
-                path: root.join(path),
-                size_bytes: Some(stamp.size_bytes),
-                location: Some(location),
-                checksum: lists.checksum(path),
-                is_kept: !(card::is_video(&text)
-                    || card::is_image(&text)
-                    || clips.is_standalone_audio(&text)),
-            });
+
+            let item = item(choices, listed, planned, index);
+            let reason = file.reason.as_deref().unwrap_or_default();
+            // The upload of such a file fails, with its own message and exit code.
+            let must_fail =
+                matches!(listed.scope, Scope::Files | Scope::Renders) || reason == "too_large";
+            match file.action {
+                IngestAction::Empty => folder.empty.extend(item.location),
+                IngestAction::Skip if !must_fail => {
+                    if listed.is_folder() {
+                        folder.skip(item.path, reason, file.detail.clone());
+                    }
+                }
+                _ => folder.items.push(item),
+            }
+        }
+
+        if listed.is_folder() && folder.items.is_empty() && plan.shots.is_empty() {
+            let mut parts = vec![format!("{} has no files to upload", listed.root.display())];
+            parts.extend(folder.skipped.iter().map(|(path, why)| why.message(path)));
+            return Err(Error::new(Kind::Refused, parts.join("; ")));
+        }
+        Ok(folder)
+    }
+
+    fn skip(&mut self, path: PathBuf, reason: &str, detail: Option<String>) {
+        match reason {
+            "system" => {}
+            "empty" => {
+                let warning = format!("The empty file {} was not uploaded.", path.display());
+                self.warnings.push(warning);
+            }
+            _ => {
+                let skipped = Skipped {
+                    reason: json!(reason),
+                    detail: detail.unwrap_or_default(),
+                    may_hold_data: true,
+                    is_unreadable: false,
+                };
+                self.skipped.insert(path, skipped);
+            }
         }
     }
-    checked(root, folder)
 }
 
-/// A listed file with its path on the card.
-type Named<'a> = (&'a PathBuf, String, &'a FileStamp);
+fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize) -> Item {
+    let plan = &planned.plan;
+    let entry = &planned.request.listing.files[index];
+    let file = &plan.files[index];
+    let intake = file.intake.and_then(|at| plan.intakes.get(at));
 
-/// Fails if a card can't have these files.
-fn named_files<'a>(
-    root: &Path,
-    files: &'a BTreeMap<PathBuf, FileStamp>,
-) -> Result<Vec<Named<'a>>, Error> {
-    let mut named = Vec::with_capacity(files.len());
-    for (path, stamp) in files {
-        let text = slash_path(path).ok_or_else(|| {
-            let message = format!("the name of {} is not valid Unicode", path.display());
-            Error::new(Kind::Usage, message)
-        })?;
-        check_path(&text).map_err(|error| {
-            Error::new(Kind::Usage, format!("{}: {error}", path.display()))
-                .hint("rename the file, or upload the other files individually")
-        })?;
-        named.push((path, text.into_owned(), stamp));
+    let mut item = Item {
+        intake: intake.cloned().map(Box::new),
+        uses_intake: plan.uses_intake,
+        checksum: listed.checksums.checksum(Path::new(&entry.path)),
+        is_shot_audio: file.role == IngestRole::ShotAudio,
+        grading: Grading::of(choices, listed, plan),
+        stored: file.video.filter(|_| file.action == IngestAction::Stored),
+        hash: entry.blake3.filter(|hash| *hash != ingest_plan::UNREADABLE),
+        ..Item::single(listed.paths[index].clone())
+    };
+
+    if let Some(card) = &plan.card {
+        item.size_bytes = Some(entry.size_bytes);
+        item.card = Some(card.id);
+        item.is_kept = !matches!(file.role, IngestRole::Media | IngestRole::ShotAudio);
+        item.location = Some(CardLocation {
+            card: id_of_key(&card.key),
+            name: card.name.clone(),
+            path: entry.path.clone(),
+            // A local plan doesn't count the files that the card already has.
+            files: (!planned.is_local).then_some(card.files),
+            expected: None,
+        });
     }
-    if named.len() > card::FILES_MAX {
-        let message = format!(
-            "{} has {} files, but a card can have at most {}",
-            root.display(),
-            named.len(),
-            card::FILES_MAX
-        );
-        return Err(Error::new(Kind::Usage, message).hint(
-            "upload its subfolders separately, or add --sequences if it has image sequences",
-        ));
-    }
-    Ok(named)
+    item
 }
 
-fn expected_file((path, size_bytes, modified_ms): (&str, u64, i64)) -> ExpectedFile {
-    ExpectedFile {
-        path: path.to_owned(),
-        size_bytes,
-        blake3: None,
-        modified_ms: Some(modified_ms),
-    }
-}
-
-/// Leaves out the empty folders that a card can't record, because they hold no data.
-fn card_paths(folders: &[PathBuf]) -> Vec<String> {
-    folders
-        .iter()
-        .filter_map(|folder| Some(slash_path(folder)?.into_owned()))
-        .filter(|path| check_path(path).is_ok())
-        .take(card::FILES_MAX)
-        .collect()
-}
-
-/// Refuses a folder without files to upload. Empty files alone don't make a card.
-fn checked(root: &Path, mut folder: Folder) -> Result<Folder, Error> {
-    if folder.is_card() {
-        return Ok(folder);
-    }
-    if folder.shots.is_empty() {
-        let skipped = folder
-            .skipped
-            .iter()
-            .map(|(path, reason)| format!("; {} was skipped: {}", path.display(), reason.text()));
-        let skipped = skipped.collect::<Vec<_>>().concat();
-        let message = format!("{} has no files to upload{skipped}", root.display());
-        return Err(Error::new(Kind::Refused, message));
-    }
-    for location in std::mem::take(&mut folder.empty) {
-        let warning = format!("The empty file {} was not uploaded.", location.path);
-        folder.warnings.push(warning);
-    }
-    Ok(folder)
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    use super::*;
-
-    #[test]
-    fn every_file_is_uploaded_or_reported() {
-        let dir = tempfile::tempdir().unwrap();
-        let root = dir.path();
-        let uploaded = ["a.mov.tmp", "taken/b.mov", "~day/c.mov"];
-        let others = [".DS_Store", "._a.mov", ".Trashes/d.mov", ".private/e.mov"];
-        for path in uploaded.into_iter().chain(others) {
-            fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
-            fs::write(root.join(path), "x").unwrap();
-        }
-        std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
-        let mut folder = gather(root, true).unwrap();
-        // The hidden folder counts as a missing file, but the symbolic link holds no data.
-        assert_eq!(folder.count_files(&[]), 4);
-        assert_eq!(folder.count_files(&["a.mov.tmp", "erased.mov"]), 5);
-        assert!(folder.locations().all(|location| location.files == Some(5)));
-        let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
-        assert_eq!(paths, uploaded.map(|path| root.join(path)));
-        let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];
-        let skipped = skipped.map(|(path, reason)| (root.join(path), reason));
-        assert_eq!(folder.skipped, BTreeMap::from(skipped));
+/// A warning for a script whose folder has frames that `--sequences` would upload as a video.
+fn suggest_sequences(choices: &Choices<'_>, listed: &Listed) -> Option<String> {
+    let options = &choices.args.sequence;
+    let has_chosen = choices.detect.is_some() || options.is_explicit() || options.no_sequences;
+    if has_chosen || !listed.is_folder() {
+        return None;
     }
 
-    #[test]
-    fn a_card_without_its_frames_is_never_complete() {
-        let dir = tempfile::tempdir().unwrap();
-        for name in ["a.1001.exr", "a.1002.exr", "a.wav", "notes.txt"] {
-            fs::write(dir.path().join(name), "x").unwrap();
-        }
-        let mut folder = gather(dir.path(), true).unwrap();
-        assert_eq!((folder.shots.len(), folder.items.len()), (1, 1));
-        assert_eq!(folder.count_files(&[]), 2);
-        let mut card = gather(dir.path(), false).unwrap();
-        card.suggest_sequences();
-        assert_eq!((card.items.len(), card.warnings.len()), (4, 1));
-    }
-
-    #[test]
-    fn a_folder_becomes_a_card_that_keeps_all_paths() {
-        let dir = tempfile::tempdir().unwrap();
-        let root = dir.path().join("A001");
-        fs::create_dir_all(root.join("CLIP")).unwrap();
-        for (path, bytes) in [
-            ("CLIP/C0001.MP4", "one"),
-            ("CLIP/C0001M01.XML", "<x/>"),
-            ("CLIP/EMPTY.TXT", ""),
-            (".DS_Store", "junk"),
-        ] {
-            fs::write(root.join(path), bytes).unwrap();
-        }
-        let folder = gather(&root.join("CLIP/.."), true).unwrap();
-        assert_eq!(folder.name, "A001");
-        let locations: Vec<_> = folder
-            .items
-            .iter()
-            .map(|item| item.location.as_ref().unwrap().path.as_str())
-            .collect();
-        assert_eq!(locations, ["CLIP/C0001.MP4", "CLIP/C0001M01.XML"]);
-        assert_eq!(folder.empty[0].path, "CLIP/EMPTY.TXT");
-        // Files that are recorded later do not change the card's id.
-        fs::write(root.join("CLIP/C0002.MP4"), "two").unwrap();
-        assert_eq!(gather(&root, true).unwrap().card, folder.card);
-        assert!(gather(&dir.path().join("nowhere"), true).is_err());
-    }
+    let mut request = choices.request(listed);
+    request.options.detect = Detect::SEQUENCES;
+    let shots = plan::local(listed, request).ok()?.plan.shots;
+    Some(format!(
+        "The frames of {} are stored as separate files of the card. To upload image sequences as videos, add --sequences.",
+        listed.root.join(&shots.first()?.path).display()
+    ))
 }

@@ -6,20 +6,51 @@ use media::interchange::read::Place;
 use media::interchange::read::grades::{Grades, shot_names};
 use protocol::grade::Cdl;
 use protocol::http::library::video::{Video, VideoStatus};
+use protocol::http::upload::ingest::IngestPlan;
 use protocol::id::VideoId;
 use protocol::sequence::Format;
-use protocol::upload::card;
+use protocol::upload::{Detect, card};
 use reqwest::Method;
 
-use super::sequence::find::Shot;
+use super::choices::Choices;
+use super::folder::Item;
+use super::listing::Listed;
+use super::sequence::planned::ShotPlan;
 use crate::client::Client;
 use crate::editing::timeline_import::read_file;
 use crate::progress::Bars;
 use crate::{Error, Kind, table};
 
+/// Which side applies the grades of a listing.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Grading {
+    #[default]
+    Off,
+    Client,
+    /// The grade files are uploaded with their folder, and the node pairs them.
+    Node,
+}
+
+impl Grading {
+    pub(super) fn of(choices: &Choices<'_>, listed: &Listed, plan: &IngestPlan) -> Self {
+        if !choices.allows(Detect::GRADES) {
+            Self::Off
+        } else if choices.detect.is_some() && listed.is_folder() && plan.uses_intake {
+            Self::Node
+        } else {
+            Self::Client
+        }
+    }
+}
+
 /// Grades each video file among `uploaded` that has a grade with its own name beside it.
-pub(super) async fn of_files(client: &Client, bars: &Bars, uploaded: &[(&Path, VideoId)]) {
-    for &(path, video) in uploaded {
+pub(super) async fn of_files(client: &Client, bars: &Bars, uploaded: &[(&Item, VideoId)]) {
+    for &(item, video) in uploaded {
+        if item.grading != Grading::Client {
+            continue;
+        }
+
+        let path = &item.path;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if let Some(folder) = path.parent().filter(|_| card::is_video(&name)) {
             let stem = path.file_stem().unwrap_or_default().to_string_lossy();
@@ -30,7 +61,8 @@ pub(super) async fn of_files(client: &Client, bars: &Bars, uploaded: &[(&Path, V
 }
 
 /// Grades a sequence with the file in its folder or in the folder above.
-pub(super) async fn of_shot(client: &Client, bars: &Bars, shot: &Shot, video: VideoId) {
+pub(super) async fn of_shot(client: &Client, bars: &Bars, plan: &ShotPlan, video: VideoId) {
+    let shot = &plan.shot;
     let folder = std::path::absolute(shot.dir.join(".")).unwrap_or_default();
     let folders: Vec<&Path> = folder.ancestors().take(2).collect();
     let text = folder.to_string_lossy();
@@ -39,6 +71,13 @@ pub(super) async fn of_shot(client: &Client, bars: &Bars, shot: &Shot, video: Vi
     let is_render = matches!(shot.pattern.format(), Some(Format::Exr | Format::Dpx));
     let names = shot_names(stem).take(if is_render { usize::MAX } else { 1 });
     let file = find(&folders, &names.collect::<Vec<_>>());
+
+    let file = file.filter(|file| match plan.grading {
+        Grading::Off => false,
+        Grading::Client => true,
+        // The node doesn't get a file that is above the uploaded folder.
+        Grading::Node => !plan.planned.path.contains('/') && !file.starts_with(&folder),
+    });
     apply(client, bars, file, stem, video).await;
 }
 

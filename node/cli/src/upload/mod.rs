@@ -5,19 +5,25 @@
 mod batch;
 mod card_download;
 pub(crate) mod cards;
+mod choices;
+mod dry_run;
 mod failures;
 mod folder;
 pub mod found;
 mod grade;
-mod identify;
 mod known_nodes;
+mod legacy;
 pub(crate) mod link;
-mod manifest;
+mod listing;
+mod plan;
+mod prepare;
 mod safety;
 mod send;
 mod sequence;
 mod source_folder;
 mod subtitles;
+#[cfg(test)]
+mod tests;
 mod verify;
 mod wait;
 
@@ -27,12 +33,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use choices::Choices;
 use failures::Failures;
-use folder::{Folder, Item};
+use folder::{Folder, Item, Skipped};
 use futures::{FutureExt, StreamExt};
 use known_nodes::{ConnectedNode, KnownNodes};
 use node_base::checksum_files;
-use node_base::listing::skipped::Reason;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Finished, Source};
 use protocol::api_token::Secret;
@@ -40,8 +46,9 @@ use protocol::error_code::ErrorCode;
 use protocol::fields::Fields;
 use protocol::http::library::video::VideoChange;
 use protocol::http::upload::card::Card;
-use protocol::id::{ProjectId, VideoId};
+use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::time::Backoff;
+use protocol::upload::Detect;
 use protocol::upload::batch::Sender;
 use reqwest::Method;
 use sequence::{SequenceOptions, Sequences};
@@ -68,11 +75,10 @@ const FILES_AT_ONCE: usize = 4;
 const UNFINISHED_MAX: usize = 1024;
 
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "they are flags")]
 pub(crate) struct Args {
     /// Files, folders and image sequences to upload. Name a sequence by a pattern, such as
-    /// `sh010.####.exr` or `sh010.%04d.exr`. A folder is treated as a camera card, and its folder
-    /// structure is kept. Add `--sequences` to upload the image sequences in it as videos; on a
-    /// terminal, the command asks.
+    /// `sh010.####.exr` or `sh010.%04d.exr`. A folder, such as a camera card, keeps its structure.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Cluster configuration file to read the node list from. By default, nodes are discovered
@@ -97,6 +103,18 @@ pub(crate) struct Args {
     /// upload to it, otherwise the first project that you can upload to.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
+    /// Folder of the project to upload into, such as "Day 2/Drone". It is created if necessary.
+    #[arg(long, value_name = "PATH", value_parser = choices::parse_into)]
+    into: Option<String>,
+    /// What to detect: `all`, `none`, or a comma-separated list of `sequences`, `spans`, `takes`,
+    /// `audio`, `subtitles`, `grades`, `checksums` and `duplicates`. The default is `all` on a
+    /// terminal. Without a terminal or with `--json`, the frames in a folder are stored as files, and
+    /// most duplicates are added again.
+    #[arg(long, value_name = "LIST")]
+    detect: Option<Detect>,
+    /// Show what would be sent and what is already there, without changing anything.
+    #[arg(long)]
+    dry_run: bool,
     /// Set a field on each video, such as `shot=sh010`. Repeat the option for several fields.
     #[arg(long = "field", value_name = "NAME=VALUE", value_parser = protocol::fields::parse)]
     fields: Vec<(String, String)>,
@@ -143,12 +161,13 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         Some(_) => Client::of(statuses.http(), shared)?,
         None => Client::new(shared)?,
     };
-    let mut sequences = Sequences::new(shared, statuses, &api, args, project).await?;
-    let found = items(shared, statuses, args, project, &mut sequences, &bars);
-    let (items, folders) = Box::pin(found).await?;
-    for warning in folders.iter().flat_map(|folder| &folder.warnings) {
-        bars.warn(warning);
+    let choices = Choices::new(shared, args, project);
+    if args.dry_run {
+        return Box::pin(dry_run::run(&api, &bars, &choices)).await;
     }
+
+    let mut sequences = Sequences::new(shared, statuses, &api, args, project).await?;
+    let (items, folders) = Box::pin(prepare::all(&api, &bars, &choices, &mut sequences)).await?;
     if args.first_frame.is_some() && sequences.count() > 0 {
         bars.warn("Warning: --first-frame doesn't apply to image sequences.");
     }
@@ -183,13 +202,22 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     drop(running);
-    for folder in &folders {
+    for folder in folders.iter().filter(|folder| !folder.is_prepared) {
         if let Err(error) = send::empty(statuses, &folder.empty, secret, project).await {
             failures.report(&bars, Path::new(&folder.name), &error, folder.empty.len());
         }
     }
     bars.finish();
-    Box::pin(sequences.add_audio_folders(&bars, &stored)).await;
+
+    if sequences.count() > 0 {
+        Box::pin(legacy::source_folder::add_on_cards(
+            &api, &bars, args, &stored,
+        ))
+        .await;
+        if choices.detect.is_some() {
+            Box::pin(sequences.settle(&bars)).await;
+        }
+    }
     let mut shots = Vec::new();
     for (path, end) in Box::pin(sequences.upload(&bars)).await {
         match end {
@@ -199,19 +227,25 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     // Report skipped files last, so that the upload output doesn't scroll them out of view.
-    for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
-        report_skipped(&bars, path, *reason);
-        if *reason == Reason::Unreadable {
+    for (path, skipped) in folders.iter().flat_map(|folder| &folder.skipped) {
+        report_skipped(&bars, path, skipped);
+        if skipped.is_unreadable {
             failures.add_reported(Kind::Failed, 1);
         }
     }
     failures.result(count + folders.iter().map(files_without_item).sum::<usize>())?;
     let checked = reupload_damaged(shared, statuses, &bars, stored, project, args);
-    let mut uploaded = Box::pin(checked).await?;
+    let files = Box::pin(checked).await?;
+    let mut uploaded: Vec<(&Path, VideoId)> = files
+        .iter()
+        .map(|(item, video)| (item.path.as_path(), *video))
+        .collect();
     uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
     let client = Client::of(statuses.http(), shared)?;
-    Box::pin(subtitles::report(&client, &bars, &uploaded)).await;
-    Box::pin(grade::of_files(&client, &bars, &uploaded)).await;
+    if choices.allows(Detect::SUBTITLES) {
+        Box::pin(subtitles::report(&client, &bars, &uploaded)).await;
+    }
+    Box::pin(grade::of_files(&client, &bars, &files)).await;
     if args.wait_safe {
         // The node that has listed the new frames also knows their packs.
         let first = if shots.is_empty() { &client } else { &api };
@@ -219,7 +253,8 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
     }
     for folder in &folders {
-        report_folder(&client, &bars, folder, args.wait_safe).await;
+        // Another node may not know the new manifest yet, and call the card safe.
+        report_folder(&api, &bars, folder, args.wait_safe).await;
     }
     Ok(())
 }
@@ -251,7 +286,7 @@ async fn reupload_damaged<'a>(
     files: Vec<Stored<'a>>,
     project: Option<ProjectId>,
     args: &Args,
-) -> Result<Vec<(&'a Path, VideoId)>, Error> {
+) -> Result<Vec<(&'a Item, VideoId)>, Error> {
     let old = files.iter().filter(|(_, _, is_new)| !is_new);
     let old: Vec<VideoId> = old.map(|(_, video, _)| *video).collect();
     let client = Client::of(statuses.http(), shared)?;
@@ -278,7 +313,7 @@ async fn reupload_damaged<'a>(
                 unsent.push(video);
             }
         }
-        videos.push((item.path.as_path(), video));
+        videos.push((item, video));
     }
     // A node declines a file if it believes that it has it, for example from an identical file.
     if !unsent.is_empty() {
@@ -293,21 +328,21 @@ async fn reupload_damaged<'a>(
 }
 
 async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited: bool) {
-    if !folder.is_card() {
+    let Some(id) = folder.card else {
         let fields = json!({
-            "card": null, "name": folder.name, "videos": folder.shots.len(), "other_files": 0,
+            "card": null, "name": folder.name, "videos": folder.shot_count, "other_files": 0,
             "skipped": folder.skipped.len(), "safe_to_erase": false, "safety_detail": null,
             "shortfall": null, "is_single_copy": false,
         });
         bars.event("card", fields);
         return;
-    }
+    };
     // The upload has succeeded even if the card can't be fetched.
-    let path = format!("/cards/{}", folder.card);
+    let path = format!("/cards/{id}");
     let card = client.fetch::<Card>(&path, &[]).await.ok();
     let card = card.filter(|card| !card.safety_detail.is_empty());
-    report_card(bars, folder, card.as_ref());
-    if !folder.shots.is_empty() {
+    report_card(bars, folder, id, card.as_ref());
+    if folder.shots.iter().any(|shot| shot.intake.is_none()) {
         bars.say("The image sequences are not part of the card, so it is listed as incomplete.");
     } else if let Some(card) = card
         && (has_waited || std::io::stderr().is_terminal())
@@ -316,66 +351,15 @@ async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited
     }
 }
 
-/// Returns the files to send, and the folders that some of them belong to. Opens the sequences.
-async fn items(
-    shared: &Shared,
-    statuses: &KnownNodes,
-    args: &Args,
-    project: Option<ProjectId>,
-    sequences: &mut Sequences<'_>,
-    bars: &Bars,
-) -> Result<(Vec<Item>, Vec<Folder>), Error> {
-    let (mut files, mut folders) = (Vec::new(), Vec::new());
-    let finds_sequences = !args.sequence.no_sequences;
-    for path in &args.paths {
-        let owned = path.clone();
-        if !path.is_dir() {
-            let shot = if finds_sequences {
-                blocking(move || sequence::find::of_pattern(&owned)).await?
-            } else {
-                None
-            };
-            match shot {
-                Some(shot) => sequences.open(shot).await?,
-                None => files.push(path.clone()),
-            }
-            continue;
-        }
-        let mut folder = Box::pin(sequences.open_folder(path, bars)).await?;
-        if folder.is_card() {
-            // A node that requires a token does not look up files by hash, so it would store each
-            // file of a known card as a duplicate video.
-            let finds_stored = login::token(shared).is_some();
-            let client = Client::of(statuses.http(), shared)?;
-            identify::identify(&client, bars, &mut folder, project, finds_stored).await?;
-        }
-        folders.push(folder);
-    }
-    let mut files = sequences.open_named(files, bars).await?;
-    sequences.check_found()?;
-    for path in sequences.new_audio(bars).await {
-        if !files.contains(&path) {
-            files.push(path);
-        }
-    }
-    let on_cards = folders.iter().flat_map(|it| it.items.iter().cloned());
-    let items = files
-        .into_iter()
-        .map(Item::single)
-        .chain(on_cards)
-        .collect();
-    Ok((items, folders))
-}
-
-fn report_skipped(bars: &Bars, path: &Path, reason: Reason) {
-    let message = format!("{} was skipped: {}", path.display(), reason.text());
+fn report_skipped(bars: &Bars, path: &Path, skipped: &Skipped) {
+    let (reason, message) = (&skipped.reason, skipped.message(path));
     bars.say(&message);
     let fields = json!({ "path": path.to_string_lossy(), "reason": reason, "message": message });
     bars.event("skipped", fields);
 }
 
 /// Reports that a card is complete. `card` is `None` if the node doesn't say whether it is safe.
-fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
+fn report_card(bars: &Bars, folder: &Folder, id: CardId, card: Option<&Card>) {
     let videos = folder.items.iter().filter(|item| !item.is_kept).count();
     let others = folder.items.len() - videos + folder.empty.len();
     let skipped = folder.skipped.len();
@@ -386,17 +370,21 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
     bars.event(
         "card",
         json!({
-            "card": folder.card, "name": folder.name, "videos": videos, "other_files": others,
+            "card": id, "name": folder.name, "videos": videos, "other_files": others,
             "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
             "safety_detail": card.map(|card| &card.safety_detail),
             "shortfall": card.and_then(|card| card.shortfall),
             "is_single_copy": card.is_some_and(|card| card.is_single_copy),
         }),
     );
+
+    let name = if folder.is_camera_card || !table::is_terminal() {
+        format!("{} as card {id}", folder.name)
+    } else {
+        format!("the folder {}", folder.name)
+    };
     bars.say(&format!(
-        "Uploaded {} as card {}: {} and {}{but}",
-        folder.name,
-        folder.card,
+        "Uploaded {name}: {} and {}{but}",
         table::count(videos as u64, "video"),
         table::count(others as u64, "other file"),
     ));
@@ -404,8 +392,8 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
 
 /// Counts the empty and the unreadable files, which can fail although they aren't sent.
 fn files_without_item(folder: &Folder) -> usize {
-    let skipped = folder.skipped.iter();
-    folder.empty.len() + skipped.filter(|(_, it)| **it == Reason::Unreadable).count()
+    let skipped = folder.skipped.values();
+    folder.empty.len() + skipped.filter(|skipped| skipped.is_unreadable).count()
 }
 
 /// Limits how many files are sent at a time, and how many are polled.
@@ -441,13 +429,7 @@ async fn one(
     if let Some(checksum) = item.checksum.clone() {
         let owned = item.path.clone();
         let compared = blocking(move || checksum_files::compare(&owned, &checksum)).await;
-        compared.map_err(|error| {
-            Error::new(
-                Kind::Refused,
-                format!("{} was not uploaded: {error}", path.display()),
-            )
-            .hint(as_hint(error.advice()))
-        })?;
+        compared.map_err(|error| checksum_error(path, &error))?;
     }
     if item.location.is_none() && subtitles::is_subtitles(path) {
         subtitles::check(path)?;
@@ -455,7 +437,7 @@ async fn one(
     let source = open(item, login::token(shared), project).await?;
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
-    let result = match identify::find_stored(item) {
+    let result = match item.finished() {
         Some(finished) => send::nothing(statuses, finished).await,
         None => send::send(statuses, &source, &progress).await,
     };
@@ -468,14 +450,16 @@ async fn one(
         .storage
         .as_ref()
         .is_some_and(|it| it.waiting_to_sync);
-    if source_folder::is_wav(path)
-        && item.location.is_none()
-        && !is_pending
+    let lacks_folder = !item.uses_intake && item.location.is_none() && !is_pending;
+    if lacks_folder
+        && source_folder::is_wav(path)
         && let Ok(client) = Box::pin(client_near(shared, &node)).await
     {
-        Box::pin(source_folder::add(&client, bars, args, path, video)).await;
+        Box::pin(legacy::source_folder::add(&client, bars, args, path, video)).await;
     }
-    if (!args.fields.is_empty() || args.first_frame.is_some()) && !is_kept {
+    // The versions of a shot share their audio, which keeps the fields of the first.
+    let is_shared = item.is_shot_audio && finished.was_there;
+    if (!args.fields.is_empty() || args.first_frame.is_some()) && !is_kept && !is_shared {
         let set = async { set_metadata(&client_near(shared, &node).await?, video, args).await };
         Box::pin(set).await.inspect_err(|_| progress.clear())?;
     }
@@ -496,7 +480,7 @@ async fn one(
     report_storage(&progress, &finished);
     // The next file is sent while this one renders.
     drop((turn, source));
-    if item.location.is_none() && !is_pending && source_folder::is_video(path) {
+    if lacks_folder && legacy::source_folder::is_video(path) {
         let connect = async {
             let client = Box::pin(client_near(shared, &node)).await.ok()?;
             let is_supported = Box::pin(source_folder::is_supported(&client)).await;
@@ -504,7 +488,10 @@ async fn one(
         };
         let client = turns.folder_client.get_or_init(|| connect).await;
         if let Some(client) = client {
-            Box::pin(source_folder::record(client, bars, args, path, video)).await;
+            Box::pin(legacy::source_folder::record(
+                client, bars, args, path, video,
+            ))
+            .await;
         }
     }
     if args.wait {
@@ -581,6 +568,11 @@ fn report_storage(progress: &Progress, finished: &Finished) {
     }
 }
 
+fn checksum_error(path: &Path, error: &checksum_files::Error) -> Error {
+    let message = format!("{} was not uploaded: {error}", path.display());
+    Error::new(Kind::Refused, message).hint(as_hint(error.advice()))
+}
+
 /// Converts a full sentence to the style of hints: no capital and no full stop.
 fn as_hint(sentence: &str) -> String {
     let mut hint = sentence.trim_end_matches('.').to_owned();
@@ -602,6 +594,7 @@ async fn open(
         Ok(Some(mut source)) => {
             (source.secret, source.project) = (secret, project);
             source.hash = item.hash;
+            source.intake.clone_from(&item.intake);
             Ok(Arc::new(source))
         }
         Ok(None) => {

@@ -120,7 +120,7 @@ pub(super) async fn wait_to_retry(
     Ok(())
 }
 
-/// The result for a file that is already on its card.
+/// The result for a file that the project already has.
 pub(super) async fn nothing(statuses: &KnownNodes, finished: Finished) -> Result<Sent, Error> {
     let node = statuses.choose(0).await?.node;
     Ok(Sent { finished, node })

@@ -1,28 +1,33 @@
-//! Uploads image sequences: finds them, sends their new frames, and waits until those play.
+//! Uploads image sequences: opens them, sends their new frames, and waits until those play.
 
-mod audio;
 pub(super) mod find;
-mod in_folder;
+pub(super) mod planned;
 mod send;
+mod settle;
 mod wait;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use protocol::fields::Fields;
+use protocol::http::cluster::ClusterLevel;
+use protocol::http::cluster::site::Connection;
 use protocol::http::library::sequence::{OpenSequence, OpenedSequence};
+use protocol::http::upload::ingest::{ConfirmShot, ConfirmedFrame};
 use protocol::id::{ProjectId, VideoId};
-use protocol::sequence::name::Arrival;
+use protocol::sequence::Settings;
 use protocol::sequence::set::FrameSet;
-use protocol::sequence::{Format, Settings};
+use reqwest::Method;
 
 use super::known_nodes::KnownNodes;
-use super::{Args, RetryTimer, Stored, source_folder};
+use super::{Args, RetryTimer, patch, source_folder};
 use crate::client::Client;
 use crate::library::sequence::settings::SettingOptions;
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, table};
 use find::Shot;
+use planned::ShotPlan;
+use settle::Settled;
 
 /// The error code of a node that has no connection to the rest of the cluster.
 const DISCONNECTED: &str = "sequence_needs_connection";
@@ -34,7 +39,7 @@ pub(super) struct SequenceOptions {
     /// Upload only these frames of an image sequence, such as 1001-1010, 1001-1009x2 or 1001,1005.
     /// Several of these uploads can run at once.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true)]
-    frames: Option<FrameSet>,
+    pub(super) frames: Option<FrameSet>,
     /// The frames that the finished image sequence will have, such as 1001-1100, or 1001-1100x2 for
     /// a shot on twos. Frames that have not arrived are shown as missing.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true)]
@@ -65,6 +70,18 @@ impl SequenceOptions {
             || self.expect.is_some()
             || self.folder.is_some()
     }
+
+    /// Fails if the options are for a sequence, but none was found.
+    pub(super) fn check_found(&self, count: usize) -> Result<(), Error> {
+        if count > 0 || !self.is_explicit() {
+            return Ok(());
+        }
+        let suffix = self.frames.as_ref().map(|it| format!(" with frames {it}"));
+        let message = format!("found no image sequence{}", suffix.unwrap_or_default());
+        Err(Error::new(Kind::NotFound, message)
+            .hint("name the frames with a pattern in quotes, such as 'sh010.####.exr'")
+            .hint("frames can be EXR, DPX, PNG, TIFF or JPEG files"))
+    }
 }
 
 /// The sequences of one command.
@@ -75,7 +92,9 @@ pub(super) struct Sequences<'a> {
     args: &'a Args,
     project: Option<ProjectId>,
     settings: Settings,
-    opened: Vec<(Shot, OpenedSequence)>,
+    opened: Vec<(ShotPlan, OpenedSequence)>,
+    /// `None` if frames that may be partly written only cause a warning.
+    settled: Option<Arc<Settled>>,
 }
 
 impl<'a> Sequences<'a> {
@@ -94,6 +113,7 @@ impl<'a> Sequences<'a> {
             project,
             settings: args.sequence.settings.resolve(client).await?,
             opened: Vec::new(),
+            settled: None,
         })
     }
 
@@ -101,20 +121,51 @@ impl<'a> Sequences<'a> {
         self.opened.len()
     }
 
-    /// Finds or creates the video of a shot, unless `--frames` excludes all its frames.
-    pub(super) async fn open(&mut self, shot: Shot) -> Result<(), Error> {
+    /// Fails if the cluster can't take sequences. If the node doesn't say, opening one will show it.
+    pub(super) async fn check_available(&self) -> Result<(), Error> {
+        let cluster = self
+            .client
+            .fetch::<ClusterLevel>("/cluster/level", &[])
+            .await;
+        if cluster.is_ok_and(|cluster| !cluster.level.has_image_sequences()) {
+            let error = Error::new(Kind::Refused, "image sequences require format level 3");
+            return Err(error.hint("upgrade all nodes, then run `reelmesh cluster finalise`"));
+        }
+
+        let connection = self.client.fetch::<Connection>("/connection", &[]).await;
+        if connection.is_ok_and(|connection| !connection.connected) {
+            let message = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
+            return Err(Error::new(Kind::Failed, message));
+        }
+        Ok(())
+    }
+
+    /// Finds or creates the video of a shot.
+    async fn open(&self, plan: &ShotPlan, bars: &Bars) -> Result<OpenedSequence, Error> {
         let options = &self.args.sequence;
-        let Some(shot) = shot.select(options.frames.as_ref()) else {
-            return Ok(());
-        };
+        let shot = &plan.shot;
         shot.check_length()?;
-        let mut others = self.opened.iter().map(|(other, _)| other);
+        let mut others = self.opened.iter().map(|(other, _)| &other.shot);
         if options.folder.is_some()
             && others.any(|other| other.pattern == shot.pattern && other.dir != shot.dir)
         {
             let message = format!("--folder would merge two sequences named {}", shot.pattern);
             return Err(Error::new(Kind::Usage, message).hint("upload them separately"));
         }
+
+        if let Some(video) = plan.duplicate {
+            if !options.settings.is_empty() || options.expect.is_some() {
+                bars.warn(&format!(
+                    "Warning: {} is already in the library as video {video}, which keeps its settings. Change them with `reelmesh sequences set`.",
+                    shot.path().display()
+                ));
+            }
+            return Ok(OpenedSequence {
+                video,
+                is_new: false,
+            });
+        }
+
         let has_source =
             !options.merge_folders && Box::pin(source_folder::is_supported(self.client)).await;
         let body = OpenSequence {
@@ -134,108 +185,78 @@ impl<'a> Sequences<'a> {
                 .map(FrameSet::to_string),
             settings: self.settings.clone(),
             fields: self.args.fields.iter().cloned().collect::<Fields>(),
+            intake: plan.intake.clone(),
         };
         let mut backoff = RetryTimer::new();
-        let opened: OpenedSequence = loop {
-            match self.client.post_json("/sequences", &body).await {
+        loop {
+            match self
+                .client
+                .post_json::<OpenedSequence>("/sequences", &body)
+                .await
+            {
                 Err(error) if is_temporary(&error) && backoff.is_left() => backoff.pause().await,
-                result => break result?,
+                result => return result,
             }
-        };
-        self.opened.push((shot, opened));
-        Ok(())
+        }
     }
 
-    /// Opens sequences that the user didn't ask for by a pattern. Returns false if the cluster
-    /// can't take them, so that their frames have to be uploaded as files.
-    async fn open_found(&mut self, shots: &[Shot], bars: &Bars) -> Result<bool, Error> {
-        let before = self.count();
-        for shot in shots {
-            let Err(error) = Box::pin(self.open(shot.clone())).await else {
-                continue;
+    /// Opens the shots of one plan. Returns false if they aren't required and the cluster can't take
+    /// them, so that their frames have to be uploaded as files.
+    pub(super) async fn open_all(
+        &mut self,
+        shots: &[ShotPlan],
+        is_required: bool,
+        bars: &Bars,
+    ) -> Result<bool, Error> {
+        for (index, plan) in shots.iter().enumerate() {
+            let result = Box::pin(self.open(plan, bars)).await;
+            let opened = match result {
+                Err(error) if index == 0 && !is_required && is_unavailable(&error) => {
+                    warn_of_fallback(bars, &plan.shot, &error.to_string());
+                    return Ok(false);
+                }
+                result => result?,
             };
-            let is_unavailable = matches!(error.kind(), Kind::Refused | Kind::NotFound)
-                || error.code() == DISCONNECTED;
-            if !is_unavailable || self.args.sequence.is_explicit() || self.count() > before {
-                return Err(error);
+
+            let mut plan = plan.clone();
+            // The planned sequence may have been deleted or moved in the meantime.
+            if plan.planned.video != Some(opened.video) {
+                plan.stored.clear();
             }
-            warn_of_fallback(bars, shot, &error.to_string());
-            return Ok(false);
+            self.opened.push((plan, opened));
         }
         Ok(true)
     }
 
-    /// Opens the sequences among files that were named one by one, and returns the other files.
-    /// Formats that are also used for stills need an option such as `--fps`.
-    pub(super) async fn open_named(
-        &mut self,
-        mut files: Vec<PathBuf>,
-        bars: &Bars,
-    ) -> Result<Vec<PathBuf>, Error> {
-        if self.args.sequence.no_sequences {
-            return Ok(files);
-        }
-        let is_explicit = self.args.sequence.is_explicit();
-        let arrival = if is_explicit {
-            Arrival::Live
-        } else {
-            Arrival::Finished
-        };
-        let existing: Vec<PathBuf> = files.iter().filter(|it| it.is_file()).cloned().collect();
-        let found = find::among(&existing, arrival).into_iter();
-        let (shots, stills): (Vec<Shot>, Vec<Shot>) = found.partition(|shot| {
-            is_explicit || matches!(shot.pattern.format(), Some(Format::Exr | Format::Dpx))
-        });
-        for shot in stills {
-            bars.detail(&format!(
-                "Uploading separate images. To upload them as one video, run `reelmesh upload '{}'`.",
-                shot.path().display()
-            ));
-        }
-        if self.open_found(&shots, bars).await? {
-            let taken: BTreeSet<PathBuf> = shots.iter().flat_map(Shot::files).collect();
-            files.retain(|path| !taken.contains(path));
-        }
-        Ok(files)
-    }
-
-    /// Fails if the options are for a sequence, but none was found.
-    pub(super) fn check_found(&self) -> Result<(), Error> {
-        let options = &self.args.sequence;
-        if self.count() > 0 || !options.is_explicit() {
-            return Ok(());
-        }
-        let suffix = options
-            .frames
-            .as_ref()
-            .map(|it| format!(" with frames {it}"));
-        let message = format!("found no image sequence{}", suffix.unwrap_or_default());
-        Err(Error::new(Kind::NotFound, message)
-            .hint("name the frames with a pattern in quotes, such as 'sh010.####.exr'")
-            .hint("frames can be EXR, DPX, PNG, TIFF or JPEG files"))
-    }
-
-    /// Records the folders of the WAV files that were uploaded as a card along with sequences. A
-    /// card's paths are relative, so they don't show which shot is nearest.
-    pub(super) async fn add_audio_folders(&self, bars: &Bars, files: &[Stored<'_>]) {
-        for (item, video, _) in files {
-            if self.count() > 0 && item.location.is_some() && source_folder::is_wav(&item.path) {
-                Box::pin(source_folder::add(
-                    self.client,
-                    bars,
-                    self.args,
-                    &item.path,
-                    *video,
-                ))
-                .await;
+    /// A sequence in the folder of this file, and whether this command only adds selected frames to
+    /// the sequences there, as a later task of a render farm does.
+    pub(super) fn beside(&self, path: &Path) -> Option<(VideoId, bool)> {
+        let mut found = None;
+        for (plan, opened) in &self.opened {
+            if path.parent() == Some(plan.shot.dir.as_path()) {
+                let (_, is_later) = found.get_or_insert((opened.video, true));
+                *is_later &= !opened.is_new && !plan.shot.selections.is_empty();
             }
         }
+        found
+    }
+
+    /// Waits for the new frames that may be partly written. Those that change won't be sent.
+    pub(super) async fn settle(&mut self, bars: &Bars) {
+        let mut frames = Vec::new();
+        for (plan, _) in &self.opened {
+            let numbers = plan.shot.numbers.iter().copied();
+            let new = numbers.filter(|number| plan.stored_frame(*number).is_none());
+            frames.extend(new.map(|number| plan.shot.frame(number)));
+        }
+        self.settled = Some(Arc::new(Settled::wait(bars, frames).await));
     }
 
     /// Sends all sequences, and then waits for them. Returns the path and the result of each.
     pub(super) async fn upload(&self, bars: &Bars) -> Vec<(PathBuf, Result<VideoId, Error>)> {
         let mut results = Vec::new();
-        for (shot, opened) in &self.opened {
+        for (plan, opened) in &self.opened {
+            let shot = &plan.shot;
             if let Some(absent) = shot.absent(self.args.sequence.expect.as_ref()) {
                 let path = shot.path();
                 let path = path.display();
@@ -244,33 +265,89 @@ impl<'a> Sequences<'a> {
                 ));
             }
             // Set the grade first, so that the frames are rendered only once.
-            Box::pin(super::grade::of_shot(self.client, bars, shot, opened.video)).await;
-            let sent = Box::pin(send::send(self, bars, shot, opened)).await;
+            Box::pin(super::grade::of_shot(self.client, bars, plan, opened.video)).await;
+            let sent = Box::pin(send::send(self, bars, plan, opened)).await;
             let is_unreachable = matches!(&sent, Err(error) if error.kind() == Kind::Unreachable);
-            results.push((shot.path(), opened.video, sent));
+            results.push((plan, opened.video, sent));
             // The next sequence would fail for the same reason.
             if is_unreachable {
                 break;
             }
         }
+
         let mut ends = Vec::new();
-        for (path, video, sent) in results {
+        let mut backoff = None;
+        for (plan, video, sent) in results {
             let end = match sent {
-                Ok(sent) => Box::pin(self.finish(bars, &path, video, &sent)).await,
+                Ok(sent) => {
+                    let end = Box::pin(self.finish(bars, plan, video, &sent)).await;
+                    Box::pin(self.confirm(bars, plan, video, &sent, &mut backoff)).await;
+                    end
+                }
                 Err(error) => Err(error),
             };
-            ends.push((path, end.map(|()| video)));
+            ends.push((plan.shot.path(), end.map(|()| video)));
         }
         ends
+    }
+
+    /// Has the node compare a completely sent shot with its sequence, so that its card can become safe
+    /// to erase. The shots share `backoff`, so that an unavailable node delays the command only once.
+    async fn confirm(
+        &self,
+        bars: &Bars,
+        plan: &ShotPlan,
+        video: VideoId,
+        sent: &send::Sent,
+        backoff: &mut Option<RetryTimer>,
+    ) {
+        let Some((project, card)) = plan.card.as_ref().filter(|_| sent.skipped == 0) else {
+            return;
+        };
+        let frames = sent.frames.iter().map(|frame| ConfirmedFrame {
+            number: frame.number,
+            blake3: frame.blake3,
+        });
+        let body = ConfirmShot {
+            project: *project,
+            card: card.clone(),
+            path: plan.planned.path.clone(),
+            video,
+            frames: frames.collect(),
+        };
+
+        let timer = backoff.get_or_insert_with(RetryTimer::new);
+        while let Err(error) = self
+            .client
+            .change(Method::POST, "/ingest/confirm", &body)
+            .await
+        {
+            if !is_temporary(&error) || !timer.is_left() {
+                bars.warn(&format!(
+                    "Warning: the frames of {} could not be verified, so their folder is not safe to erase until you upload it again: {error}",
+                    plan.shot.path().display()
+                ));
+                return;
+            }
+            timer.pause().await;
+        }
+        *backoff = None;
     }
 
     async fn finish(
         &self,
         bars: &Bars,
-        path: &Path,
+        plan: &ShotPlan,
         video: VideoId,
         sent: &send::Sent,
     ) -> Result<(), Error> {
+        let path = plan.shot.path();
+        // Other sequences get their fields when they are opened.
+        if plan.duplicate.is_some() && !self.args.fields.is_empty() {
+            let fields: Fields = self.args.fields.iter().cloned().collect();
+            patch(self.client, &format!("/videos/{video}/fields"), &fields).await?;
+        }
+
         // `--wait-safe` asks about the sequence, so the polled node must know its new frames.
         if !sent.frames.is_empty() && (self.args.wait || self.args.wait_safe) {
             let goal = match (self.args.wait, sent.new_frames) {
@@ -279,13 +356,17 @@ impl<'a> Sequences<'a> {
                 (true, 0) if !self.args.sequence.settings.is_empty() => wait::Goal::Idle,
                 (true, _) => wait::Goal::Playing,
             };
-            wait::wait(self.client, bars, path, video, &sent.frames, goal).await?;
+            wait::wait(self.client, bars, &path, video, &sent.frames, goal).await?;
         }
         if sent.skipped == 0 {
             return Ok(());
         }
         let count = table::count(sent.skipped, "frame");
         let message = format!("{count} of {} could not be uploaded", path.display());
+        if sent.has_mismatch {
+            let error = Error::new(Kind::Refused, message);
+            return Err(error.hint("copy the damaged frames again, and repeat the command"));
+        }
         Err(Error::new(Kind::Failed, message)
             .hint("run the command again when they are complete; it sends only what has changed"))
     }
@@ -297,6 +378,11 @@ fn warn_of_fallback(bars: &Bars, shot: &Shot, reason: &str) {
         "Warning: the frames of {} are uploaded as separate files and won't play as one video. {reason}",
         shot.path().display()
     ));
+}
+
+/// Whether the cluster can't take a sequence, but may take files.
+fn is_unavailable(error: &Error) -> bool {
+    matches!(error.kind(), Kind::Refused | Kind::NotFound) || error.code() == DISCONNECTED
 }
 
 /// Whether a request can succeed later: the node is restarting, or the cluster is electing a leader.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::{StreamExt as _, TryStreamExt as _};
+use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::runtime::blocking;
 use node_base::upload_client::Source;
 use protocol::http::library::original::SafetyState;
@@ -18,11 +19,14 @@ use serde_json::json;
 
 use super::Sequences;
 use super::find::Shot;
+use super::planned::ShotPlan;
+use super::settle::Settled;
 use crate::access::login;
 use crate::client::Client;
 use crate::library::sequence::frames;
 use crate::progress::{Bars, Progress};
-use crate::upload::{reported, send as file};
+use crate::upload::failures::Failures;
+use crate::upload::{checksum_error, reported, send as file};
 use crate::{Error, table};
 
 /// Size at which a pack takes no further frame.
@@ -37,7 +41,7 @@ const PACKS_AT_ONCE: usize = 2;
 pub(super) struct Frame {
     pub(super) number: FrameNumber,
     size_bytes: u64,
-    blake3: String,
+    pub(super) blake3: BlobHash,
     ends_in_zeros: bool,
 }
 
@@ -47,7 +51,7 @@ impl Frame {
         let found = files.binary_search_by_key(&self.number, |file| file.number);
         found.is_ok_and(|at| {
             files[at].size_bytes == self.size_bytes
-                && files[at].blake3.as_ref() == Some(&self.blake3)
+                && files[at].blake3 == Some(self.blake3.to_string())
         })
     }
 }
@@ -59,6 +63,8 @@ pub(super) struct Sent {
     pub(super) frames: Vec<Frame>,
     pub(super) new_frames: u64,
     pub(super) skipped: u64,
+    /// Whether a frame was skipped because it doesn't match a checksum file.
+    pub(super) has_mismatch: bool,
 }
 
 /// Why a frame is not uploaded.
@@ -68,6 +74,7 @@ enum Skipped {
     NotAnImage,
     TooLarge,
     Unreadable(io::Error),
+    Mismatch(Error),
 }
 
 impl From<io::Error> for Skipped {
@@ -92,6 +99,10 @@ impl Skipped {
                 ("too_large", text)
             }
             Self::Unreadable(error) => ("unreadable", format!("it can't be read ({error})")),
+            Self::Mismatch(error) => {
+                Failures::default().report(bars, path, error, 1);
+                return;
+            }
         };
         let message = format!("{} was skipped: {text}", path.display());
         bars.say(&message);
@@ -104,26 +115,34 @@ impl Skipped {
 pub(super) async fn send(
     all: &Sequences<'_>,
     bars: &Bars,
-    shot: &Shot,
+    plan: &ShotPlan,
     opened: &OpenedSequence,
 ) -> Result<Sent, Error> {
+    let shot = &plan.shot;
     let video = opened.video;
-    // If the list is unavailable, all frames are sent. That is slower, but has the same result.
-    let stored = Box::pin(stored(all.client, shot, video)).await;
-    let stored = stored.unwrap_or_default();
+    let stored = if plan.planned.video == Some(video) || opened.is_new {
+        plan.stored.clone()
+    } else {
+        // The plan didn't know this sequence: it was made locally, or before another upload began.
+        // If the list is unavailable, all frames are sent. That is slower, but has the same result.
+        let listed = Box::pin(stored(all.client, shot, video)).await;
+        listed.unwrap_or_default()
+    };
+
     let owned = shot.clone();
     let batches = blocking(move || {
         let size = |number| owned.frame(number).metadata().map_or(0, |it| it.len());
         batches(owned.numbers.iter().map(|&number| (number, size(number))))
     });
     let mut packs = futures::stream::iter(batches.await)
-        .map(|numbers| Box::pin(send_batch(all, bars, shot, video, numbers, &stored)))
+        .map(|numbers| Box::pin(send_batch(all, bars, plan, video, numbers, &stored)))
         .buffered(PACKS_AT_ONCE);
     let mut sent = Sent::default();
     while let Some(batch) = packs.try_next().await? {
         sent.frames.extend(batch.frames);
         sent.new_frames += batch.new_frames;
         sent.skipped += batch.skipped;
+        sent.has_mismatch |= batch.has_mismatch;
     }
     let (path, unchanged) = (shot.path(), sent.frames.len() as u64 - sent.new_frames);
     bars.event(
@@ -181,8 +200,17 @@ fn batches(frames: impl Iterator<Item = (FrameNumber, u64)>) -> Vec<Vec<FrameNum
     batches
 }
 
+/// The values that a frame is compared with.
+#[derive(Debug)]
+struct Checks {
+    checksum: Option<ChecksumEntry>,
+    /// The stored frame that the plan found equal to it, which saves hashing it again.
+    stored: Option<FrameFile>,
+    settled: Option<Arc<Settled>>,
+}
+
 /// Checks and hashes a frame. Blocks on the disk.
-fn read(path: &Path, number: FrameNumber) -> Result<Frame, Skipped> {
+fn read(path: &Path, number: FrameNumber, checks: Checks) -> Result<Frame, Skipped> {
     // Opening a named pipe would block.
     let metadata = path.metadata()?;
     if !metadata.is_file() {
@@ -192,22 +220,46 @@ fn read(path: &Path, number: FrameNumber) -> Result<Frame, Skipped> {
         return Err(Skipped::TooLarge);
     }
     let mut file = File::open(path)?;
+    if let Some(checksum) = &checks.checksum {
+        let compared = checksum_files::compare(path, checksum);
+        compared.map_err(|error| Skipped::Mismatch(checksum_error(path, &error)))?;
+    }
     match complete::check(&mut file)? {
         Completeness::Complete => {}
         Completeness::Incomplete => return Err(Skipped::Incomplete),
         Completeness::OtherFormat => return Err(Skipped::NotAnImage),
     }
     let ends_in_zeros = complete::ends_in_zeros(&mut file)?;
+
+    if let Some(stored) = checks.stored
+        && stored.size_bytes == metadata.len()
+        && let Some(Ok(hash)) = stored.blake3.as_deref().map(str::parse::<BlobHash>)
+    {
+        return Ok(Frame {
+            number,
+            size_bytes: stored.size_bytes,
+            blake3: hash,
+            ends_in_zeros,
+        });
+    }
+
     file.rewind()?;
     let mut hasher = blake3::Hasher::new();
     let size_bytes = io::copy(
         &mut io::BufReader::with_capacity(1 << 18, file),
         &mut hasher,
     )?;
+    let hash = BlobHash::from(hasher.finalize());
+    if let Some(settled) = &checks.settled
+        && !settled.accepts(path, hash, ends_in_zeros)
+    {
+        return Err(Skipped::Incomplete);
+    }
+
     Ok(Frame {
         number,
         size_bytes,
-        blake3: BlobHash::from(hasher.finalize()).to_string(),
+        blake3: hash,
         ends_in_zeros,
     })
 }
@@ -216,19 +268,26 @@ fn read(path: &Path, number: FrameNumber) -> Result<Frame, Skipped> {
 async fn send_batch(
     all: &Sequences<'_>,
     bars: &Bars,
-    shot: &Shot,
+    plan: &ShotPlan,
     video: VideoId,
     numbers: Vec<FrameNumber>,
     stored: &[FrameFile],
 ) -> Result<Sent, Error> {
+    let shot = &plan.shot;
     let mut sent = Sent::default();
     for number in numbers {
         let path = shot.frame(number);
-        match blocking(move || read(&path, number)).await {
+        let checks = Checks {
+            checksum: plan.checksums.get(&number).cloned(),
+            stored: plan.stored_frame(number).cloned(),
+            settled: all.settled.clone(),
+        };
+        match blocking(move || read(&path, number, checks)).await {
             Ok(frame) => sent.frames.push(frame),
             Err(reason) => {
                 reason.report(bars, &shot.frame(number));
                 sent.skipped += 1;
+                sent.has_mismatch |= matches!(reason, Skipped::Mismatch(_));
             }
         }
     }
@@ -278,7 +337,7 @@ mod tests {
         let frame = Frame {
             number: 7,
             size_bytes: 3,
-            blake3: "a".to_owned(),
+            blake3: BlobHash::of(b"a"),
             ends_in_zeros: false,
         };
         let is_in = |number, blake3: Option<&str>| {
@@ -286,7 +345,7 @@ mod tests {
                 number,
                 filename: String::new(),
                 size_bytes: 3,
-                blake3: blake3.map(str::to_owned),
+                blake3: blake3.map(|content| BlobHash::of(content.as_bytes()).to_string()),
             }])
         };
         assert!(is_in(7, Some("a")));

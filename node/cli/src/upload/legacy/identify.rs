@@ -2,28 +2,41 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use node_base::card_manifest::{CardMatch, id_of_key, is_recording};
-use node_base::upload_client::Finished;
+use futures::StreamExt as _;
+use ingest_plan::UNREADABLE;
+use node_base::card_manifest::{
+    CardManifest, CardMatch, ManifestFile, file_count, id_of_key, is_recording,
+};
+use node_base::runtime::blocking;
 use protocol::http::upload::card::{Card, CardContents, CardFile, CardFiling};
-use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::id::{BlobHash, VideoId};
+use protocol::upload::card::CardLocation;
 
-use super::super::client::Client;
-use super::super::{Error, Kind};
-use super::folder::{Folder, Item};
-use super::{cards, manifest};
+use crate::client::Client;
 use crate::progress::Bars;
+use crate::upload::choices::Choices;
+use crate::upload::folder::Folder;
+use crate::upload::listing::Listed;
+use crate::upload::plan::hash_of;
+use crate::upload::{FILES_AT_ONCE, cards};
+use crate::{Error, Kind, table};
 
-/// Assigns the folder to its card, and reports the files that the card must have. With
-/// `finds_stored`, also records which files the card already has.
-pub(super) async fn identify(
+/// Assigns the folder to its card, reports the files that the card must have, and records which of
+/// them it already has.
+pub(in crate::upload) async fn identify(
     client: &Client,
     bars: &Bars,
+    choices: &Choices<'_>,
+    listed: &Listed,
     folder: &mut Folder,
-    project: Option<ProjectId>,
-    finds_stored: bool,
 ) -> Result<(), Error> {
-    folder.manifest.project = project;
-    let found: CardMatch = match client.post_json("/cards/match", &folder.manifest).await {
+    let project = choices.project;
+    let manifest = CardManifest {
+        name: folder.name.clone(),
+        project,
+        files: samples(listed, folder).await,
+    };
+    let found: CardMatch = match client.post_json("/cards/match", &manifest).await {
         Ok(found) => found,
         Err(error) if error.kind() == Kind::Unreachable => return Err(error),
         // The upload itself reports that it can't use the project.
@@ -39,9 +52,9 @@ pub(super) async fn identify(
             return Ok(());
         }
     };
-    folder.card = found.id;
+    folder.card = Some(found.id);
     let card = id_of_key(&found.key);
-    for location in folder.locations() {
+    for location in locations(folder) {
         location.card = card;
     }
     for item in &mut folder.items {
@@ -56,7 +69,7 @@ pub(super) async fn identify(
     };
     let known: Vec<&CardFile> = contents.iter().flat_map(cards::files).collect();
     let paths: Vec<&str> = known.iter().map(|file| file.path.as_str()).collect();
-    let files = folder.count_files(&paths);
+    let files = count_files(folder, &paths);
     // A file whose original is lost must be sent again, which repairs it.
     let mut stored: BTreeMap<&str, (VideoId, BlobHash)> = known
         .iter()
@@ -75,12 +88,10 @@ pub(super) async fn identify(
     let matched: BTreeSet<&str> = found.stored_paths.iter().map(String::as_str).collect();
     let by_path: BTreeMap<&str, &CardFile> =
         known.iter().map(|file| (&*file.path, *file)).collect();
-    let has_manifest = Box::pin(manifest::send(client, bars, folder, &found.key, &by_path)).await;
+    Box::pin(add_hashes(bars, folder, &by_path)).await;
     warn_of_changed_recordings(folder, &stored);
 
-    let mut reports = compare(folder, &by_path, &|path| {
-        !has_manifest && matched.contains(path)
-    });
+    let mut reports = compare(folder, &by_path, &matched);
     if let Some((path, (video, _))) = stored.first_key_value()
         && reports.is_empty()
     {
@@ -100,7 +111,7 @@ pub(super) async fn identify(
         match client.post_json::<Card>("/cards", &filing).await {
             Ok(_) => {}
             // The card would keep a changed recording, and still seem safe.
-            Err(error) if error.kind() == Kind::Unreachable && !has_manifest && hash.is_some() => {
+            Err(error) if error.kind() == Kind::Unreachable && hash.is_some() => {
                 return Err(error);
             }
             // Older nodes reject the fields, and other errors will occur again in the upload itself.
@@ -111,15 +122,85 @@ pub(super) async fn identify(
         stored.remove(path.as_str());
     }
     stored.retain(|path, _| !is_recording(path) || matched.contains(path));
-    if finds_stored && !found.stored_paths.is_empty() {
+
+    // A node that requires a token does not look up files by hash, so it would store each file of a
+    // known card as a duplicate video.
+    if choices.has_token && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
-            item.stored = item
-                .location
-                .as_ref()
-                .and_then(|location| stored.get(&*location.path).copied());
+            let known = item.card_path().and_then(|path| stored.get(path).copied());
+            let same = known.filter(|(_, hash)| item.hash == Some(*hash));
+            item.stored = same.map(|(video, _)| video);
         }
     }
     Ok(())
+}
+
+async fn samples(listed: &Listed, folder: &Folder) -> Vec<ManifestFile> {
+    let items = folder.items.iter();
+    let mut files: Vec<(String, u64)> = items
+        .filter_map(|item| Some((item.card_path()?.to_owned(), item.size_bytes?)))
+        .collect();
+    // Other files don't identify a card that has recordings, so they needn't be read.
+    if files.iter().any(|(path, _)| is_recording(path)) {
+        files.retain(|(path, _)| is_recording(path));
+    }
+
+    let root = listed.root.clone();
+    blocking(move || {
+        // A file that cannot be read is reported when its upload fails.
+        files
+            .iter()
+            .filter_map(|(path, size_bytes)| ManifestFile::read(&root, path, *size_bytes).ok())
+            .collect::<Vec<_>>()
+    })
+    .await
+}
+
+/// The locations of a folder's files, including the empty ones.
+fn locations(folder: &mut Folder) -> impl Iterator<Item = &mut CardLocation> {
+    let items = folder.items.iter_mut();
+    items
+        .filter_map(|item| item.location.as_mut())
+        .chain(&mut folder.empty)
+}
+
+/// Sets and returns the number of files that the card must have, if it already has files at the
+/// paths `stored`.
+pub(in crate::upload) fn count_files(folder: &mut Folder, stored: &[&str]) -> u32 {
+    let skipped = folder.skipped.values();
+    let skipped = skipped.filter(|skipped| skipped.may_hold_data).count();
+    // The card lacks the frames, so it must never be reported as safe to erase.
+    let missing = skipped + folder.shot_count;
+
+    let paths = locations(folder).map(|location| location.path.as_str());
+    let files = file_count(paths.chain(stored.iter().copied()), missing);
+    for location in locations(folder) {
+        location.files = Some(files);
+    }
+    files
+}
+
+/// Sets the hash of each item for which the card has a `known` file.
+async fn add_hashes(bars: &Bars, folder: &mut Folder, known: &BTreeMap<&str, &CardFile>) {
+    let is_stored = |path: &str| {
+        let file = known.get(path);
+        file.is_some_and(|file| file.blake3.is_some() || file.id.is_none())
+    };
+    let mut work = Vec::new();
+    for item in &mut folder.items {
+        if item.card_path().is_some_and(is_stored) {
+            work.push(async move {
+                item.hash = hash_of(&item.path).await;
+            });
+        }
+    }
+
+    if !work.is_empty() {
+        let files = table::count(work.len() as u64, "file");
+        bars.detail(&format!("Comparing {files} with the library"));
+    }
+    let running = futures::stream::iter(work).buffer_unordered(FILES_AT_ONCE);
+    running.collect::<()>().await;
 }
 
 fn warn_of_changed_recordings(folder: &mut Folder, stored: &BTreeMap<&str, (VideoId, BlobHash)>) {
@@ -139,11 +220,11 @@ fn warn_of_changed_recordings(folder: &mut Folder, stored: &BTreeMap<&str, (Vide
 type Report = (String, Option<VideoId>, Option<BlobHash>);
 
 /// Finds the files that the card wrongly takes for current or for outdated. A changed recording is
-/// included only if it `needs_report`, because the manifest normally has its hash.
+/// included only if the node has `matched` it by its sample.
 fn compare(
     folder: &Folder,
     known: &BTreeMap<&str, &CardFile>,
-    needs_report: &dyn Fn(&str) -> bool,
+    matched: &BTreeSet<&str>,
 ) -> Vec<Report> {
     let items = folder.items.iter();
     let items = items.filter_map(|item| Some((item.location.as_ref()?, Some(item))));
@@ -153,12 +234,14 @@ fn compare(
         let Some(file) = known.get(&*location.path) else {
             continue;
         };
-        let hash = item.map_or_else(|| BlobHash::of(b""), Item::reported_hash);
+        let hash = item.map_or_else(|| BlobHash::of(b""), |item| item.hash.unwrap_or(UNREADABLE));
         let is_same = Some(hash.to_string()) == file.blake3;
         let is_compared = match file.id {
             Some(_) => {
                 file.blake3.is_some()
-                    && (!is_recording(&file.path) || needs_report(&file.path) || is_same)
+                    && (!is_recording(&file.path)
+                        || matched.contains(file.path.as_str())
+                        || is_same)
             }
             None => item.is_some(),
         };
@@ -172,16 +255,4 @@ fn compare(
     // Older nodes may reject a report without a video, which must not prevent the others.
     reports.sort_by_key(|(_, video, _)| video.is_none());
     reports
-}
-
-/// The video that the card already has for this file, if the hashes of the whole files are equal.
-pub(super) fn find_stored(item: &Item) -> Option<Finished> {
-    let (video, hash) = item.stored?;
-    (item.hash? == hash).then_some(Finished {
-        video,
-        hash,
-        was_there: true,
-        was_sent: false,
-        storage: None,
-    })
 }

@@ -1,0 +1,121 @@
+//! Plans each listing of an upload and opens its sequences, before any file is sent.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use protocol::upload::Detect;
+
+use super::choices::Choices;
+use super::folder::{Folder, Item};
+use super::listing::{self, Listed, Scope};
+use super::sequence::Sequences;
+use super::{dry_run, legacy, plan};
+use crate::Error;
+use crate::client::Client;
+use crate::progress::Bars;
+
+/// Returns the files to send, and the folders that some of them belong to.
+pub(super) async fn all(
+    client: &Client,
+    bars: &Bars,
+    choices: &Choices<'_>,
+    sequences: &mut Sequences<'_>,
+) -> Result<(Vec<Item>, Vec<Folder>), Error> {
+    let args = choices.args;
+    let listings = listing::list(choices).await?;
+    // The node would put the frames into the card's manifest instead, and they would never arrive.
+    if args.sequence.is_explicit() && listings.listed.iter().any(Listed::is_folder) {
+        Box::pin(sequences.check_available()).await?;
+    }
+
+    let mut loose: Vec<Item> = listings.unlisted.into_iter().map(Item::single).collect();
+    let mut folders = Vec::new();
+    for listed in &listings.listed {
+        let mut folder = Box::pin(one(client, bars, choices, sequences, listed)).await?;
+        for warning in &folder.warnings {
+            bars.warn(warning);
+        }
+        if folder.card.is_none() {
+            loose.append(&mut folder.items);
+        }
+        if listed.is_folder() {
+            folders.push(folder);
+        }
+    }
+    args.sequence.check_found(sequences.count())?;
+
+    // Several shots can have the same WAV file.
+    let mut seen = BTreeSet::new();
+    loose.retain(|item| seen.insert(item.path.clone()));
+    let positions: BTreeMap<&PathBuf, usize> = args.paths.iter().zip(0..).collect();
+    loose.sort_by_key(|item| positions.get(&item.path).copied().unwrap_or(usize::MAX));
+
+    let mut items = Vec::new();
+    for item in loose {
+        if item.is_shot_audio {
+            let is_named = positions.contains_key(&item.path);
+            let is_needed = match sequences.beside(&item.path) {
+                // `--frames` has excluded its shot.
+                None => is_named,
+                Some(_) if item.stored.is_some() => is_named || args.verify || args.wait_safe,
+                Some(_) if item.uses_intake => true,
+                Some(shot) => {
+                    Box::pin(legacy::audio::is_new(client, bars, args, &item.path, shot)).await
+                }
+            };
+            if !is_needed {
+                continue;
+            }
+        }
+        items.push(item);
+    }
+    items.extend(
+        folders
+            .iter()
+            .flat_map(|folder| folder.items.iter().cloned()),
+    );
+
+    // These uploads look up each file by its hash without sending it, and scripts read the events
+    // of that lookup.
+    if choices.ignores_source() {
+        for item in items.iter_mut().filter(|item| !item.is_shot_audio) {
+            item.stored = None;
+        }
+    }
+    Ok((items, folders))
+}
+
+async fn one(
+    client: &Client,
+    bars: &Bars,
+    choices: &Choices<'_>,
+    sequences: &mut Sequences<'_>,
+    listed: &Listed,
+) -> Result<Folder, Error> {
+    let request = choices.request(listed);
+    let mut planned = Box::pin(plan::fetch(client, bars, choices, listed, request)).await?;
+    let mut folder = Folder::new(choices, listed, &planned)?;
+
+    let is_required =
+        choices.args.sequence.is_explicit() || matches!(listed.scope, Scope::Pattern(..));
+    if !Box::pin(sequences.open_all(&folder.shots, is_required, bars)).await? {
+        let mut request = planned.request;
+        request.options.detect = request.options.detect.without(Detect::SEQUENCES);
+        planned = Box::pin(plan::fetch(client, bars, choices, listed, request)).await?;
+        folder = Folder::new(choices, listed, &planned)?;
+    }
+
+    if planned.is_local && folder.card.is_some() {
+        Box::pin(legacy::identify::identify(
+            client,
+            bars,
+            choices,
+            listed,
+            &mut folder,
+        ))
+        .await?;
+    } else if choices.detect.is_some() && listed.is_folder() {
+        bars.detail(&dry_run::summary(listed, &planned, &folder));
+    }
+    Ok(folder)
+}

@@ -1,0 +1,206 @@
+//! Tests of the steps from a command line to the files and shots to send.
+
+use std::fs;
+use std::path::Path;
+
+use clap::Parser;
+use protocol::http::upload::ingest::IngestAction;
+use protocol::id::{BlobHash, VideoId};
+use protocol::upload::Detect;
+use tempfile::TempDir;
+
+use super::choices::{Choices, parse_into};
+use super::folder::{Folder, Item};
+use super::legacy::identify::count_files;
+use super::{Args, dry_run, listing, plan};
+use crate::{Error, Kind};
+
+#[derive(Parser)]
+struct Line {
+    #[command(flatten)]
+    args: Args,
+}
+
+fn tree(paths: &[&str]) -> TempDir {
+    let dir = tempfile::Builder::new().prefix("shoot").tempdir().unwrap();
+    for path in paths {
+        let path = dir.path().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "some content").unwrap();
+    }
+    dir
+}
+
+fn parse(root: &Path, paths: &[&str], options: &str) -> Args {
+    let mut words = vec!["upload".to_owned()];
+    words.extend(options.split_whitespace().map(str::to_owned));
+    words.extend(
+        paths
+            .iter()
+            .map(|path| root.join(path).display().to_string()),
+    );
+    Line::try_parse_from(words).unwrap().args
+}
+
+fn script(args: &Args) -> Choices<'_> {
+    Choices {
+        args,
+        project: None,
+        detect: args.detect,
+        has_token: true,
+    }
+}
+
+async fn plan_all(root: &Path, paths: &[&str], options: &str) -> Vec<Folder> {
+    let args = parse(root, paths, options);
+    let choices = script(&args);
+
+    let mut folders = Vec::new();
+    for listed in listing::list(&choices).await.unwrap().listed {
+        let planned = plan::local(&listed, choices.request(&listed)).unwrap();
+        folders.push(Folder::new(&choices, &listed, &planned).unwrap());
+    }
+    folders
+}
+
+fn card_paths(folder: &Folder) -> Vec<&str> {
+    folder.items.iter().filter_map(Item::card_path).collect()
+}
+
+#[tokio::test]
+async fn every_file_is_uploaded_or_reported() {
+    let uploaded = ["a.mov.tmp", "taken/b.mov", "~day/c.mov"];
+    let others = [".DS_Store", ".Trashes/d.mov", ".private/e.mov"];
+    let dir = tree(&[uploaded, others].concat());
+    let root = dir.path();
+    fs::write(root.join("EMPTY.TXT"), "").unwrap();
+    std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
+
+    let mut folder = plan_all(root, &["taken/.."], "").await.remove(0);
+    assert!(folder.name.starts_with("shoot"));
+    assert_eq!(card_paths(&folder), uploaded);
+    assert_eq!(folder.empty[0].path, "EMPTY.TXT");
+    let skipped = folder.skipped.values();
+    let reasons: Vec<_> = skipped.filter_map(|why| why.reason.as_str()).collect();
+    assert_eq!(reasons, ["hidden", "symlink"]);
+
+    // The hidden folder counts as a missing file, but the symbolic link holds no data.
+    assert_eq!(count_files(&mut folder, &[]), 5);
+    assert_eq!(count_files(&mut folder, &["a.mov.tmp", "erased.mov"]), 6);
+}
+
+#[tokio::test]
+async fn a_camera_card_hides_only_its_own_frames() {
+    let on_card = "A001/PRIVATE/M4ROOT/b.1001.dpx";
+    let dir = tree(&[on_card, "v1/a.1001.exr", "v1/a.1002.exr"]);
+
+    for options in ["--sequences", "--detect all", "--detect none --fps 24"] {
+        let mut folder = plan_all(dir.path(), &[""], options).await.remove(0);
+        assert_eq!(card_paths(&folder), [on_card]);
+        assert_eq!(
+            folder.shots[0].shot.path(),
+            dir.path().join("v1/a.####.exr")
+        );
+        // Below format level 5, a card without its frames is never complete.
+        assert_eq!(count_files(&mut folder, &[]), 2);
+    }
+
+    for (options, warnings) in [("", 1), ("--detect all --no-sequences", 0)] {
+        let folder = plan_all(dir.path(), &[""], options).await.remove(0);
+        assert_eq!((folder.items.len(), folder.warnings.len()), (3, warnings));
+    }
+}
+
+#[tokio::test]
+async fn named_files_are_grouped_as_in_earlier_releases() {
+    let names = ["a.1001.exr", "b.1001.png", "b.1002.png", "c.1001.png"];
+    let dir = tree(&names);
+
+    for (options, expected) in [
+        ("", (1, 3)),
+        ("--sequences", (3, 0)),
+        ("--frames 1002", (1, 0)),
+        ("--no-sequences", (0, 4)),
+        ("--detect none", (0, 4)),
+        ("--detect all", (2, 1)),
+    ] {
+        let all = plan_all(dir.path(), &names, options).await;
+        let shots: usize = all.iter().map(|folder| folder.shots.len()).sum();
+        let files: usize = all.iter().map(|folder| folder.items.len()).sum();
+        assert_eq!((shots, files), expected, "{options}");
+    }
+}
+
+#[tokio::test]
+async fn a_pattern_sends_its_new_frames_and_its_own_audio() {
+    let dir = tree(&["a.1001.exr", "a.1002.exr", "a.1003.exr", "a.wav", "b.wav"]);
+    let args = parse(
+        dir.path(),
+        &["a.####.exr"],
+        "--frames 1002-1003 --into Day/",
+    );
+    let choices = script(&args);
+    let listed = listing::list(&choices).await.unwrap().listed.remove(0);
+    let mut planned = plan::local(&listed, choices.request(&listed)).unwrap();
+    assert_eq!(
+        planned.request.options.detect,
+        Detect::FILE.with(Detect::SEQUENCES)
+    );
+
+    let video: VideoId = "01a2c3be-5d9f-71e3-87a3-872e938b9ea1".parse().unwrap();
+    planned.plan.shots[0].video = Some(video);
+    planned.plan.files[0].action = IngestAction::Stored;
+    planned.request.listing.files[0].blake3 = Some(BlobHash::of(b"some content"));
+
+    let folder = Folder::new(&choices, &listed, &planned).unwrap();
+    assert_eq!(
+        folder.items[0].intake.as_ref().unwrap().destination.path,
+        "Day"
+    );
+    let root = dir.path().display();
+    assert_eq!(
+        dry_run::summary(&listed, &planned, &folder),
+        format!("{root}/a.####.exr: 1 shot, 2 files to send, 1 file already here")
+    );
+    assert_eq!(
+        dry_run::lines(&folder),
+        [
+            format!("send    {root}/a.####.exr (1 frame to send, 0 to replace, 1 unchanged)"),
+            format!("send    {root}/a.wav (audio of a shot)"),
+        ]
+    );
+}
+
+#[tokio::test]
+async fn the_cli_plans_for_an_older_node_but_never_ignores_a_destination() {
+    let dir = tree(&["a.mov"]);
+
+    for (options, kind, expected) in [
+        ("", Kind::NotFound, None),
+        ("", Kind::Refused, None),
+        ("", Kind::Usage, Some(Kind::Usage)),
+        ("--dry-run", Kind::NotFound, None),
+        ("--dry-run", Kind::Refused, Some(Kind::Refused)),
+        ("--into Day", Kind::NotFound, Some(Kind::Refused)),
+        ("--into Day", Kind::Refused, Some(Kind::Refused)),
+    ] {
+        let args = parse(dir.path(), &["a.mov"], options);
+        let choices = script(&args);
+        let listed = listing::list(&choices).await.unwrap().listed.remove(0);
+
+        let request = choices.request(&listed);
+        let result = plan::fall_back(&listed, request, Error::new(kind, "no plan"), args.dry_run);
+        assert_eq!(
+            result.as_ref().err().map(Error::kind),
+            expected,
+            "{options}"
+        );
+    }
+}
+
+#[test]
+fn a_destination_stays_inside_its_project() {
+    assert_eq!(parse_into("/Day 2/Drone/").unwrap(), "Day 2/Drone");
+    assert_eq!(parse_into("/").unwrap(), "");
+    assert!(parse_into("../Other").is_err());
+}
