@@ -420,6 +420,7 @@ impl Catalog {
             expected: info.expected,
             expected_frames: expected_frames(info),
             settings: info.settings.clone(),
+            intake: None,
         }));
         let by = context.by;
         let who = by.map_or(Principal::CLUSTER, |by| by.who);

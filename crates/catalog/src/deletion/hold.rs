@@ -79,6 +79,7 @@ impl Command {
             Self::CompleteUpload(_)
                 | Self::Ingest(_)
                 | Self::Card(_)
+                | Self::Folder(_)
                 | Self::Offline(_)
                 | Self::Trash(_)
                 | Self::Users(_)

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::http::library::video::MediaKind;
-use protocol::id::{BinId, CardId, NodeId, ProjectId, RuleId};
+use protocol::id::{BinId, CardId, FolderId, NodeId, ProjectId, RuleId};
 use protocol::media::probe::Recording;
-use protocol::name::folder_prefix;
+use protocol::name::{fold_for_search, folder_prefix};
 
 use super::folded;
 use crate::library::video::Video;
@@ -16,9 +16,13 @@ use crate::placement::Holding;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Facet {
     /// The folder that directly contains a file, as a [`folder_prefix`]: on a card, or without one
-    /// on external storage. This must stay the first variant, and `Tag` the second, because the
-    /// index lists folders separately, as a range.
+    /// on external storage. Only the three kinds of folder can come before `Tag`, because the
+    /// index lists them separately, as ranges.
     Folder(Arc<(Option<CardId>, String)>),
+    /// The folder of a project that directly contains an item.
+    ProjectFolder(FolderId),
+    /// A folder that a file was uploaded from, normalised for searching.
+    Source(Arc<str>),
     /// A tag, normalised so that case doesn't matter.
     Tag(Arc<str>),
     Bin(BinId),
@@ -69,6 +73,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     let cards: BTreeSet<_> = video.slots.iter().map(|slot| slot.card).collect();
     facets.extend(cards.into_iter().map(Facet::Card));
     facets.extend(folders(video));
+    facets.push(Facet::ProjectFolder(video.folder_id()));
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.extend(video.is_cold().then_some(Facet::Cold));
@@ -95,7 +100,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets
 }
 
-/// The folders of a video's paths on cards and on external storage.
+/// The folders of a video's paths on cards and on external storage, or else its source folders.
 fn folders(video: &Video) -> BTreeSet<Facet> {
     let folder_of = |card: Option<CardId>, path: &str| {
         Facet::folder(card, path.rsplit_once('/').map_or("", |(folder, _)| folder))
@@ -108,7 +113,15 @@ fn folders(video: &Video) -> BTreeSet<Facet> {
         .in_place
         .as_deref()
         .map(|location| folder_of(None, &format!("{}/{}", location.folder, location.path)));
-    on_cards.chain(in_place).collect()
+
+    // The directories above a card, such as `/Volumes`, would only add wrong matches to a search.
+    let sources = video
+        .source_folders
+        .iter()
+        .filter(|_| video.slots.is_empty() && video.in_place.is_none())
+        .map(|path| Facet::Source(fold_for_search(path).into()));
+
+    on_cards.chain(in_place).chain(sources).collect()
 }
 
 /// Joins the scene, take and slate note; `None` if the file has none of them.

@@ -206,6 +206,7 @@ impl Catalog {
         let together = target.videos.clone();
         self.reviews.stacks.put(target);
         self.versions_changed(context, &together);
+        self.inherit_folder(context, video);
         let author = self.caller_name(context);
         self.emit_event(context, video, &author, EventDetail::VersionAdded);
         if let Some(newest) = coming.last().filter(|_| !is_together) {

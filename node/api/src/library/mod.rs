@@ -9,6 +9,7 @@ pub(crate) mod folder;
 pub(crate) mod hidden_projects;
 pub(crate) mod original;
 pub(crate) mod probe;
+pub(crate) mod project_folder;
 pub(crate) mod rating;
 pub(crate) mod safety;
 pub(crate) mod saved_search;

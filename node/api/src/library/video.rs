@@ -27,7 +27,7 @@ use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::library::video::{MediaKind, Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
-use protocol::id::{BinId, BlobHash, CardId, ProjectId, VideoId};
+use protocol::id::{BinId, BlobHash, CardId, FolderId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::name::TAGS_PER_VIDEO_MAX;
 use protocol::review_link::ReviewState;
@@ -81,7 +81,11 @@ pub(crate) struct List {
     /// Only videos whose original is in this folder of an external storage, such as `san/Day 4`, or
     /// in one of its subfolders. With `card`, it can be a folder of that card, such as `Interviews`.
     folder: Option<String>,
-    /// `false` for only the videos directly in `folder`, or else in the top folder of `card`.
+    /// Only items in this folder of a project, or in one of its subfolders.
+    #[param(value_type = Option<String>)]
+    in_folder: Option<FolderId>,
+    /// `false` for only the videos directly in `in_folder`, or else in `folder`, or else in the top
+    /// folder of `card`.
     subfolders: Option<bool>,
     /// Only videos with this frame rate, such as `25`, `30000/1001` or `29.97`.
     rate: Option<String>,
@@ -226,6 +230,7 @@ pub(crate) fn query(
         bin: list.bin,
         card: list.card,
         folder: list.folder,
+        in_folder: list.in_folder,
         excludes_subfolders: list.subfolders == Some(false),
         rate: list.rate.as_deref().map(rate).transpose()?,
         site: list.site,

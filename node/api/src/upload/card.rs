@@ -15,7 +15,7 @@ use node_storage::blob::replicate::reachable;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
-use protocol::id::{BlobHash, CardId};
+use protocol::id::{BlobHash, CardId, FolderId};
 use protocol::upload::card::{CardLocation, check_path};
 use serde::Deserialize;
 
@@ -35,6 +35,9 @@ const KEY_MAX: usize = 4096;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ListQuery {
+    /// Only cards with an item in this folder of a project, or in one of its subfolders.
+    #[param(value_type = Option<String>)]
+    in_folder: Option<FolderId>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
     /// `next_cursor` of the previous page.
@@ -60,6 +63,12 @@ pub(crate) async fn list(
     let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
     Ok(Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
+        if let Some(folder) = list.in_folder {
+            let project = catalog.project_of_folder(folder);
+            let is_visible = project.is_some_and(|project| access.0.sees(project));
+            let below = catalog.cards_below_folder(folder);
+            cards.retain(|card| is_visible && below.contains(&card.id));
+        }
         if !access.0.sees_all() {
             cards.retain(|card| sees(catalog, &access, card.id));
         }

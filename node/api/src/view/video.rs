@@ -14,7 +14,7 @@ use node_storage::playlists::{playable, published_audio};
 use node_storage::renditions::with_adopted_units;
 use protocol::failure::Failure;
 use protocol::http as body;
-use protocol::id::{GenerationId, NodeId, UploadId};
+use protocol::id::{FolderId, GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -98,6 +98,11 @@ pub(crate) fn video(
         .or_else(|| early.map(|early| &early.generation));
     // Released clients poll an uploaded file until it is ready or has failed.
     let whole = span::owner(catalog, video).unwrap_or(video);
+    // A card's sidecar file can still name a folder that was deleted, or that is in another project.
+    let folder = whole
+        .folder
+        .filter(|id| catalog.project_of_folder(*id) == Some(video.project))
+        .unwrap_or_else(|| FolderId::top(video.project));
     let current_warnings = warnings::current(catalog, video);
     body::library::video::Video {
         id: video.id,
@@ -184,6 +189,8 @@ pub(crate) fn video(
         approvals: approvals(catalog, video.id),
         review: catalog.review_state(video.id),
         waits_for: awaited(catalog, video.id),
+        folder_id: catalog.level().has_folders().then_some(folder),
+        folder_path: catalog.folder_path(folder),
         cards: cards(catalog, video),
         in_place: storage_location(catalog, video),
     }

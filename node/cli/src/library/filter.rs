@@ -7,6 +7,7 @@ use jiff::tz::TimeZone;
 use percent_encoding::percent_decode_str;
 use protocol::http::review::Facets;
 
+use super::folders;
 use crate::access::projects::find_project;
 use crate::client::Client;
 use crate::client::matching::Accept;
@@ -59,7 +60,10 @@ pub(crate) struct Filter {
     /// With --card, it can be a folder of that card, such as "Day 1/Interviews".
     #[arg(long, value_name = "PATH")]
     folder: Option<String>,
-    /// With --folder or --card, leave out the videos in subfolders.
+    /// Only videos in this folder of the project, such as "Footage/Day 1".
+    #[arg(long, value_name = "PATH")]
+    in_folder: Option<String>,
+    /// With --in-folder, --folder or --card, leave out the videos in subfolders.
     #[arg(long)]
     no_subfolders: bool,
     /// Only videos in this project.
@@ -133,6 +137,14 @@ impl Filter {
             None => None,
         };
         set("project", project.map(|id| id.to_string()));
+        if let Some(path) = &self.in_folder {
+            let project = match project {
+                Some(project) => project,
+                None => Box::pin(folders::default_project(client)).await?,
+            };
+            let folder = Box::pin(folders::find(client, project, path)).await?;
+            set("in_folder", Some(folder.id.to_string()));
+        }
         if let Some(name) = &self.bin {
             let mut bins = facets().await?.bins;
             bins.retain(|bin| project.is_none_or(|id| bin.project == id));
@@ -188,7 +200,7 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 22] = [
+const SAME: [&str; 23] = [
     "kind",
     "archived",
     "rating",
@@ -199,6 +211,7 @@ const SAME: [&str; 22] = [
     "bin",
     "card",
     "folder",
+    "in_folder",
     "rate",
     "site",
     "project",

@@ -10,7 +10,9 @@ use super::originals;
 use crate::client::Client;
 use crate::{Error, Shared, table};
 
+// Only `ls` has the short name, because `stringouts` uses `--in` for an in point.
 #[derive(Debug, clap::Args)]
+#[command(mut_arg("in_folder", |option| option.visible_alias("in")))]
 pub(crate) struct Args {
     /// Search terms, in any order. Searches names, tags, bins, cards, cameras, reels, subclips,
     /// descriptions, comments, transcripts and folders. Words in double quotes

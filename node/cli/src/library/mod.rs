@@ -7,6 +7,7 @@ mod download_mp4;
 mod field_import;
 pub(crate) mod fields;
 pub(crate) mod filter;
+pub(crate) mod folders;
 pub(crate) mod ls;
 pub(crate) mod mv;
 pub(crate) mod originals;

@@ -1,27 +1,34 @@
-//! `reelmesh mv`: moves videos to another project.
+//! `reelmesh mv`: moves videos to another folder or project.
 
 use protocol::http::access::users::{LosingVideo, MovePreview, Moved};
+use protocol::http::library::video::Video;
+use protocol::id::VideoId;
 use reqwest::Method;
+use serde_json::json;
 
+use super::folders;
 use super::outcomes::Outcomes;
 use super::tags::BATCH_MAX;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::table::printable_lines;
-use crate::{Error, Shared, table};
+use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  reelmesh mv A001.mov A002.mov --project Documentary\n  reelmesh mv cut_v3.mov --project Archive --dry-run"
+    after_help = "Examples:\n  reelmesh mv A001.mov --into Footage/Interviews\n  reelmesh mv A001.mov A002.mov --project Documentary\n  reelmesh mv cut_v3.mov --project Archive --dry-run"
 )]
 pub(crate) struct Args {
     /// Exact names or full IDs of the videos. All versions of a video move together.
     #[arg(required = true, value_name = "VIDEO")]
     videos: Vec<String>,
     /// Name or ID of the destination project. You must be a manager of both projects.
-    #[arg(long, value_name = "PROJECT")]
-    project: String,
+    #[arg(long, value_name = "PROJECT", required_unless_present = "into")]
+    project: Option<String>,
+    /// Path of the destination folder, which is created if necessary. `/` is the top folder.
+    #[arg(long, value_name = "PATH")]
+    into: Option<String>,
     /// Show the affected videos, bins and review links without moving anything.
     #[arg(long)]
     dry_run: bool,
@@ -29,7 +36,62 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let project = find_project(&client, &args.project).await?;
+
+    if let Some(project) = &args.project {
+        Box::pin(to_project(shared, &client, &args, project)).await?;
+    }
+    if let Some(path) = &args.into {
+        Box::pin(to_folder(shared, &client, &args, path)).await?;
+    }
+    Ok(())
+}
+
+async fn to_folder(shared: &Shared, client: &Client, args: &Args, path: &str) -> Result<(), Error> {
+    let mut videos: Vec<Video> = Vec::new();
+    let mut outcomes = Outcomes::new(shared, args.videos.len());
+    for name in &args.videos {
+        let found = client.video_named(name).await;
+        videos.extend(outcomes.check(name, found)?);
+    }
+    outcomes
+        .finish()
+        .map_err(|error| error.hint("no videos were moved into the folder"))?;
+
+    let Some(project) = videos.first().map(|video| video.project) else {
+        return Ok(());
+    };
+    if args.project.is_none() && videos.iter().any(|video| video.project != project) {
+        let error = Error::new(Kind::Usage, "the videos are in different projects");
+        return Err(error.hint("move them separately, or add --project to move them all there"));
+    }
+
+    let ids: Vec<VideoId> = videos.iter().map(|video| video.id).collect();
+    if !args.dry_run {
+        let folder = folders::create(client, project, path).await?;
+        folders::fill(client, &folder, &ids).await?;
+    }
+
+    let result = json!({ "videos": ids, "folder_path": path.trim_matches('/') });
+    print(shared, &result, || {
+        let verb = if args.dry_run { "Would move" } else { "Moved" };
+        let count = table::count(ids.len() as u64, "video");
+        format!("{verb} {count} into {}.", folders::shown(path))
+    });
+    Ok(())
+}
+
+async fn to_project(
+    shared: &Shared,
+    client: &Client,
+    args: &Args,
+    project: &str,
+) -> Result<(), Error> {
+    let project = find_project(client, project).await?;
+    if args.into.is_some() {
+        // Nothing must move if the cluster has no folders yet.
+        folders::find(client, project.id, "").await?;
+    }
+
     let path = format!("/projects/{}/videos", project.id);
     let mut plan = MovePreview {
         videos: Vec::new(),
@@ -62,6 +124,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let checked = outcomes.finish();
     checked.map_err(|error| error.hint("no videos were moved"))?;
+    if ids.is_empty() && args.into.is_some() {
+        return Ok(());
+    }
     if !args.dry_run {
         for (number, batch) in ids.chunks(BATCH_MAX).enumerate() {
             let videos = batch.to_vec();

@@ -52,6 +52,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut lines = facts(&video, tracks, &base);
     if table::is_terminal() {
         Box::pin(sequence::name_lut(&client, &mut lines)).await;
+        if !video.folder_path.is_empty() {
+            lines.push(("in folder", table::printable(&video.folder_path)));
+        }
         // Older nodes have no transcripts.
         let subtitles = Box::pin(transcripts::of_video(&client, video.id)).await;
         let subtitles = subtitles.into_iter().flatten().filter(|it| it.is_ready);

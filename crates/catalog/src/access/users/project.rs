@@ -274,6 +274,7 @@ impl Catalog {
             self.bins.remove(&bin);
         }
         self.searches.retain(|_, search| search.project != id);
+        self.folder_table.forget(|folder| folder.project == id);
         self.sequence_defaults.remove(&id);
         self.forget_shares_of(id);
         self.forget_webhooks_of(id);

@@ -348,6 +348,16 @@ impl NameIndex {
             })
     }
 
+    /// All source folders, and the videos from each.
+    pub(crate) fn sources(&self) -> impl Iterator<Item = (&str, &RoaringBitmap)> {
+        self.by_facet
+            .range(Facet::Source("".into())..)
+            .map_while(|(facet, set)| match facet {
+                Facet::Source(path) => Some((&**path, set)),
+                _ => None,
+            })
+    }
+
     /// The facets of all fields, and the videos with each.
     pub(crate) fn fields(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
         self.by_facet.range(Facet::field("", "")..)

@@ -1,6 +1,6 @@
 //! Pure: browsing the library by the folders of cards and of external storage.
 //!
-//! Folders have no records; they are derived from the paths of the files. On external storage, a
+//! These have no records; they are derived from the paths of the files. On external storage, a
 //! folder's name is the name of its storage followed by its path, such as `san/Day 4`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,7 +45,8 @@ impl Catalog {
     /// The videos in the folder that `query` selects; `None` if it selects none.
     pub(super) fn in_folder(&self, query: &VideoQuery) -> Option<RoaringBitmap> {
         let index = &self.index.videos.by_text;
-        if query.excludes_subfolders && (query.folder.is_some() || query.card.is_some()) {
+        let is_direct = query.excludes_subfolders && query.in_folder.is_none();
+        if is_direct && (query.folder.is_some() || query.card.is_some()) {
             let folder = query.folder.as_deref().unwrap_or_default();
             let facets = [None, query.card].map(|card| Facet::folder(card, folder));
             return Some(facets.iter().filter_map(|facet| index.with(facet)).union());

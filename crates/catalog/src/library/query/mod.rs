@@ -9,6 +9,7 @@ mod excerpts;
 mod fields;
 mod folders;
 mod jobs;
+mod project_folders;
 mod search;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +17,7 @@ use std::sync::Arc;
 
 use protocol::Record;
 use protocol::http::library::video::MediaKind;
-use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
+use protocol::id::{BinId, CardId, FolderId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
@@ -58,7 +59,9 @@ pub struct VideoQuery {
     pub card: Option<CardId>,
     /// A folder on external storage, such as `san/Day 4`, or a folder of `card`.
     pub folder: Option<String>,
-    /// Only videos directly in `folder`, or else in the top folder of `card`.
+    /// A folder of a project.
+    pub in_folder: Option<FolderId>,
+    /// Only videos directly in `in_folder`, or else in `folder`, or else in the top folder of `card`.
     pub excludes_subfolders: bool,
     /// Frames per second.
     pub rate: Option<FrameRate>,
@@ -274,6 +277,9 @@ impl Catalog {
             found &= self.in_bins(&self.with_descendants(bin));
         }
         if let Some(videos) = self.in_folder(query) {
+            found &= videos;
+        }
+        if let Some(videos) = self.in_project_folder(query) {
             found &= videos;
         }
         if let Some(site) = &query.site {

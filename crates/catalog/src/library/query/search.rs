@@ -42,7 +42,9 @@ impl Catalog {
         }
         let ids = self.index.sequences.with_folder(word);
         let videos = ids.filter_map(|id| Some((self.video(id)?.created_at, id)));
-        self.index.videos.by_text.set_of(videos) | self.with_folder_word(word)
+        self.index.videos.by_text.set_of(videos)
+            | self.with_folder_word(word)
+            | self.with_project_folder_word(word)
     }
 
     /// The `videos` for which each term is in a transcript or matches as in [`Self::with_words`].
@@ -124,6 +126,8 @@ impl Catalog {
                 | Facet::Holding(_)
                 | Facet::Cold
                 | Facet::Folder(_)
+                | Facet::ProjectFolder(_)
+                | Facet::Source(_)
                 | Facet::Project(_)
                 | Facet::Kind(_)
                 | Facet::Hdr(_)

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use protocol::Record;
 use protocol::cluster::settings::TRASH_KEPT_FOR;
-use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
+use protocol::id::{CardId, ClipId, FolderId, GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::Timestamp;
 
 use super::video::Video;
@@ -235,6 +235,28 @@ impl Catalog {
         }
     }
 
+    /// Moves all of `ids` to the trash, or none of them.
+    pub(super) fn trash_videos(
+        &mut self,
+        context: &mut Context,
+        ids: &[VideoId],
+    ) -> Result<(), Rejection> {
+        for file in ids.iter().filter_map(|id| self.video(*id)) {
+            self.check_trashable(file)?;
+        }
+
+        for id in ids {
+            // This can only fail if the file was deleted with an earlier one.
+            drop(self.trash_video(context, *id));
+        }
+        Ok(())
+    }
+
+    fn check_trashable(&self, file: &Video) -> Result<(), Rejection> {
+        self.check_not_a_part(file)?;
+        self.check_not_the_model(file.id).map_err(Rejection::from)
+    }
+
     /// Moves a video to the trash. From format level 4, this writes the audit log entry, so that
     /// automatic deletions have one too.
     fn trash_video(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
@@ -249,8 +271,7 @@ impl Catalog {
 
     fn put_into_trash(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
         let video = self.video_or_refuse(id)?;
-        self.check_not_a_part(&video)?;
-        self.check_not_the_model(id)?;
+        self.check_trashable(&video)?;
         if !self.has_stored_media(&video) {
             return self.delete_video(context, id);
         }
@@ -347,6 +368,18 @@ impl Catalog {
             parts: parts.into_iter().map(Arc::new).collect(),
         });
         context.wake(Effect::TrashChanged);
+    }
+
+    /// Restores a video that leaves the library again at once, so its folder must stay deleted.
+    fn restore_temporarily(&mut self, context: &mut Context, id: VideoId) {
+        if self.level.has_folders()
+            && let Some(bundle) = self.trash.get_mut(&id)
+        {
+            let video = &mut Arc::make_mut(bundle).trashed.video;
+            video.folder = Some(FolderId::top(video.project));
+        }
+
+        self.restore_from_trash(context, id);
     }
 
     fn restore_from_trash(&mut self, context: &mut Context, id: VideoId) {
@@ -489,11 +522,13 @@ impl Catalog {
         let mut context = Context::new(self.at, stamp, None);
         let trashed: Vec<Trashed> = self.trash().cloned().collect();
         for trashed in &trashed {
-            self.restore_from_trash(&mut context, trashed.video.id);
+            self.restore_temporarily(&mut context, trashed.video.id);
         }
         work(self);
         for trashed in trashed {
-            if let Ok(video) = self.video_or_refuse(trashed.video.id) {
+            if let Ok(mut video) = self.video_or_refuse(trashed.video.id) {
+                video.folder = trashed.video.folder;
+                video.destination.clone_from(&trashed.video.destination);
                 self.move_to_trash(&mut context, Trashed { video, ..trashed });
             }
         }

@@ -44,7 +44,7 @@ impl Catalog {
             Target::Video(id) => {
                 // Restore it first, so that it is erased like any other video and its generations
                 // are retired.
-                self.restore_from_trash(context, id);
+                self.restore_temporarily(context, id);
                 let video = self.video(id).cloned();
                 let subtitle_files = self.subtitle_files_to_purge(id);
                 self.erase_video(context, id);

@@ -4,3 +4,4 @@ mod documents;
 pub(crate) mod fields;
 mod folders;
 mod list;
+mod project_folders;

@@ -4,6 +4,7 @@ mod fields;
 pub(crate) mod held_uploads;
 mod logging;
 pub(crate) mod originals;
+mod project_folders;
 mod safety;
 mod sequences;
 mod source_folders;
