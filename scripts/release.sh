@@ -36,10 +36,12 @@ fi
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
 work=$(mktemp -d)
-versioned=(Cargo.toml Cargo.lock web/openapi.json web/src/api/generated.ts clients/python/pyproject.toml)
+python=clients/python/src/reelmesh/__init__.py
+versioned=(Cargo.toml Cargo.lock web/openapi.json web/src/api/generated.ts "$python")
 trap 'rm -rf "$work"; git checkout --quiet -- "${versioned[@]}"' EXIT
 
-sed -i "0,/^version = .*/s//version = \"$version\"/" Cargo.toml clients/python/pyproject.toml
+sed -i "0,/^version = .*/s//version = \"$version\"/" Cargo.toml
+sed -i "s/^__version__ = .*/__version__ = \"$version\"/" "$python"
 sed -i "0,/^    \"version\": .*/s//    \"version\": \"$version\"/" web/openapi.json
 cargo update --quiet --workspace
 (cd web && npm run --silent types)

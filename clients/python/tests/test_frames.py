@@ -10,6 +10,7 @@ from pathlib import Path
 
 from reelmesh import UploadError
 from reelmesh.frames import Pattern, parse_frame_rate, parse_frames
+from reelmesh.legacy import audio_of
 from reelmesh.sequence import Shot, expected_frames
 from reelmesh.tus import File, Source
 
@@ -34,8 +35,12 @@ class NamesTest(unittest.TestCase):
         self.assertEqual(parse_frames("1001-1005x2, 1003,-2--1"), [-2, -1, 1001, 1003, 1005])
         self.assertEqual(expected_frames(range(1, 4)), {"expected": {"first": 1, "last": 3}})
         self.assertEqual(expected_frames([5, 1, 2]), {"expected_frames": "1-2,5"})
-        for text in ["", "9-1", "1-9x0", "1:10", "one", "1-2000000"]:
+        for text in ["", "9-1", "1-9x0", "1-9x-2", "1:10", "one", "1-2000000"]:
             self.assertRaises(ValueError, parse_frames, text)
+
+    def test_frame_lists_have_the_syntax_of_the_cli(self) -> None:
+        for text in ["1..9x2", "1 - 9:2", "1–9BY2", "9-1x-2", "9-0x-2"]:
+            self.assertEqual(parse_frames(text), [1, 3, 5, 7, 9], text)
 
     def test_frame_rates(self) -> None:
         for fps, num, den in [(24, 24, 1), (23.976, 24000, 1001), ("29.97", 30000, 1001), (12.5, 25, 2), (1.0, 1, 1)]:
@@ -65,8 +70,8 @@ class FilesTest(unittest.TestCase):
         for name in ["sh010_comp.1.exr", "sh010_comp.2.exr", "sh01.wav", "sh010.wav", "SH010_comp.WAV"]:
             self.write(name)
         pattern = self.folder / "sh010_comp.%d.exr"
-        self.assertEqual(Shot.find(pattern, "1").audio.name, "SH010_comp.WAV")
-        self.assertEqual(Shot.find(pattern, "2").audio.name, "SH010_comp.WAV")
+        self.assertEqual(audio_of(Shot.find(pattern, "1")).name, "SH010_comp.WAV")
+        self.assertEqual(audio_of(Shot.find(pattern, "2")).name, "SH010_comp.WAV")
 
     def test_empty_and_missing_frames_are_reported(self) -> None:
         self.write("a.1.exr")

@@ -22,6 +22,7 @@ from blake3 import blake3
 
 PROJECT = "Coast"
 CHUNK_BYTES = 4096
+SUBTITLES = "1\n00:00:00,000 --> 00:00:00,500\nAhoy\n"
 KILLED_UPLOAD = f"""
 import os, sys, reelmesh
 reelmesh.tus.CHUNK_BYTES = {CHUNK_BYTES}
@@ -147,6 +148,18 @@ class UploadTest(unittest.TestCase):
             client.upload(path, project=PROJECT, progress=lambda *_: path.write_bytes(b"shorter"))
         self.assertEqual(list(client.paginate("/uploads", filename=path.name)), [])
 
+    def test_a_subtitle_file_is_stored_once_and_reported_if_unattached(self) -> None:
+        Path("lonely.srt").write_text(SUBTITLES)
+        with self.assertLogs("reelmesh", "WARNING") as logs:
+            ids = {client.upload("lonely.srt", project=PROJECT).id for _ in range(2)}
+        self.assertEqual(len(ids), 1)
+        self.assertIn("lonely.srt was uploaded, but is not attached", logs.output[0])
+
+    def test_a_bad_field_leaves_no_video(self) -> None:
+        with self.assertRaisesRegex(reelmesh.ApiError, "bad_field"):
+            client.upload(copy_of_take("misnamed.mp4"), project=PROJECT, fields={"Shot Name": "a"})
+        self.assertEqual(list(client.search("misnamed")), [])
+
     def test_errors_have_the_nodes_codes(self) -> None:
         Path("broken.mov").write_bytes(b"not a video" * 100)
         self.assertRaises(reelmesh.RenderError, client.wait, upload(Path("broken.mov"))[0])
@@ -154,6 +167,25 @@ class UploadTest(unittest.TestCase):
             client.upload("take.mp4", project="Cost")
         with reelmesh.Client(token="") as anonymous, self.assertRaisesRegex(reelmesh.ApiError, "token_missing"):
             anonymous.list_links()
+
+
+class FolderTest(unittest.TestCase):
+    def test_a_folder_is_uploaded_once_and_can_be_rearranged(self) -> None:
+        copy_of_shot("Day 2/plates", "pl010")
+        copy_of_take("Day 2/quay.mp4")
+        Path("Day 2/quay.srt").write_text(SUBTITLES)
+        video, shot = client.upload_folder("Day 2", project=PROJECT, into="Shoot", fields={"day": "2"})
+        self.assertEqual((video.folder_path, shot.folder_path), ("Shoot/Day 2", "Shoot/Day 2/plates"))
+        self.assertEqual([video.fields, shot.fields], [{"day": "2"}] * 2)
+        self.assertEqual(len(client.list_transcripts(client.wait(video))), 1)
+
+        selects = client.rename_folder(client.create_folder(PROJECT, "Picks"), "Selects")
+        client.move_videos(video, client.move_folder(selects, client.get_folder(PROJECT, "Shoot")))
+        again = client.upload_folder("Day 2", project=PROJECT, into="Shoot")
+        self.assertEqual(([item.id for item in again], again[0].folder_path), ([video.id, shot.id], "Shoot/Selects"))
+
+        client.delete_folder(client.create_folder(PROJECT, "Shoot/Unused"))
+        self.assertEqual([folder.name for folder in client.list_folders(PROJECT, "Shoot")], ["Day 2", "Selects"])
 
 
 class SequenceTest(unittest.TestCase):
@@ -255,6 +287,15 @@ class LibraryTest(unittest.TestCase):
         self.assertTrue(link.is_open and link.data["restrict_subclips"] and link.data["has_passphrase"])
         client.delete_link(link)
         self.assertNotIn(link.id, [it.id for it in client.list_links() if it.is_open])
+
+    def test_tags_and_stringouts(self) -> None:
+        client.add_tags(self.video, "night", "rain")
+        client.remove_tags(self.video, "night")
+        self.assertEqual(client.get_video(self.video).tags, ["rain"])
+
+        stringout = client.create_stringout("Assembly", self.video, self.recut, project=PROJECT)
+        self.assertEqual([item.duration_frames for item in client.list_stringouts(project=PROJECT)], [50])
+        self.assertIn("Assembly", client.export(stringout, "otio", "assembly.otio").read_text("utf-8"))
 
     def test_any_route(self) -> None:
         self.assertEqual(client.request("PATCH", f"/videos/{self.video.id}", json={"rating": 4})["rating"], 4)

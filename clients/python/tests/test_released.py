@@ -34,6 +34,10 @@ class ReleasedTest(unittest.TestCase):
                 elif kind == "attribute":
                     self.assertIn(member, attributes(owner))
 
+    def test_the_version_is_that_of_the_server(self) -> None:
+        manifest = (RELEASES.parents[1] / "Cargo.toml").read_text()
+        self.assertEqual(reelmesh.__version__, re.search(r'^version = "(.*)"', manifest, re.MULTILINE)[1])
+
     def check_signature(self, function: Callable[..., object], released: str) -> None:
         """Parameters keep their names, positions and defaults, and new ones are optional. Types can widen."""
         then = ast.parse(f"def f{released}: ...").body[0].args

@@ -14,6 +14,7 @@ from typing import Callable
 from unittest import mock
 
 import reelmesh
+import requests
 
 Step = Callable[[BaseHTTPRequestHandler], object]
 VIDEO = {"id": "v", "filename": "a.mov", "status": "ready"}
@@ -48,12 +49,12 @@ def stall(handler: BaseHTTPRequestHandler) -> None:
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append(self)
         steps = self.server.steps
         (steps.pop(0) if len(steps) > 1 else steps[0])(self)
 
-    do_POST = do_GET
+    do_PATCH = do_POST = do_GET
 
     def log_message(self, *_: object) -> None:
         pass
@@ -69,7 +70,7 @@ class Server(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
 
-class TransportTest(unittest.TestCase):
+class ScriptedTest(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -93,6 +94,24 @@ class TransportTest(unittest.TestCase):
         with self.assertRaises(kind) as caught:
             call()
         return pickle.loads(pickle.dumps(caught.exception)).code
+
+
+class TransportTest(ScriptedTest):
+    def test_the_whole_timeout_applies_while_a_large_body_is_sent(self) -> None:
+        client = self.client(self.serve(respond({})), timeout=45)
+        with mock.patch.object(requests.Session, "send", autospec=True, side_effect=requests.Session.send) as send:
+            for size in [1, 1 << 20]:
+                client.request("POST", "/luts", data=bytes(size))
+        self.assertEqual([call.kwargs["timeout"] for call in send.call_args_list], [(10, 45), (45, 45)])
+
+    def test_a_missing_token_names_its_variable(self) -> None:
+        with reelmesh.Client(self.serve(problem(401, "token_missing")).url, "") as client:
+            self.assertRaisesRegex(reelmesh.ApiError, "REELMESH_TOKEN.*token_missing", client.list_links)
+
+    def test_a_download_names_its_missing_folder(self) -> None:
+        with self.assertRaises(FileNotFoundError) as caught:
+            self.client(self.serve(respond(b"x"))).download("v", self.folder / "editorial/a.mov")
+        self.assertEqual(caught.exception.filename, str(self.folder / "editorial"))
 
     def test_a_change_is_retried_on_the_next_node_with_the_same_key(self) -> None:
         first, second = self.serve(hang_up, problem(504, "timeout")), self.serve(respond(b"", 502), respond({}))

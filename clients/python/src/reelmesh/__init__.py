@@ -11,8 +11,10 @@ from .errors import (
     WaitTimeoutError,
     WebhookError,
 )
-from .models import Approval, Comment, Grade, Link, Lut, Proxy, Subclip, Version, Video
+from .models import Approval, Comment, Folder, Grade, Link, Lut, Proxy, Stringout, Subclip, Transcript, Version, Video
 from .webhook import verify_webhook
+
+__version__ = "0.3.0"
 
 __all__ = [
     "ApiError",
@@ -20,6 +22,7 @@ __all__ = [
     "Client",
     "Comment",
     "Error",
+    "Folder",
     "Grade",
     "Link",
     "Lut",
@@ -27,7 +30,9 @@ __all__ = [
     "NotFoundError",
     "Proxy",
     "RenderError",
+    "Stringout",
     "Subclip",
+    "Transcript",
     "UploadError",
     "Version",
     "Video",

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import os
-import random
 import re
-import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from fractions import Fraction
@@ -14,24 +12,36 @@ from pathlib import Path
 from typing import Any, TypeVar, Union, overload
 from urllib.parse import quote
 
+from . import legacy
 from .download import log_warnings, save
 from .errors import Error, NotFoundError, UploadError
 from .frames import Pattern, parse_frame_rate
-from .models import Approval, Comment, Grade, Link, Lut, Proxy, Subclip, Version, Video
-from .sequence import Shot, expected_frames, folder_name, is_lost
+from .ingest import Ingest, open_shot, warn_if_unattached
+from .listing import Listing, folder_name
+from .models import Approval, Comment, Folder, Grade, Link, Lut, Proxy, Stringout, Subclip, Transcript, Version, Video
+from .plan import Plan, PlannedShot, Planner
+from .sequence import Shot, expected_frames, frame_source, is_wav
 from .transport import Json, Request, Transport, body_of, had_no_effect, is_temporary, log
-from .tus import File, Progress, Source, Upload
+from .tus import File, Progress
 from .wait import until_rendered
 
 FilePath = Union[str, "os.PathLike[str]"]
 Rendered = TypeVar("Rendered", Video, Subclip, Proxy)
 
-ROUTES = {Video: "videos", Subclip: "clips", Proxy: "proxies", Comment: "markers", Link: "shares"}
+ROUTES = {
+    Video: "videos",
+    Subclip: "clips",
+    Proxy: "proxies",
+    Comment: "markers",
+    Link: "shares",
+    Stringout: "stringouts",
+}
 UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-SOURCE_FOLDERS_FORMAT_LEVEL = 4
-# How long a farm task waits for another one to start and to finish uploading the shot's audio.
-AUDIO_START_SECONDS = (3, 7)
-AUDIO_FINISH_SECONDS = 30
+# What `upload` and `upload_sequence` detect without `detect`.
+DEFAULT_DETECT = "audio,subtitles"
+# A plan takes 200,000 files, including the WAV files beside the frames.
+PLANNED_FILES = 200_000
+MOVED_AT_ONCE = 200
 
 
 class Client:
@@ -73,17 +83,23 @@ class Client:
         project: str | None = None,
         fields: Mapping[str, str] | None = None,
         grade: Grade | FilePath | None = None,
+        into: str | None = None,
+        detect: str | None = None,
         progress: Progress | None = None,
     ) -> Video:
         """Uploads a file, or a sequence such as `sh010.####.exr`. Call it again to resume an interrupted upload.
 
+        `into` is the path of a folder in the project. `detect` is `all`, `none`, or a list such as `audio,duplicates`.
         `progress` is called with the bytes sent and the total.
         """
         path = Path(path)
         if not path.exists() and Pattern.parse(path.name):
-            return self.upload_sequence(path, project=project, fields=fields, grade=grade, progress=progress)
+            return self.upload_sequence(
+                path, project=project, fields=fields, grade=grade, into=into, detect=detect, progress=progress
+            )
+
         cdl = _read_grade(grade)
-        video_id = self._upload_file(path, self._project_id(project), fields or {}, None, progress)
+        video_id = self._upload_file(path, self._project_id(project), fields or {}, into, detect, progress)
         if fields:
             self.set_fields(video_id, fields)
         if cdl is not None:
@@ -107,6 +123,8 @@ class Client:
         layer: str | None = None,
         folder: str | None = None,
         merge_folders: bool = False,
+        into: str | None = None,
+        detect: str | None = None,
         progress: Progress | None = None,
     ) -> Video:
         """Uploads the new and changed frames of a sequence, and the WAV file with its name.
@@ -123,27 +141,77 @@ class Client:
             view=self._lut_view(lut, lut_input) if lut else view and {"kind": view},
             layer=layer,
         )
+        project_id = self._project_id(project)
+        has_source = not merge_folders and legacy.has_source_folders(self._http)
         body = _present(
             pattern=shot.path.name,
             folder=folder or folder_name(shot.path.parent),
-            source=shot.source() if not merge_folders and self._has_source_folders() else None,
-            project=self._project_id(project),
+            source=frame_source(shot.path.parent, list(shot.frames)) if has_source else None,
+            project=project_id,
             settings=settings,
             fields=dict(fields or {}),
             **({} if expect is None else expected_frames(expect)),
         )
-        opened = self._http.change("POST", "/sequences", body)
-        video = self.get_video(opened["video"])
+
+        listing = shot.listing()
+        exceeds_plan = len(listing.files) > PLANNED_FILES and detect is None and not into
+        if exceeds_plan or legacy.is_needed(self._http, detect, into):
+            opened = self._http.change("POST", "/sequences", body)
+            video = self._graded(opened["video"], cdl)
+            is_later_task = frames is not None and not opened["is_new"]
+            legacy.send_shot(self._http, shot, video, folder, progress, is_later_task=is_later_task)
+            return self.get_video(video)
+
+        options = _options(f"{DEFAULT_DETECT},sequences" if detect is None else detect, into, fields)
+        planner = Planner(self._http, listing, {**options, "pattern": shot.path.name, "source_name": folder or None})
+        # Opening can be refused, and the WAV file must not have joined the shot by then.
+        planned = _only_shot(planner.preview(project_id), shot)
+        if planned.data["is_duplicate"] and detect is not None:
+            video_id = self._with_fields(planned.data["video"], fields).id
+            if settings or expect is not None:
+                log.warning("%s is already in the library, and keeps its settings and expected frames.", pattern)
+        else:
+            video_id = self._http.change("POST", "/sequences", {**body, **planned.identity()})["video"]
+
         # Set the grade first, so that the frames are rendered only once.
-        if cdl is not None:
-            self._add_grade(video, cdl)
-        if shot.audio:
-            # Any farm task can be the only one. To avoid duplicates, the one that created the sequence goes first.
-            if frames is not None and not opened["is_new"]:
-                self._wait_for_audio(File.of(shot.audio), video.project_id)
-            self._upload_file(shot.audio, video.project_id, {}, folder, None)
-        shot.send(self._http, video, progress)
+        video = self._graded(video_id, cdl)
+        plan = planner.prepare(video.project_id)
+        ingest = Ingest(self._http, plan, waits=detect is not None)
+        for audio in plan.files:
+            ingest.send_file(audio, None)
+        ingest.send_shot(_only_shot(plan, shot), video.id, progress)
         return self.get_video(video)
+
+    def upload_folder(
+        self,
+        path: FilePath,
+        *,
+        project: str | None = None,
+        into: str | None = None,
+        detect: str = "all",
+        fields: Mapping[str, str] | None = None,
+        progress: Progress | None = None,
+    ) -> list[Video]:
+        """Uploads a folder or a camera card, and returns its items, including those that were already stored.
+
+        Call it again to resume. If some files fail, it uploads the others and then raises `UploadError`.
+        """
+        listing = Listing.of_folder(Path(path))
+        plan = Planner(self._http, listing, _options(detect, into, fields)).prepare(self._project_id(project))
+        result = Ingest(self._http, plan, waits=True).send_folder(listing, progress)
+        warn_if_unattached(self._http, result.roles)
+
+        items = {}
+        for video_id, role in result.roles.items():
+            if role in ("media", "frame", "shot_audio", "document"):
+                # Shots can share a WAV file, so it doesn't get their fields.
+                video = self._with_fields(video_id, None if role == "shot_audio" else fields)
+                items[video.id] = video
+
+        result.check()
+        if not result.roles:
+            raise UploadError("no_files", f"{path} has no files to upload. Check that its volume is mounted.")
+        return list(items.values())
 
     @overload
     def wait(self, item: Rendered, *, timeout: float = 3600) -> Rendered: ...
@@ -181,6 +249,58 @@ class Client:
     def add_version(self, video: Video | str, new_version: Video | str) -> list[Version]:
         stack = self._http.change("POST", f"{_route(video)}/versions", {"video": _id(new_version)})
         return [Version.parse(item) for item in stack["versions"]]
+
+    def add_tags(self, video: Video | str, *tags: str) -> None:
+        self._label(video, add_tags=tags)
+
+    def remove_tags(self, video: Video | str, *tags: str) -> None:
+        self._label(video, remove_tags=tags)
+
+    def list_transcripts(self, video: Video | str) -> list[Transcript]:
+        return [Transcript.parse(item) for item in self._http.items(f"{_route(video)}/transcripts")]
+
+    def export_transcript(
+        self,
+        item: Video | Subclip | Stringout | str,
+        format: str,
+        path: FilePath,
+        *,
+        language: str | None = None,
+        overwrite: bool = False,
+    ) -> Path:
+        """Saves a transcript as `srt`, `vtt` or `txt`."""
+        request = Request("GET", f"{_route(item)}/transcript-export", {"format": format, "language": language})
+        return save(self._http, request, Path(path), overwrite)
+
+    # Folders
+
+    def get_folder(self, project: str, path: str = "") -> Folder:
+        """The folder at a path such as `Day 2/Interviews`; by default, the project's top folder."""
+        return Folder.parse(self._http.get(self._folders_route(project), path=path or None)["folder"])
+
+    def list_folders(self, project: str, path: str = "", *, recursive: bool = False) -> list[Folder]:
+        items = self._http.items(self._folders_route(project), path=path or None, recursive=recursive)
+        return [Folder.parse(item) for item in items]
+
+    def create_folder(self, project: str, path: str) -> Folder:
+        """Finds or creates the folder, and any missing folders above it."""
+        return Folder.parse(self._http.change("POST", self._folders_route(project), {"path": path}))
+
+    def rename_folder(self, folder: Folder, name: str) -> Folder:
+        return Folder.parse(self._http.change("PATCH", _folder_route(folder), {"name": name}))
+
+    def move_folder(self, folder: Folder, parent: Folder) -> Folder:
+        return Folder.parse(self._http.change("PATCH", _folder_route(folder), {"parent": parent.id}))
+
+    def delete_folder(self, folder: Folder) -> None:
+        """Moves the items of the folder and its subfolders to the trash."""
+        self._http.change("DELETE", _folder_route(folder))
+
+    def move_videos(self, videos: Video | str | Iterable[Video | str], folder: Folder) -> None:
+        """Moves items, with their other versions, into a folder of their project."""
+        ids = [_id(videos)] if isinstance(videos, (Video, str)) else [_id(video) for video in videos]
+        for start in range(0, len(ids), MOVED_AT_ONCE):
+            self._http.change("POST", f"{_folder_route(folder)}/videos", {"videos": ids[start : start + MOVED_AT_ONCE]})
 
     # Review
 
@@ -281,6 +401,16 @@ class Client:
     def render_subclip(self, subclip: Subclip | str) -> Subclip:
         return Subclip.parse(self._http.change("POST", f"{_route(subclip, Subclip)}/render"))
 
+    def list_stringouts(self, *, project: str | None = None) -> list[Stringout]:
+        return [Stringout.parse(item) for item in self._http.items("/stringouts", project=self._project_id(project))]
+
+    def create_stringout(
+        self, name: str, *items: Video | Subclip | str, project: str | None = None, idempotency_key: str | None = None
+    ) -> Stringout:
+        parts = [{"clip" if isinstance(item, Subclip) else "video": _id(item)} for item in items]
+        body = _present(name=name, items=parts, project=self._project_id(project))
+        return Stringout.parse(self._http.change("POST", "/stringouts", body, key=idempotency_key))
+
     def list_proxies(self, video: Video | str) -> list[Proxy]:
         return [Proxy.parse(item) for item in self._http.items(f"{_route(video)}/proxies")]
 
@@ -295,16 +425,16 @@ class Client:
 
     def export(
         self,
-        videos: Video | str | Iterable[Video | str],
+        videos: Video | Stringout | str | Iterable[Video | str],
         format: str,
         path: FilePath,
         *,
         overwrite: bool = False,
         **options: object,
     ) -> Path:
-        """Saves subclips and comments as `edl`, `otio`, `csv` or another format, with the route's `options`."""
+        """Saves subclips and comments, or a string-out, in a format such as `edl`, with the route's `options`."""
         params = {"format": format, **options}
-        if isinstance(videos, (Video, str)):
+        if isinstance(videos, (Video, Stringout, str)):
             request = Request("GET", f"{_route(videos)}/export", params)
         else:
             request = Request("GET", "/export", {"videos": ",".join(map(_id, videos)), **params})
@@ -381,60 +511,54 @@ class Client:
         path: Path,
         project_id: str | None,
         fields: Mapping[str, str],
-        folder: str | None,
+        into: str | None,
+        detect: str | None,
         progress: Progress | None,
     ) -> str:
         if path.exists() and not path.is_file():
-            raise UploadError("not_a_file", f"{path} is not a file. Name a file, or a pattern such as sh010.####.exr.")
+            detail = f"{path} is not a file. Name a file or a pattern such as sh010.####.exr, or use `upload_folder`."
+            raise UploadError("not_a_file", detail)
+
         file = File.of(path)
-        source_folder = (folder or folder_name(path.parent)) if self._has_source_folders() else None
+        # A plan would skip an empty file, whereas its upload fails with the node's error.
+        if not file.size or legacy.is_needed(self._http, detect, into):
+            return legacy.upload_file(self._http, path, project_id, fields, None, progress)
+
+        default = f"{DEFAULT_DETECT},duplicates" if project_id else DEFAULT_DETECT
+        options = _options(default if detect is None else detect, into, fields)
         # Shots can share a WAV file, because its video is matched to each of its folders.
-        is_wav = path.suffix.lower() == ".wav"
-        video_id = project_id and self._stored_copy(file, project_id, fields, None if is_wav else source_folder)
-        if not video_id:
-            video_id = Upload(self._http, Source([file]), _present(filename=path.name, project=project_id)).run(
-                progress
-            )
-        # Shot names repeat, so a file is identified by its folder too.
-        if source_folder:
-            if self.get_video(video_id).data.get("waiting_to_sync"):
-                log.warning("%s: the site is disconnected, so this file is matched to shots by its name only.", path)
-            else:
-                self._http.change("POST", f"{_route(video_id)}/source-folders", {"folder": source_folder})
+        options["ignores_source"] = detect is None and is_wav(path)
+        listing = Listing.of_files(path.parent, [file])
+        plan = Planner(self._http, listing, options).prepare(project_id)
+        ingest = Ingest(self._http, plan, waits=detect is not None)
+
+        if plan.shots:
+            video_id = open_shot(self._http, plan, plan.shots[0], listing)
+            ingest.send_shot(plan.shots[0], video_id, progress)
+        elif plan.files:
+            video_id = ingest.send_file(plan.files[0], progress)
+            warn_if_unattached(self._http, {video_id: plan.files[0].role})
+        else:
+            raise UploadError("no_files", " ".join(plan.warnings))
         return video_id
 
-    def _stored_copy(self, file: File, project_id: str, fields: Mapping[str, str], folder: str | None) -> str | None:
-        """The video from an earlier upload. Shots can have identical placeholders, so folder and fields must agree."""
-        candidates = {
-            video.data.get("blake3"): video.id
-            for video in self._similar_videos(file, project_id)
-            if video.status not in ("uploading", "failed")
-            and not is_lost(video)
-            and all(video.fields.get(name, value) == value for name, value in fields.items())
-            and (folder is None or folder in self._source_folders(video))
-        }
-        return candidates.get(file.hash()) if candidates else None
+    def _with_fields(self, video_id: str, fields: Mapping[str, str] | None) -> Video:
+        """The item that the file is or is a part of. A new one usually has the fields already."""
+        video = self.get_video(video_id)
+        if video.data.get("part_of"):
+            video = self.get_video(video.data["part_of"])
+        return self.set_fields(video, fields) if fields and fields.items() - video.fields.items() else video
 
-    def _similar_videos(self, file: File, project_id: str) -> list[Video]:
-        """The videos with the file's name and size."""
-        found = self.search(file.path.name, project=project_id)
-        return [video for video in found if (video.filename, video.data["size_bytes"]) == (file.path.name, file.size)]
+    def _label(self, video: Video | str, **changes: object) -> None:
+        result = self._http.change("POST", "/labels", {"videos": [_id(video)], **changes})
+        if result and result.get("skipped"):
+            raise NotFoundError("video_not_found", f"There is no video {_id(video)}.", 404)
 
-    def _source_folders(self, video: Video) -> list[str]:
-        return [] if video.data.get("waiting_to_sync") else list(self._http.get(f"{_route(video)}/source-folders"))
-
-    def _wait_for_audio(self, file: File, project_id: str) -> None:
-        """Gives another task time to upload the file. The jitter separates tasks that started together."""
-        began, start_seconds, file_hash = time.monotonic(), random.uniform(*AUDIO_START_SECONDS), file.hash()
-        while True:
-            videos = self._similar_videos(file, project_id)
-            limit = AUDIO_FINISH_SECONDS if any(video.status == "uploading" for video in videos) else start_seconds
-            if any(video.data.get("blake3") == file_hash for video in videos) or time.monotonic() - began > limit:
-                return
-            time.sleep(0.25)
-
-    def _has_source_folders(self) -> bool:
-        return bool(self._http.get("/cluster/level")["level"] >= SOURCE_FOLDERS_FORMAT_LEVEL)
+    def _graded(self, video_id: str, cdl: Grade | bytes | None) -> Video:
+        video = self.get_video(video_id)
+        if cdl is not None:
+            self._add_grade(video, cdl)
+        return video
 
     def _add_grade(self, video: Video, cdl: Grade | bytes) -> None:
         """Keeps a grade that the video already has, because a user may have corrected it since an earlier upload."""
@@ -459,6 +583,9 @@ class Client:
             return project
         return _only("project", project, {item["id"]: item["name"] for item in self._http.items("/projects")})
 
+    def _folders_route(self, project: str) -> str:
+        return f"/projects/{self._project_id(project)}/folders"
+
     def _lut_id(self, lut: Lut | str) -> str:
         return lut.id if isinstance(lut, Lut) else _only("lut", lut, {it.id: it.name for it in self.list_luts()})
 
@@ -466,15 +593,30 @@ class Client:
         return _present(kind="lut", lut=self._lut_id(lut), input=lut_input)
 
 
-def _id(item: Video | Subclip | Proxy | Comment | Link | str) -> str:
+def _id(item: Video | Subclip | Proxy | Comment | Link | Stringout | str) -> str:
     return item if isinstance(item, str) else item.id
 
 
-def _route(item: Video | Subclip | Proxy | Comment | Link | str, kind: type[Any] = Video) -> str:
+def _route(item: Video | Subclip | Proxy | Comment | Link | Stringout | str, kind: type[Any] = Video) -> str:
     """The route of an object, or of the `kind` of object with this ID."""
     if not _id(item).strip("."):
         raise ValueError(f"{item!r} is not an ID.")
     return f"/{ROUTES[kind if isinstance(item, str) else type(item)]}/{quote(_id(item), safe='')}"
+
+
+def _folder_route(folder: Folder) -> str:
+    return f"/projects/{folder.project_id}/folders/{folder.id}"
+
+
+def _options(detect: str, into: str | None, fields: Mapping[str, str] | None) -> dict[str, Any]:
+    """The options of a plan. As in `set_fields`, a field can be `None`."""
+    return {"detect": detect, "into_path": into or "", "fields": _present(**(fields or {}))}
+
+
+def _only_shot(plan: Plan, shot: Shot) -> PlannedShot:
+    if not plan.shots:
+        raise UploadError("no_frames", " ".join([f"No frame of {shot.path} can be uploaded.", *plan.warnings[:1]]))
+    return plan.shots[0]
 
 
 def _only(kind: str, wanted: str, names: Mapping[str, str]) -> str:

@@ -22,6 +22,8 @@ def save(
 ) -> Path:
     if path.is_dir():
         raise IsADirectoryError(errno.EISDIR, "This is a folder; add a file name", str(path))
+    if not path.parent.is_dir():
+        raise FileNotFoundError(errno.ENOENT, "The folder doesn't exist; create it first", str(path.parent))
     if not overwrite:
         _check_unused(path)
     partial = path.with_name(f".reelmesh-{uuid.uuid4().hex}.part")
@@ -34,6 +36,10 @@ def save(
             os.replace(partial, path)
         else:
             _publish(partial, path)
+    except OSError as error:
+        if error.filename == str(partial):
+            error.filename = str(path)
+        raise
     finally:
         partial.unlink(missing_ok=True)
     return path

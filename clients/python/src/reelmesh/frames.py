@@ -10,9 +10,8 @@ from fractions import Fraction
 
 FRAMES_MAX = 1_000_000
 EXTENSIONS = (".exr", ".dpx", ".png", ".tif", ".tiff", ".jpg", ".jpeg")
-SEPARATORS = "._- "
 PLACEHOLDER = re.compile(r"(#+|@+(?![@\d]))|%(\d*)d|\$F(\d*)")
-RUN = re.compile(r"(-?\d+)(?:-(-?\d+)(?:(?:x|:|/|step|by|every)([1-9]\d*))?)?")
+RUN = re.compile(r"(-?\d+)(?:-(-?\d+)(?:(?:x|:|/|step|by|every)(-?0*[1-9]\d*))?)?")
 
 
 @dataclass(frozen=True)
@@ -43,21 +42,14 @@ class Pattern:
             return None
         return number if name == f"{self.prefix}{number:0{self.padding}d}{self.suffix}" else None
 
-    def audio_among(self, names: Iterable[str], folder_name: str) -> str | None:
-        """The WAV file with the longest name that the shot's name starts with."""
-        shot = (self.prefix.rstrip(SEPARATORS) or folder_name).lower()
-        stems = [shot[:end] for end in range(1, len(shot)) if shot[end] in SEPARATORS]
-        wanted = {f"{stem}.wav" for stem in [*stems, shot]}
-        return max((name for name in names if name.lower() in wanted), key=len, default=None)
-
 
 def parse_frames(frames: str | Iterable[int]) -> list[int]:
     """The numbers in ascending order. In a text such as `1001-1009x2,1020`, a range includes its end."""
     numbers: set[int] = set()
     if isinstance(frames, str):
-        for item in frames.lower().replace(",", " ").split():
-            found = RUN.fullmatch(item)
-            run = found and range(int(found[1]), int(found[2] or found[1]) + 1, int(found[3] or 1))
+        text = frames.lower().replace("–", "-").replace("..", "-").replace(" - ", "-")
+        for item in text.replace(",", " ").split():
+            run = _parse_run(item)
             if not run or len(numbers) + len(run) > FRAMES_MAX:
                 raise ValueError(f"{item!r} is not a frame or a range of at most {FRAMES_MAX}, such as 1001-1100x2.")
             numbers.update(run)
@@ -90,3 +82,12 @@ def parse_frame_rate(fps: float | str | Fraction) -> dict[str, int]:
     if "." in str(fps) and rate.denominator > 1 and abs(rate - ntsc) < Fraction(1, 10):
         rate = ntsc
     return {"num": rate.numerator, "den": rate.denominator}
+
+
+def _parse_run(item: str) -> range | None:
+    """A descending range is usually a typo, so it is empty unless its step is negative."""
+    found = RUN.fullmatch(item)
+    if not found:
+        return None
+    step = int(found[3] or 1)
+    return range(int(found[1]), int(found[2] or found[1]) + (1 if step > 0 else -1), step)

@@ -54,6 +54,16 @@ class Video(Model):
     warnings: list[str] = field(default_factory=list)
 
     @property
+    def folder_id(self) -> str | None:
+        """`None` below format level 5."""
+        return self.data.get("folder_id")
+
+    @property
+    def folder_path(self) -> str:
+        """The path of its folder in the project; empty for the top folder."""
+        return str(self.data.get("folder_path", ""))
+
+    @property
     def is_single_copy(self) -> bool:
         """Whether the original counts as safe with only one copy, although its project is set to more."""
         return bool((self.data.get("original") or {}).get("is_single_copy"))
@@ -142,3 +152,34 @@ class Lut(Model):
 
     id: str = field(metadata={"json": "blake3"})
     name: str
+
+
+@dataclass(frozen=True)
+class Folder(Model):
+    """A folder of a project. The `path` of the top folder is empty."""
+
+    id: str
+    project_id: str = field(metadata={"json": "project"})
+    name: str
+    path: str
+    is_camera_card: bool
+
+
+@dataclass(frozen=True)
+class Transcript(Model):
+    """A subtitle file, a subtitle track or the recognised speech of a video."""
+
+    id: str
+    label: str
+    language: str | None
+    is_ready: bool
+
+
+@dataclass(frozen=True)
+class Stringout(Model):
+    """Videos and subclips that play one after the other."""
+
+    id: str
+    project_id: str = field(metadata={"json": "project"})
+    name: str
+    duration_frames: int

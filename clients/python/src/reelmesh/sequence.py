@@ -1,16 +1,16 @@
-"""Finds the files of an image sequence, and sends its new and changed frames in packs."""
+"""Finds the files of an image sequence, and sends frames in packs."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from .errors import UploadError
 from .frames import Pattern, format_ranges, parse_frames, ranges_of
-from .models import Video
+from .listing import Listing, folder_name
 from .transport import Transport, log
 from .tus import File, Progress, Source, Upload
 
@@ -25,8 +25,10 @@ class Shot:
     """The files of a sequence on this machine, in ascending order."""
 
     path: Path
+    pattern: Pattern
     frames: dict[int, File]
-    audio: Path | None
+    # All those in its folder.
+    wav_files: list[Path]
 
     @classmethod
     def find(cls, path: Path, selection: str | Iterable[int] | None) -> Shot:
@@ -43,48 +45,39 @@ class Shot:
             raise UploadError("no_frames", f"No frames match {path}{'' if selection is None else ' and `frames`'}.")
         if skipped := [number for number in numbers if number not in frames]:
             log.warning("%s: skipped missing or empty frames: %s", path, format_ranges(ranges_of(skipped)))
-        audio = pattern.audio_among(names, path.parent.resolve().name)
-        return cls(path, frames, path.with_name(audio) if audio else None)
 
-    def source(self) -> dict[str, Any]:
-        """Lets the cluster refuse frames that would replace those from another folder."""
-        ranges = ranges_of(list(self.frames))
-        if len(ranges) > RANGES_SENT:
-            ranges = [{"first": min(self.frames), "last": max(self.frames)}]
-        return {"folder": folder_name(self.path.parent), "frames": ranges}
+        wav_files = [other for other in map(path.with_name, names) if is_wav(other) and other.is_file()]
+        return cls(path, pattern, frames, wav_files)
 
-    def send(self, http: Transport, video: Video, progress: Progress | None) -> None:
-        packs = [Source.pack(files) for files in _batches(self._changed(http, video))]
-        done, total = 0, sum(pack.size for pack in packs)
-
-        def report(sent: int, _size: int) -> None:
-            if progress:
-                progress(done + sent, total)
-
-        for pack in packs:
-            # Uncompressed frames of different shots can have the same names and sizes.
-            filename = f"frames-{pack.fingerprint(video.id)}.tar"
-            Upload(http, pack, {"filename": filename, "sequence": video.id}).run(report)
-            done += pack.size
-
-    def _changed(self, http: Transport, video: Video) -> list[File]:
-        listed = [] if is_lost(video) else http.items(f"/videos/{video.id}/frames", limit=10_000)
-        hashes = {item["number"]: item.get("blake3") for item in listed}
-        return [file for number, file in self.frames.items() if number not in hashes or hashes[number] != file.hash()]
+    def listing(self) -> Listing:
+        return Listing.of_files(self.path.parent, [*self.frames.values(), *map(File.of, self.wav_files)])
 
 
-def is_lost(video: Video) -> bool:
-    """Lost files are still listed, and have to be sent again."""
-    return bool((video.data.get("original") or {}).get("state") == "lost")
+def is_wav(path: Path) -> bool:
+    return path.suffix.lower() == ".wav"
 
 
-def folder_name(folder: Path) -> str:
-    """The absolute path that identifies a shot, spelled as the CLI does."""
-    text = os.path.realpath(folder)
-    if os.name != "nt":
-        return text
-    text = text.removeprefix("\\\\?\\").replace("\\", "/")
-    return f"UNC{text[1:]}" if text.startswith("//") else text
+def frame_source(folder: Path, numbers: Sequence[int]) -> dict[str, Any]:
+    """Lets the cluster refuse frames that would replace those from another folder."""
+    ranges = ranges_of(numbers)
+    if len(ranges) > RANGES_SENT:
+        ranges = [{"first": numbers[0], "last": numbers[-1]}]
+    return {"folder": folder_name(folder), "frames": ranges}
+
+
+def send_frames(http: Transport, video_id: str, frames: Iterable[File], progress: Progress | None) -> None:
+    packs = [Source.pack(files) for files in _batches(frames)]
+    done, total = 0, sum(pack.size for pack in packs)
+
+    def report(sent: int, _size: int) -> None:
+        if progress:
+            progress(done + sent, total)
+
+    for pack in packs:
+        # Uncompressed frames of different shots can have the same names and sizes.
+        filename = f"frames-{pack.fingerprint(video_id)}.tar"
+        Upload(http, pack, {"filename": filename, "sequence": video_id}).run(report)
+        done += pack.size
 
 
 def expected_frames(expected: str | Iterable[int]) -> dict[str, Any]:

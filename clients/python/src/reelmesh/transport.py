@@ -23,6 +23,8 @@ Json = Any
 log = logging.getLogger("reelmesh")
 
 CONNECT_SECONDS = 10.0
+# A smaller body fits into the socket's buffer, so sending it never waits for the node.
+LARGE_BODY_BYTES = 16 << 10
 FIRST_PAUSE_SECONDS = 0.25
 LONGEST_PAUSE_SECONDS = 10.0
 
@@ -127,6 +129,10 @@ class Transport:
             headers = {"Content-Type": "application/octet-stream", **headers}
         if stream:
             headers["Accept-Encoding"] = "identity"
+
+        # urllib3 also applies the time limit for connecting while it sends.
+        is_large = isinstance(request.data, bytes) and len(request.data) >= LARGE_BODY_BYTES
+        connect_seconds = self._timeout if is_large else min(CONNECT_SECONDS, self._timeout)
         try:
             response = self._session.request(
                 request.method,
@@ -136,7 +142,7 @@ class Transport:
                 # A stream is sent in blocks, so that a slow link doesn't exceed the time limit of one write.
                 data=io.BytesIO(request.data) if isinstance(request.data, bytes) else request.data,
                 headers=headers,
-                timeout=(min(CONNECT_SECONDS, self._timeout), self._timeout + extra_seconds),
+                timeout=(connect_seconds, self._timeout + extra_seconds),
                 # Following a redirect would turn a change into a GET, or send its body to another host.
                 allow_redirects=request.method == "GET",
                 verify=self._ca_file or True,
@@ -185,6 +191,8 @@ def _api_error(response: requests.Response) -> ApiError:
         code, detail = f"http_{status}", f"The server responded with {status} {response.reason}."
         if response.is_redirect:
             detail += f" It redirects to {response.headers['Location']}, so correct the client's URL."
+    if code == "token_missing" and "Authorization" not in response.request.headers:
+        detail = "The node requires an API token. Set REELMESH_TOKEN, or pass `token` to `Client`."
     return (NotFoundError if status == 404 else ApiError)(code, detail, status)
 
 

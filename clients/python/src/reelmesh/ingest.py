@@ -1,0 +1,219 @@
+"""Sends the files and shots of a plan."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from blake3 import blake3
+
+from . import legacy
+from .errors import ApiError, Error, UploadError
+from .listing import Listing
+from .plan import Plan, PlannedFile, PlannedShot, compact, post
+from .sequence import frame_source, send_frames
+from .settle import unfinished_frames, warn_if_doubtful
+from .transport import Request, Transport, json_of, log
+from .tus import File, Progress, Source, Upload
+
+BATCH_FILES = 128
+BATCH_BYTES = 8 << 20
+# These concern one file, so the rest of a folder can still be uploaded.
+REFUSED_STATUSES = (400, 409, 413, 415, 422)
+
+
+class Ingest:
+    """The upload of one prepared plan. With `waits`, it holds back frames that are still being written."""
+
+    def __init__(self, http: Transport, plan: Plan, *, waits: bool) -> None:
+        self._http = http
+        self._plan = plan
+        for warning in plan.warnings:
+            log.warning("%s", warning)
+
+        frames = [frame.file for shot in plan.shots for frame in shot.frames.values() if frame.action == "send"]
+        self._unfinished = unfinished_frames(frames) if waits else set()
+        for path in sorted(frame.path for frame in self._unfinished):
+            log.warning("%s was skipped: it is incomplete, and may still be rendering.", path)
+        if not waits:
+            warn_if_doubtful(frames)
+
+    def send_folder(self, listing: Listing, progress: Progress | None) -> FolderResult:
+        """Continues after a file that can't be read or is refused."""
+        files = [file for file in self._plan.files if file.action != "empty"]
+        sizes = {file.path: 0 if file.action == "stored" else file.file.size for file in files}
+        sizes |= {shot.data["path"]: sum(map(len, self._unsent(shot, shot.data["video"]))) for shot in self._plan.shots}
+        meter = _Meter(progress, sum(sizes.values()))
+        result = FolderResult(failures=dict(listing.skipped))
+
+        batched: dict[str, str] = {}
+        for batch in _batches([file for file in files if file.action == "batch"]):
+            stored = self._send_batch(batch)
+            meter.advance(sum(sizes[path] for path in stored))
+            batched |= stored
+
+        for file in files:
+            with result.attempt(file.path):
+                video_id = batched.get(file.path) or self.send_file(file, meter.part(sizes[file.path]))
+                result.roles[video_id] = file.role
+
+        sent = []
+        for shot in self._plan.shots:
+            with result.attempt(shot.data["path"]):
+                video_id = open_shot(self._http, self._plan, shot, listing)
+                self.send_shot(shot, video_id, meter.part(sizes[shot.data["path"]]))
+                result.roles[video_id] = "frame"
+                sent.append((shot, video_id))
+
+        # By now, the node has indexed most packs.
+        for shot, video_id in sent:
+            with result.attempt(shot.data["path"]):
+                self._confirm(shot, video_id)
+        return result
+
+    def send_file(self, planned: PlannedFile, progress: Progress | None) -> str:
+        """Returns the ID of its video."""
+        if planned.action == "stored" and planned.video_id:
+            planned.file.check_unchanged()
+            return planned.video_id
+
+        metadata = {
+            "filename": planned.file.path.name,
+            "project": self._plan.project_id,
+            "intake": compact(planned.intake),
+        }
+        if card := self._plan.card:
+            metadata.update(
+                card=card["key"], cardName=card["name"], cardFiles=str(card["files"]), cardPath=planned.path
+            )
+        return Upload(self._http, Source([planned.file]), metadata).run(progress)
+
+    def send_shot(self, shot: PlannedShot, video_id: str, progress: Progress | None) -> None:
+        send_frames(self._http, video_id, self._unsent(shot, video_id), progress)
+
+    def _unsent(self, shot: PlannedShot, video_id: str | None) -> list[File]:
+        """A frame counts as stored only in the sequence that the plan compared it with."""
+        frames = [shot.frames[number] for number in sorted(shot.frames)]
+        needed = [frame.file for frame in frames if frame.action != "stored" or frame.video_id != video_id]
+        return [file for file in needed if file not in self._unfinished]
+
+    def _send_batch(self, batch: Sequence[PlannedFile]) -> dict[str, str]:
+        """Returns the videos by path. The other files must be sent one by one, which reports any error."""
+        try:
+            contents = {planned.path: planned.file.read(0, planned.file.size) for planned in batch}
+            files = [
+                {
+                    "path": planned.path,
+                    "size_bytes": planned.file.size,
+                    "blake3": blake3(contents[planned.path]).hexdigest(),
+                    "intake": planned.intake,
+                }
+                for planned in batch
+            ]
+            head = compact({"project": self._plan.project_id, "card": self._plan.card, "files": files})
+            body = b"".join([head.encode(), b"\n", *contents.values()])
+            videos = json_of(self._http.send(Request("POST", "/ingest/batch", data=body)))["videos"]
+        except (Error, OSError) as error:
+            log.info("Uploading the files of a batch one by one: %s", error)
+            return {}
+        return {planned.path: videos[index] for index, planned in enumerate(batch) if videos[index]}
+
+    def _confirm(self, shot: PlannedShot, video_id: str) -> None:
+        if not shot.data["needs_confirmation"] or any(frame.file in self._unfinished for frame in shot.frames.values()):
+            return
+
+        frames = []
+        for number, frame in sorted(shot.frames.items()):
+            frame.file.check_unchanged()
+            frames.append({"number": number, "blake3": frame.hash or frame.file.hash()})
+
+        body = {"project": self._plan.project_id, "card": self._plan.card["key"], "path": shot.data["path"]}
+        try:
+            post(self._http, "/ingest/confirm", {**body, "video": video_id, "frames": frames})
+        except ApiError as error:
+            if error.status != 409:
+                raise
+            log.warning("%s", error.detail)
+
+
+@dataclass
+class FolderResult:
+    """The role of each stored video by its ID, and the reason for each path that failed."""
+
+    failures: dict[str, str]
+    roles: dict[str, str] = field(default_factory=dict)
+
+    @contextlib.contextmanager
+    def attempt(self, path: str) -> Iterator[None]:
+        try:
+            yield
+        except (OSError, UploadError, ApiError) as error:
+            if isinstance(error, ApiError) and error.status not in REFUSED_STATUSES:
+                raise
+            self.failures[path] = str(error)
+
+    def check(self) -> None:
+        lines = [f"{path}: {reason}" for path, reason in self.failures.items()]
+        for line in lines:
+            log.warning("Can't upload %s", line)
+        if lines:
+            detail = f"{len(lines)} of the folder's entries can't be uploaded, so don't erase it. First: {lines[0]}"
+            raise UploadError("folder_incomplete", detail)
+
+
+def open_shot(http: Transport, plan: Plan, shot: PlannedShot, listing: Listing) -> str:
+    """Returns the ID of the sequence that takes the frames."""
+    if shot.data["is_duplicate"]:
+        return str(shot.data["video"])
+
+    # Without a project, a new version follows its shot, which may have moved to a restricted one.
+    body: dict[str, object] = {"project": plan.named_project_id, **shot.identity()}
+    if legacy.has_source_folders(http):
+        body["source"] = frame_source((listing.root / shot.data["path"]).parent, sorted(shot.frames))
+    return str(http.change("POST", "/sequences", body)["video"])
+
+
+def warn_if_unattached(http: Transport, roles: Mapping[str, str]) -> None:
+    """Reports the uploaded subtitle files that match no video."""
+    if "subtitles" not in roles.values():
+        return
+    try:
+        for file in http.items("/subtitle-files"):
+            if file["id"] in roles:
+                log.warning("%s was uploaded, but is not attached. %s", file["filename"], file["reason"])
+    except Error as error:
+        # The upload has succeeded anyway.
+        log.info("Can't list the unattached subtitle files: %s", error)
+
+
+class _Meter:
+    """Adds up the progress of consecutive uploads."""
+
+    def __init__(self, progress: Progress | None, total: int) -> None:
+        self._progress = progress or (lambda _sent, _total: None)
+        self._total = total
+        self._done = 0
+
+    def advance(self, size: int) -> None:
+        self._done += size
+        self._progress(self._done, self._total)
+
+    def part(self, size: int) -> Progress:
+        """The callback for the next upload. It scales, because packs are larger than their frames."""
+        start = self._done
+        self._done += size
+        return lambda sent, total: self._progress(start + size * sent // max(total, 1), self._total)
+
+
+def _batches(files: Sequence[PlannedFile]) -> Iterator[list[PlannedFile]]:
+    batch: list[PlannedFile] = []
+    size = 0
+    for planned in files:
+        if len(batch) == BATCH_FILES or size + planned.file.size > BATCH_BYTES:
+            yield batch
+            batch, size = [], 0
+        batch.append(planned)
+        size += planned.file.size
+    if batch:
+        yield batch
