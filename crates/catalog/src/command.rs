@@ -221,6 +221,12 @@ pub enum Command {
     /// Pending deletions, holds and confirmed time.
     #[since(5)]
     Deletion(crate::deletion::DeletionCommand) = 56,
+    /// The results of reading grade files and checksum files.
+    #[since(5)]
+    Sidecar(crate::upload::sidecar::SidecarCommand) = 57,
+    /// The folders of projects.
+    #[since(5)]
+    Folder(crate::library::folder::FolderCommand) = 58,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

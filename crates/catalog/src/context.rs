@@ -25,6 +25,8 @@ pub(super) struct Context {
     seen: BTreeSet<Effect>,
     /// The videos that were changed or deleted since [`Self::take_changed_videos`].
     changed_videos: BTreeSet<VideoId>,
+    /// The files to pair with grade files and checksum files when the command ends.
+    pub(super) files_to_pair: BTreeSet<VideoId>,
     /// The subtitle files to match by name when the command ends.
     pub(super) subtitle_files: BTreeSet<VideoId>,
 }
@@ -40,6 +42,7 @@ impl Context {
             effects: Vec::new(),
             seen: BTreeSet::new(),
             changed_videos: BTreeSet::new(),
+            files_to_pair: BTreeSet::new(),
             subtitle_files: BTreeSet::new(),
         }
     }

@@ -10,6 +10,7 @@ use protocol::transcript::TranscriptId;
 
 use super::Catalog;
 use crate::cluster::node::Role;
+use crate::library::folder::FOLDER_DEPTH_MAX;
 use crate::library::video::Status;
 use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::job::{Kind, Phase, State};
@@ -34,6 +35,7 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     proxies_are_consistent(catalog, &mut found);
     labels_and_markers_are_consistent(catalog, &mut found);
     cards_are_consistent(catalog, &mut found);
+    folders_are_consistent(catalog, &mut found);
     jobs_are_consistent(catalog, &mut found);
     unfinished_videos_have_work(catalog, &mut found);
     charges_are_consistent(catalog, &mut found);
@@ -65,6 +67,30 @@ fn indexes_match_the_records(catalog: &Catalog, found: &mut Violations) {
         "the indexes match the records",
         "catalogue",
     );
+}
+
+fn folders_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    for folder in catalog.project_folders() {
+        found.require(
+            catalog.project_of_folder(folder.parent) == Some(folder.project)
+                && catalog.folder_at_path(folder.parent, &folder.name) == Some(folder.id)
+                && catalog
+                    .folder_chain(folder.id)
+                    .nth(FOLDER_DEPTH_MAX)
+                    .is_none(),
+            "a project's folders form a tree with unique paths",
+            folder.id,
+        );
+    }
+
+    for file in catalog.videos().filter(|file| file.belongs_in_folder()) {
+        found.require(
+            file.folder
+                .is_none_or(|id| catalog.project_of_folder(id) == Some(file.project)),
+            "an item's folder exists in its project",
+            file.id,
+        );
+    }
 }
 
 fn archives_are_consistent(catalog: &Catalog, found: &mut Violations) {
@@ -640,7 +666,8 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             video.is_part() || video.is_document() || catalog.stores_only(&video.filename);
         found.require(
             video.is_media()
-                || (video.probe.is_none() && (needs_no_card || !video.slots.is_empty())),
+                || (video.probe.is_none()
+                    && (needs_no_card || video.is_planned_sidecar() || !video.slots.is_empty())),
             "a stored file belongs to a card, a video or a transcript, and has no probe",
             video.id,
         );

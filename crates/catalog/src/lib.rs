@@ -130,6 +130,7 @@ pub struct Catalog {
     tokens: BTreeMap<BlobHash, Token>,
     /// Bins. There are at most a thousand, so they have no index.
     bins: BTreeMap<BinId, Bin>,
+    folder_table: library::folder::FolderTable,
     searches: BTreeMap<SearchId, SavedSearch>,
     /// Proxy rules. There are at most 500, so they have no index.
     rules: BTreeMap<RuleId, Rule>,
@@ -257,6 +258,7 @@ impl Catalog {
             if raises_revision {
                 self.raise_revision();
             }
+            self.pair_sidecars(context);
             self.maintain_sequences(context);
             self.attach_by_name(context);
             self.maintain_recognitions(context);
@@ -316,6 +318,7 @@ impl Catalog {
             Command::Pool(command) => self.change_pools(context, command),
             Command::DuplicateJob(command) => self.duplicate_job(context, command),
             Command::Offline(steps) => self.sync_offline(context, steps),
+            Command::Sidecar(command) => Ok(self.apply_sidecars(context, command)),
             Command::ClipMetadata(command) => self.set_clip_metadata(context, command),
             Command::Sequence(command) => self.change_sequence(context, command),
             Command::ChangeFields(command) => self.change_fields(context, &command),
@@ -324,6 +327,7 @@ impl Catalog {
             Command::Expect(expected) => self.check_expectation(&expected),
             Command::Archive(command) => self.change_archives(context, command),
             Command::Deletion(command) => self.change_deletions(context, command),
+            Command::Folder(command) => self.change_project_folders(context, command),
             Command::Policy(command) => self.change_policies(context, command),
             Command::RecordUsage(sample) => Ok(self.record_usage(sample)),
             Command::Transcript(command) => self.change_transcripts(context, command),

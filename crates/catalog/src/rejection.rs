@@ -1,11 +1,14 @@
 //! Pure: the codes and parameters of rejections (format level 4), and the kinds of rejection.
 
 use protocol::Record;
-use protocol::id::{ClipId, CommentId};
+use protocol::id::{ClipId, CommentId, FolderId};
 use protocol::time::Timestamp;
 use protocol::transcript::{CORRECTION_MAX_CHARS, TRANSCRIPT_NAME_MAX_CHARS, TranscriptId};
 
 use crate::expectation::Subject;
+use crate::library::folder::{
+    FOLDER_DELETED_MAX, FOLDER_DEPTH_MAX, FOLDER_NAME_MAX_CHARS, FOLDERS_MAX,
+};
 use crate::outcome::Rejection;
 
 /// Why a command was refused. Only the variant and its fields are stored, so its sentence can be
@@ -158,6 +161,47 @@ pub enum Reason {
         "the archive {0:?} can't be removed, because a storage policy uses it; replace that policy with `reelmesh storage policies` first"
     )]
     ArchiveHasPolicy(String) = 43,
+    #[since(5)]
+    #[error("the file's source folder, destination or fields are not valid")]
+    InvalidIntake = 44,
+    #[since(5)]
+    #[error("the project has no folder {0}")]
+    NoFolder(FolderId) = 45,
+    #[since(5)]
+    #[error("a folder called {0:?} already exists there; choose another name")]
+    FolderExists(String) = 46,
+    #[since(5)]
+    #[error(
+        "a folder's name must have 1 to {} characters, without slashes, backslashes or control characters, and can't be `.` or `..`",
+        FOLDER_NAME_MAX_CHARS
+    )]
+    InvalidFolderName = 47,
+    #[since(5)]
+    #[error("a folder can't be moved into itself or into one of its subfolders")]
+    FolderInItself = 48,
+    #[since(5)]
+    #[error("the top folder of a project can't be renamed, moved or deleted")]
+    TopFolder = 49,
+    #[since(5)]
+    #[error(
+        "only items of the folder's project can be moved into it; move them to that project first"
+    )]
+    NotInFolderProject = 50,
+    #[since(5)]
+    #[error("folders can be nested at most {} deep", FOLDER_DEPTH_MAX)]
+    FolderTooDeep = 51,
+    #[since(5)]
+    #[error(
+        "the cluster can have at most {} folders; delete some first",
+        FOLDERS_MAX
+    )]
+    TooManyFolders = 52,
+    #[since(5)]
+    #[error(
+        "at most {} files can be deleted with a folder; delete some of its subfolders or items first",
+        FOLDER_DELETED_MAX
+    )]
+    FolderTooLarge = 53,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.
@@ -182,12 +226,19 @@ impl Reason {
             | Self::ChangeTooLarge { .. }
             | Self::TooManyCorrections { .. }
             | Self::TooManySubtitleFiles { .. }
+            | Self::FolderTooDeep
+            | Self::TooManyFolders
+            | Self::FolderTooLarge
             | Self::TooManyChanges { .. } => Kind::Limit,
             Self::ChangesReviewLink { .. } | Self::FramesNotShared => Kind::Denied,
-            Self::SubclipNotInTrash(_) | Self::NoTranscript(_) | Self::NoArchive(_) => {
-                Kind::NotFound
-            }
-            Self::SubclipExists(_) | Self::SameSubtitles | Self::ReplyExists(_) => Kind::Exists,
+            Self::SubclipNotInTrash(_)
+            | Self::NoTranscript(_)
+            | Self::NoArchive(_)
+            | Self::NoFolder(_) => Kind::NotFound,
+            Self::SubclipExists(_)
+            | Self::SameSubtitles
+            | Self::ReplyExists(_)
+            | Self::FolderExists(_) => Kind::Exists,
             _ => Kind::WrongState,
         }
     }

@@ -37,6 +37,7 @@ use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::Stringout;
 use crate::editing::subclip::Clip;
 use crate::library::bins::Bin;
+use crate::library::folder::Folder;
 use crate::library::in_place::InPlaceRecord;
 use crate::library::saved_search::SavedSearch;
 use crate::library::trash::{ItemRecord, TrashRecord};
@@ -137,6 +138,8 @@ pub enum Record {
     Deletion(DeletionRecord) = 43,
     #[since(5)]
     Manifest(ManifestRecord) = 44,
+    #[since(5)]
+    Folder(Folder) = 45,
 }
 
 impl Catalog {
@@ -216,6 +219,7 @@ impl Catalog {
         .chain(self.archive.records().map(Record::Archive))
         .chain(self.deletions.records().map(Record::Deletion))
         .chain(self.manifest_records().map(Record::Manifest))
+        .chain(self.folder_table.records().map(Record::Folder))
         .chain(self.transcripts.records().map(Record::Transcript))
         .chain(self.recognition.records().map(Record::Recognition))
         .chain(
@@ -328,6 +332,7 @@ impl Catalog {
             Record::Ca(state) => *self.ca = state,
             Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
+            Record::Folder(folder) => self.folder_table.load(folder),
             Record::Manifest(record) => self.load_manifest_record(record),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));

@@ -23,9 +23,11 @@ impl Catalog {
     pub(super) fn put_video(&mut self, context: &mut Context, mut video: Video) {
         video.status = video.status_now();
         self.attribute(context, &mut video);
+        self.assign_folder(context, &mut video);
         self.remove_tombstone(&video);
         self.queue_promotions(&video);
         let stored = self.video(video.id).map(AsRef::as_ref);
+        self.queue_pairing(context, stored, &video);
         self.queue_subtitles(context, stored, Some(&video));
         context.wake(Effect::VideoChanged(video.id));
         let (id, old) = (video.id, self.video(video.id).map(|old| old.status));

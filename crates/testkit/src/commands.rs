@@ -98,6 +98,7 @@ pub fn open_sequence(
         expected: None,
         expected_frames: None,
         settings: Settings::default(),
+        intake: None,
     }))
 }
 

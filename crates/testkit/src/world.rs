@@ -246,6 +246,7 @@ pub fn offline_file(number: u64) -> offline::File {
         copies: vec![NodeId(1)],
         render: None,
         failure: None,
+        intake: None,
     }
 }
 
@@ -453,6 +454,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 filename: format!("adopted-{}.mp4", twist % 5),
                 size_bytes: u64::from(pick) << 28,
                 blob: blob(number / 2),
+                intake: None,
             }),
         }),
         (22 | 23, ..) => Command::RenderClip {

@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::{Extension, Router};
 use catalog::access::users::Permission;
+use protocol::http::upload::ingest::LISTING_BYTES_MAX;
 
 use super::route::Idempotency::{self, Ignored, Keyed, Safe, Steps};
 use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, Public};
@@ -33,8 +34,8 @@ use crate::editing::{
 };
 use crate::library::{
     bins_and_tags, checksum_file, field_import, fields, folder, hidden_projects, original, probe,
-    rating, safety, saved_search, sequence, subclip_list, thumbnail, trash, trash_clips,
-    trash_comments, video, zip_download,
+    project_folder, rating, safety, saved_search, sequence, subclip_list, thumbnail, trash,
+    trash_clips, trash_comments, video, zip_download,
 };
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, mp4, steering};
@@ -50,7 +51,10 @@ use crate::storage::usage;
 use crate::storage::verify;
 use crate::storage::{archives, originals, status as originals_status};
 use crate::transcript;
-use crate::upload::{card, card_match, link as upload_link, manifest as card_manifest, quic, tus};
+use crate::upload::{
+    batch as upload_batch, card, card_match, ingest, link as upload_link,
+    manifest as card_manifest, quic, tus,
+};
 
 /// The path of the API. The annotations of its handlers include it.
 const PREFIX: &str = "/api/v1";
@@ -160,6 +164,10 @@ fn videos() -> Vec<Route> {
         route!(card::file, CheckedByHandler, Keyed),
         route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
         route!(card_manifest::extend_manifest, CheckedByHandler, REPEATABLE).body_limit(card_match::MANIFEST_MAX_BYTES),
+        route!(ingest::plan_ingest, CheckedByHandler, Safe).body_limit(LISTING_BYTES_MAX),
+        route!(ingest::prepare_ingest, CheckedByHandler, Steps("a retry records only what is missing")).body_limit(LISTING_BYTES_MAX),
+        route!(ingest::confirm::confirm_shot, CheckedByHandler, REPEATABLE).body_limit(LISTING_BYTES_MAX),
+        route!(upload_batch::upload_batch, CheckedByHandler, Steps("files that the card already has are kept")).body_limit(upload_batch::BODY_MAX_BYTES),
         route!(card::one, On(Card, Permission::Watch), Safe),
         route!(folder::of_card, On(Card, Permission::Watch), Safe),
         route!(card::remove, On(Card, Permission::Edit), Keyed),
@@ -375,6 +383,11 @@ fn projects() -> Vec<Route> {
         route!(project::remove, CheckedByHandler, Keyed),
         route!(project::add_member, CheckedByHandler, Keyed),
         route!(project::remove_member, CheckedByHandler, Keyed),
+        route!(project_folder::list_folders, CheckedByHandler, Safe),
+        route!(project_folder::create_folder, CheckedByHandler, Keyed),
+        route!(project_folder::change_folder, CheckedByHandler, Keyed),
+        route!(project_folder::delete_folder, CheckedByHandler, Keyed),
+        route!(project_folder::move_into_folder, CheckedByHandler, Keyed),
         route!(project::take_videos, CheckedByHandler, Keyed),
         route!(project::preview_move, CheckedByHandler, Safe),
         route!(trash::list, CheckedByHandler, Safe),

@@ -12,6 +12,7 @@ use crate::platform::slash_path;
 use media::checksum::mhl::{self, MhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use protocol::name::composed;
+use protocol::sequence::name::format_of;
 
 /// Bytes hashed at once.
 const READ_BYTES: usize = 1 << 20;
@@ -110,6 +111,7 @@ impl ChecksumFiles {
                 !is_there
                     && !is_ignored(file)
                     && !self.is_excluded(path, &whole)
+                    && !is_frame(&root.join(&whole))
                     && !was_imported(&root.join(whole))
             });
             let missing: Vec<&str> = missing.map(String::as_str).collect();
@@ -220,6 +222,11 @@ fn first(names: &[&str]) -> String {
 /// Whether a listed file is one that is never imported, such as `.DS_Store`.
 fn is_ignored(path: &str) -> bool {
     path.split('/').any(is_unfinished)
+}
+
+/// Whether a file exists and can be a frame. Listings leave out the frames of image sequences.
+fn is_frame(path: &Path) -> bool {
+    path.to_str().and_then(format_of).is_some() && path.is_file()
 }
 
 /// Whether a file was imported and moved away before this process started.

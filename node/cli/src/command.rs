@@ -50,6 +50,9 @@ pub(crate) enum Command {
     /// Fields can be searched, and shown in burn-ins and slates.
     #[command(after_help = examples!("fields interview.mov", "fields sh010.mov shot=sh010 artist=Ana", "fields sh010.mov --remove artist"))]
     Fields(library::fields::Args),
+    /// Manage the folders of a project.
+    #[command(alias = "folder", after_help = examples!("folders create Footage/Interviews"))]
+    Folders(library::folders::Args),
     /// Organise videos into bins.
     #[command(alias = "bin", after_help = examples!("bins create Selects"))]
     Bins(library::bins::Args),
@@ -171,7 +174,7 @@ pub(crate) enum VideoCommand {
     /// To resume an interrupted upload, run the same command again. For an image sequence, this
     /// sends only new and changed frames. An SRT or WebVTT file is attached to the video with the
     /// same name.
-    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary --wait-safe", "upload 'sh010.####.exr' --fps 24 --field shot=sh010 --wait", "upload 'sh010.####.exr' --frames 1001-1010 --expect 1001-1100", "upload renders/ --sequences"))]
+    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary --wait-safe", "upload 'sh010.####.exr' --fps 24 --field shot=sh010 --wait", "upload 'sh010.####.exr' --frames 1001-1010 --expect 1001-1100", "upload Shoot/ --detect all --into Dailies --dry-run"))]
     Upload(Box<upload::Args>),
     /// List and search videos.
     #[command(after_help = examples!("ls", "ls interview --tag selects --sort filename"))]
@@ -191,8 +194,8 @@ pub(crate) enum VideoCommand {
     /// Set the rating, description or first frame number of videos.
     #[command(after_help = examples!("set A001C003.mov A001C004.mov --rating 4", "set sh010.mov --first-frame 1001", "set interview.mov --description \"Ana on the pier\""))]
     Set(library::set::Args),
-    /// Move videos to another project.
-    #[command(after_help = examples!("mv interview.mov --project Documentary"))]
+    /// Move videos to another folder or project.
+    #[command(after_help = examples!("mv interview.mov --project Documentary", "mv interview.mov --into Footage/Interviews"))]
     Mv(library::mv::Args),
     /// Move videos to the trash.
     ///
@@ -245,6 +248,7 @@ impl Command {
             Self::Originals(action) => block_on(storage::originals::run(shared, action)),
             Self::Tags(args) => block_on(library::tags::run(shared, args)),
             Self::Fields(args) => block_on(library::fields::run(shared, args)),
+            Self::Folders(args) => block_on(Box::pin(library::folders::run(shared, args))),
             Self::Bins(args) => block_on(library::bins::run(shared, args)),
             Self::Subclips(args) => block_on(editing::subclip::run(shared, args)),
             Self::Stringouts(args) => block_on(Box::pin(editing::stringout::run(shared, args))),

@@ -22,7 +22,7 @@ macro_rules! examples {
 pub const GROUPS: [(&str, &str); 6] = [
     (
         "Media",
-        "upload ls show download rename set mv rm render sequences trash cards originals archives tags fields bins",
+        "upload ls show download rename set mv rm render sequences trash cards originals archives tags fields folders bins",
     ),
     (
         "Editing",

@@ -90,9 +90,13 @@ impl Catalog {
         if let Some(node) = missing {
             return Err(refused(format!("not promised by node {} yet", node.name)));
         }
+        let had_folders = self.level.has_folders();
         self.level = *to;
         self.queue_all_subtitles(context);
         self.detect_all_documents(context);
+        if !had_folders {
+            self.assign_all_folders(context);
+        }
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {
             context.wake(Effect::NodeChanged(node));

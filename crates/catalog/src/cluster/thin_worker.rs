@@ -261,7 +261,10 @@ impl OwnWork {
             if video.labels != Labels::default()
                 || !video.slots.is_empty()
                 || !video.rules.is_empty()
+                || video.pairing.is_some()
                 || !video.fields.is_empty()
+                || video.folder.is_some()
+                || video.destination.is_some()
                 || !video.annotation.is_empty()
                 || !video.source_folders.is_empty()
             {
@@ -269,9 +272,12 @@ impl OwnWork {
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
                 video.rules = BTreeMap::new();
+                video.pairing = None;
                 video.fields = BTreeMap::default();
                 video.annotation = crate::library::annotation::Annotation::default();
                 video.source_folders = Vec::new();
+                video.folder = None;
+                video.destination = None;
             }
         }
     }

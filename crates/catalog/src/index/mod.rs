@@ -26,6 +26,7 @@ use protocol::upload::FileKey;
 
 use crate::library::video::Video;
 use crate::sequence::index::SequenceIndex;
+use crate::upload::sidecar::index::SidecarIndex;
 
 pub(super) use clips::ClipIndex;
 pub(super) use facet::Facet;
@@ -54,6 +55,7 @@ pub(super) struct Index {
     pub(super) in_place: InPlaceIndex,
     pub(super) texts: TextIndex,
     pub(super) sequences: SequenceIndex,
+    pub(super) sidecars: SidecarIndex,
     /// The clip metadata files that the leader has to read.
     pub(super) unread_clip_metadata: BTreeSet<VideoId>,
     /// Requests with an idempotency key, oldest first.

@@ -13,6 +13,7 @@ use super::subtitles::SubtitleIndex;
 use super::tags::TagIndex;
 use crate::library::video::Video;
 use crate::upload::card::Slot;
+use crate::upload::duplicate::index::{DuplicateIndex, Key};
 
 /// Videos by name, original hash, size, upload, card and tag.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,6 +37,7 @@ pub(crate) struct VideoIndex {
     pub(crate) subtitles: SubtitleIndex,
     pub(crate) tags: TagIndex,
     pub(crate) holdings: HoldingIndex,
+    pub(crate) duplicates: DuplicateIndex,
     /// The index for video lists and for substring search in names.
     pub(crate) by_text: NameIndex,
 }
@@ -45,6 +47,7 @@ pub(crate) struct VideoIndex {
 pub(crate) struct Unsorted {
     by_hash: Vec<(BlobHash, VideoId)>,
     by_size: Vec<(u64, VideoId)>,
+    duplicates: Vec<Key>,
 }
 
 impl VideoIndex {
@@ -66,6 +69,7 @@ impl VideoIndex {
         self.subtitles.updated(None, Some(new));
         self.tags.updated(None, Some(new));
         self.holdings.updated(None, Some(new));
+        self.duplicates.load(new, &mut unsorted.duplicates);
         self.update_bytes(None, Some(new));
     }
 
@@ -74,6 +78,7 @@ impl VideoIndex {
         self.by_hash = unsorted.by_hash.into_iter().collect();
         self.by_size = unsorted.by_size.into_iter().collect();
         self.by_text.sort();
+        self.duplicates.sort(unsorted.duplicates);
     }
 
     /// The videos that refer to `blob`.
@@ -94,6 +99,7 @@ impl VideoIndex {
         self.subtitles.updated(old, new);
         self.tags.updated(old, new);
         self.holdings.updated(old, new);
+        self.duplicates.updated(old, new);
         self.update_bytes(old, new);
     }
 

@@ -4,6 +4,7 @@ pub mod annotation;
 pub mod bins;
 mod document;
 pub mod fields;
+pub mod folder;
 pub mod in_place;
 pub mod query;
 pub mod relink;

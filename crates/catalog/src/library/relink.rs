@@ -371,7 +371,9 @@ impl Catalog {
             || self
                 .colour_transforms
                 .contains_key(&TransformScope::Video(id))
-            || video.grade.is_some()
+            || video.has_own_grade()
+            || (self.level().joins_outside_cards()
+                && (video.is_part() || !video.span().parts.is_empty()))
             || !video.slots.is_empty()
             || self.index.in_place.followers(id).next().is_some()
     }

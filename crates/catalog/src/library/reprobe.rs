@@ -61,6 +61,7 @@ impl Catalog {
     fn keeps_probe(&self, video: &Video) -> bool {
         self.level().relinks_in_place_media()
             && video.in_place.is_some()
+            && !(video.is_joining() && self.level().joins_outside_cards())
             && (video.published.is_some() || video.building.is_some())
     }
 

@@ -1,6 +1,7 @@
 //! Pure: the life cycle of a video: uploading, probing, rendering, ready or failed.
 
 use crate::command::RenameVideo;
+use crate::upload::sidecar::Pairing;
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
@@ -25,6 +26,7 @@ use crate::outcome::{Rejection, Reply};
 use crate::sequence::Sequence;
 use crate::sequence::pack::Pack;
 use crate::upload::card::Slot;
+use crate::upload::duplicate::MergedUpload;
 use crate::upload::span::Spanned;
 
 /// A video. Target size: less than 1 KiB, so that a million fit in memory.
@@ -121,6 +123,12 @@ pub struct Video {
     /// `None` if it came without an intake. [`Video::detects`] reads it.
     #[since(5)]
     pub detect: Option<Detect>,
+    /// What it has got from grade files and checksum files.
+    #[since(5)]
+    pub pairing: Option<Box<Pairing>>,
+    /// The uploads that were duplicates of it, newest first.
+    #[since(5)]
+    pub merged_uploads: Vec<MergedUpload>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.
@@ -205,12 +213,17 @@ impl Video {
 
     /// Whether the ingest of this file asked for `what`.
     pub fn detects(&self, what: Detect) -> bool {
+        self.detection().has(what)
+    }
+
+    /// Everything that the ingest of this file asked for.
+    pub(crate) fn detection(&self) -> Detect {
         let default = if self.slots.is_empty() {
             Detect::FILE
         } else {
             Detect::CARD
         };
-        self.detect.unwrap_or(default).has(what)
+        self.detect.unwrap_or(default)
     }
 
     pub fn kind(&self) -> FileKind<'_> {

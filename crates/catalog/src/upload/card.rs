@@ -373,7 +373,8 @@ impl Catalog {
         }
         if rules.is_audio(&slot.path) {
             let mut beside = self.files_in_same_folder(slot);
-            return !beside.any(|(path, _)| rules.is_audio_of(&slot.path, path));
+            return !beside.any(|(path, _)| rules.is_audio_of(&slot.path, path))
+                || self.is_audio_of_listed_shot(slot);
         }
         card::is_raw(&slot.path) && (self.decodes_raw(&slot.path) || self.has_proxy(slot))
     }

@@ -8,6 +8,7 @@ pub mod manifest;
 pub mod offline;
 pub mod quota;
 pub mod resume;
+pub mod sidecar;
 pub mod span;
 
 use protocol::Record;

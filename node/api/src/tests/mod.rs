@@ -5,11 +5,13 @@
 
 mod access;
 mod atomicity;
+mod batches;
 mod cards;
 mod cluster;
 mod declarations;
 mod editing;
 mod events;
+mod ingest;
 mod jobs;
 mod library;
 mod mail;

@@ -1,7 +1,9 @@
 //! Uploads and camera cards.
 
+pub(crate) mod batch;
 pub(crate) mod card;
 pub(crate) mod card_match;
+pub(crate) mod ingest;
 pub(crate) mod link;
 pub(crate) mod manifest;
 pub mod quic;

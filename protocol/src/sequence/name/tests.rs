@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::*;
 
-/// The contents of `cases.json`, which the web UI's tests also read.
+/// The contents of `cases.json`.
 #[derive(Deserialize)]
 struct Cases {
     groups: Vec<GroupCase>,

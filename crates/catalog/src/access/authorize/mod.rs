@@ -3,6 +3,7 @@
 mod accounts;
 mod archive;
 mod deletion;
+mod folder;
 mod policy;
 pub(crate) mod safeguard;
 mod sequence;
@@ -306,6 +307,7 @@ impl Catalog {
             Command::OpenUpload(open) => self.on_upload(by, open),
             Command::Access(AccessCommand::OpenUpload(open)) => self.on_upload(by, &open.open),
             Command::Ingest(IngestCommand::Open(open)) => self.on_upload(by, &open.open),
+            Command::Ingest(IngestCommand::AddSource { video, .. }) => self.on_source(by, *video),
             Command::Ingest(IngestCommand::Adopt(adopt)) => {
                 self.on_new_video(by, adopt.video, &adopt.filename)
             }
@@ -371,6 +373,7 @@ impl Catalog {
             Command::Pool(command) => self.on_pool(command),
             Command::Archive(command) => self.on_archive(command),
             Command::Deletion(command) => deletion::authorization(command),
+            Command::Folder(command) => self.on_project_folder(command),
             Command::Policy(command) => self.on_policy(by, command),
             Command::Sequence(command) => self.on_sequence(by, command),
             Command::ChangeFields(change) => self.on_fields(change),
@@ -384,6 +387,7 @@ impl Catalog {
             | Command::DuplicateJob(_)
             | Command::Offline(_)
             | Command::ClipMetadata(_)
+            | Command::Sidecar(_)
             | Command::RecordUsage(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)

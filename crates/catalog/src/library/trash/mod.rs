@@ -402,6 +402,7 @@ impl Catalog {
         for card in cards {
             self.cards.entry(card.id).or_insert_with(|| Arc::new(card));
         }
+        let needs_card = !video.is_planned_sidecar();
         // Keep only the card paths that are still free. The card may have been deleted or uploaded
         // again while the video was in the trash.
         video.slots.retain(|slot| {
@@ -423,8 +424,10 @@ impl Catalog {
             }
         }
         // A sidecar file whose card is gone becomes an ordinary library item.
-        let is_alone =
-            video.is_sidecar() && video.slots.is_empty() && !self.stores_only(&video.filename);
+        let is_alone = needs_card
+            && video.is_sidecar()
+            && video.slots.is_empty()
+            && !self.stores_only(&video.filename);
         video.is_stored_only &= !is_alone;
         self.put_video(context, video);
         for part in parts {

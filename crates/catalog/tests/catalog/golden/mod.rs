@@ -81,7 +81,9 @@ mod audio_sync;
 mod ca;
 mod colour_transforms;
 mod deletions;
+mod folders;
 mod in_place;
+mod intake;
 mod manifests;
 mod offline;
 mod on_demand;
@@ -93,6 +95,7 @@ mod reviews;
 mod rules;
 mod safety;
 mod sequence;
+mod sidecars;
 mod stringouts;
 mod transactions;
 mod transcripts;
@@ -196,6 +199,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::AssignJob(_) => "assign_job",
         Command::DuplicateJob(_) => "duplicate_job",
         Command::Offline(_) => "offline",
+        Command::Sidecar(command) => sidecars::name(command),
         Command::ClipMetadata(_) => "clip_metadata",
         Command::Sequence(command) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
@@ -207,6 +211,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Recognition(command) => transcripts::name_of_recognition(command),
         Command::Pool(command) => pools::name_of(command),
         Command::Archive(command) => archive::name_of(command),
+        Command::Folder(command) => folders::name_of(command),
         Command::Deletion(command) => deletions::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -240,6 +245,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             IngestCommand::Adopt(_) => "ingest_adopt",
             IngestCommand::Gathered(_) => "ingest_gathered",
             IngestCommand::Terminate { .. } => "ingest_terminate",
+            IngestCommand::AddSource { .. } => "ingest_add_source",
         },
         Command::Proxy(command) => match command {
             ProxyCommand::Create(_) => "proxy_create",
@@ -402,7 +408,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 235;
+const COMMANDS: usize = 244;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -838,6 +844,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
             filename: "b.mov".to_owned(),
             size_bytes: 1 << 33,
             blob: blob(1),
+            intake: None,
         }),
     ]
 }
@@ -1325,10 +1332,13 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(archive::commands());
     commands.extend(archive_names::commands());
     commands.extend(deletions::commands());
+    commands.extend(folders::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
     commands.push(manifests::command());
+    commands.push(intake::command());
     commands.extend(sequence::commands());
+    commands.extend(sidecars::commands());
     commands.extend(stringouts::commands());
     commands.extend(transactions::commands());
     commands.extend(policies::commands());
@@ -1354,6 +1364,7 @@ fn stored_bytes_never_change() {
             "no hash of a password is logged"
         );
     }
+    golden.check("command_in_place_intake", &in_place::added_with_intake());
     golden.check("command_assign_job_placed", &placement::command());
     for (name, command) in pools::extended_commands() {
         golden.check(name, &command);
@@ -1399,13 +1410,16 @@ fn stored_bytes_never_change() {
     }
     on_demand::check_render_records(&mut golden);
     deletions::check_records(&mut golden);
+    folders::check_records(&mut golden);
     golden.check("command_offline_manifest", &manifests::offline_command());
+    golden.check_since(5, "sidecar_pairing", &crate::sidecars::sample());
     golden.check("record_manifest", &manifests::record());
     golden.check(
         "command_archive_report_present",
         &archive::report_of_presence(),
     );
     archive_names::check(&mut golden);
+    intake::check(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

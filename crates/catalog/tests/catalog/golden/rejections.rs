@@ -63,6 +63,16 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::CatalogueAhead(at_ms(1)),
         Reason::ArchiveNeeded(given),
         Reason::ArchiveHasPolicy(name()),
+        Reason::InvalidIntake,
+        Reason::NoFolder(super::folders::folder_id(1)),
+        Reason::FolderExists(name()),
+        Reason::InvalidFolderName,
+        Reason::FolderInItself,
+        Reason::TopFolder,
+        Reason::NotInFolderProject,
+        Reason::FolderTooDeep,
+        Reason::TooManyFolders,
+        Reason::FolderTooLarge,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

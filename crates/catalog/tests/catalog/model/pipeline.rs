@@ -121,6 +121,7 @@ pub(crate) fn new_shot(name: &str, number: u64) -> OpenSequence {
         expected: None,
         expected_frames: None,
         settings: Settings::default(),
+        intake: None,
     }
 }
 

@@ -103,6 +103,7 @@ impl Walk {
                 () if has(&["upload-links"]) => all(c.upload_links().map(|one| one.id)),
                 () if has(&["project"]) => all(c.projects().map(|one| one.id)),
                 () if has(&["bin", "parent"]) => all(c.bins().map(|one| one.id)),
+                () if has(&["{folder}"]) => all(c.project_folders().map(|one| one.id)),
                 () if has(&["clip"]) => all(c.clips().map(|one| one.id)),
                 () if has(&["marker"]) => all(c.markers().map(|one| one.id)),
                 () if has(&["comment"]) => all(c.comments().map(|one| one.id)),

@@ -289,7 +289,9 @@ impl Planned {
             }
         }
         if video.project == plan.project && can_edit(catalog, access, video) {
-            commands.extend(add_source(catalog, video, &plan.intakes[file.intake?]));
+            // This goes first, or the card path would choose the folder instead of the destination.
+            let source = add_source(catalog, video, &plan.intakes[file.intake?]);
+            commands = source.into_iter().chain(commands).collect();
         }
 
         let is_required = !is_on_card && !commands.is_empty();

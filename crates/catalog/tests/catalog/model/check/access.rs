@@ -79,6 +79,7 @@ impl Step<'_> {
             Some(
                 Command::Proxy(ProxyCommand::SaveLutPart(_))
                 | Command::Card(CardCommand::Manifest(_))
+                | Command::Ingest(IngestCommand::AddSource { .. })
                 | Command::Review(ReviewCommand::MarkRead(_))
                 | Command::Sequence(
                     SequenceCommand::SetSource { .. } | SequenceCommand::AddFolder { .. },

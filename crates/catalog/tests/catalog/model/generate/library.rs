@@ -7,6 +7,7 @@ use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
 use catalog::library::annotation::Annotate;
 use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::library::folder::FolderCommand;
 use catalog::library::saved_search::SaveSearch;
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
@@ -20,7 +21,9 @@ use catalog::review::review_link::{ChangeShare, ShareCommand};
 use catalog::review::version::AddVersion;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::upload::card::CardCommand;
-use protocol::id::{CommentId, MarkerId, RuleId, SearchId, StackId, StringoutId, StrokeId};
+use protocol::id::{
+    CommentId, FolderId, MarkerId, RuleId, SearchId, StackId, StringoutId, StrokeId,
+};
 use protocol::review_link::{Decision, Point, Shape};
 use testkit::world::{bin_id, card_id, comment_id, proxy_id};
 
@@ -28,6 +31,39 @@ use super::*;
 use crate::model::studio::{PROJECTS, location};
 
 impl Generator<'_> {
+    pub(super) fn folder_command(&mut self, command: &mut FolderCommand) -> Option<()> {
+        match command {
+            FolderCommand::Create { parent, path } => {
+                *parent = self.project_folder()?;
+                *path = format!("{}/{}", self.rng.below(3), self.rng.below(3));
+            }
+            FolderCommand::Change {
+                folder,
+                name,
+                parent,
+            } => {
+                *folder = self.project_folder()?;
+                *name = self.rng.maybe(2, |rng| rng.below(3).to_string());
+                *parent = self.project_folder().filter(|_| self.rng.one_in(2));
+            }
+            FolderCommand::Delete { folder } => *folder = self.project_folder()?,
+            FolderCommand::MoveVideos { folder, videos } => {
+                *folder = self.project_folder()?;
+                *videos = self.videos()?;
+            }
+        }
+        Some(())
+    }
+
+    fn project_folder(&mut self) -> Option<FolderId> {
+        let catalog = self.catalog;
+        let top = (self.by.project, FolderId::top(self.by.project));
+        let folders = catalog
+            .project_folders()
+            .map(|folder| (folder.project, folder.id));
+        self.nearby(folders.chain([top]))
+    }
+
     pub(super) fn review(&mut self, sample: &ReviewCommand) -> Option<ReviewCommand> {
         Some(match sample {
             ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {

@@ -168,6 +168,7 @@ impl<'a> Generator<'a> {
             Command::Cluster(it) => self.cluster(it)?,
             Command::Deletion(it) => self.deletion(it)?,
             Command::Delivery(it) => self.delivery(it)?,
+            Command::Folder(it) => self.folder_command(it)?,
             Command::Ingest(it) => self.ingest(it)?,
             Command::InPlace(it) => self.in_place(it)?,
             Command::Notify(it) => self.notify(it)?,
@@ -192,6 +193,7 @@ impl<'a> Generator<'a> {
             )
             | Command::AuditCommand(AuditCommand::Backup | AuditCommand::Keys)
             | Command::RecordUsage(_)
+            | Command::Sidecar(_)
             | Command::RaiseLevel(_) => {}
         }
         Some(())

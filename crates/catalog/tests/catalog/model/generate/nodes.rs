@@ -61,6 +61,7 @@ impl Source {
             | Command::ForgetGeneration { .. }
             | Command::Offline(_)
             | Command::ClipMetadata(_)
+            | Command::Sidecar(_)
             | Command::Policy(PolicyCommand::Apply(..) | PolicyCommand::Used(_))
             | Command::RecordUsage(_)
             | Command::Deletion(
@@ -247,6 +248,10 @@ impl Generator<'_> {
                 (it.upload, it.node) = self.open_upload()?;
                 it.mirror.as_mut()?.node = self.member()?;
             }
+            IngestCommand::AddSource { video, intake } => {
+                *video = self.file(|it| it.sequence().is_none() && it.is_media())?.id;
+                intake.source_folder = self.rng.name();
+            }
             IngestCommand::Gathered(it) => (it.upload, it.node) = self.open_upload()?,
             IngestCommand::Terminate { upload } => {
                 *upload = self.file(|it| it.upload.is_some())?.upload?;
@@ -324,6 +329,7 @@ impl Generator<'_> {
                 *videos = vec![known?];
             }
             InPlaceCommand::Hashed { files } => files.first_mut()?.video = known?,
+            InPlaceCommand::Ignore(file) => file.path = new.1,
             InPlaceCommand::Archived(video) => *video = known?,
         }
         Some(())

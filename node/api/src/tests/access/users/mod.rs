@@ -160,6 +160,7 @@ async fn every_route_rejects_roles_without_its_permission() {
                 .replace("{hash}", "x");
             route
                 .replace("{member}", nothing)
+                .replace("{folder}", nothing)
                 .replace("{upload}", nothing)
                 .replace("{stroke}", nothing)
         };
