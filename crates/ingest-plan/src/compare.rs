@@ -95,6 +95,7 @@ impl Draft {
                 continue;
             };
             let intake = &self.plan.intakes[intake];
+            let card = card.filter(|_| !file.is_off_card);
             let occupant = card.and_then(|card| card.paths.get(&listed.path).copied());
             self.plan
                 .warnings
@@ -168,7 +169,9 @@ impl Draft {
                 }
             }
 
-            if !needs_hashes && let Some(stored) = candidates.first() {
+            // The oldest wins, but only an uploaded sequence can make the folder safe to erase.
+            let best = candidates.iter().min_by_key(|stored| stored.is_in_place);
+            if !needs_hashes && let Some(stored) = best {
                 matched.insert(stored.video);
                 self.use_sequence(index, listing, stored);
             }
@@ -179,6 +182,7 @@ impl Draft {
         let shot = &mut self.shots[index];
         let planned = &mut self.plan.shots[index];
         planned.video = Some(stored.video);
+        planned.is_in_place = stored.is_in_place;
         planned.is_duplicate = !stored.is_exact || stored.project != self.plan.project;
 
         let mut stored_frames = 0;
@@ -198,7 +202,7 @@ impl Draft {
         if stored.is_in_place {
             planned.needs_confirmation = false;
             self.plan.warnings.push(format!(
-                "{} is already in the library as in-place media, so its frames are not uploaded. The cluster has no copy of them.",
+                "{} is already in the library as in-place media, so its frames are not uploaded. The cluster has no copy of them, so keep the files. To store them as a second item, use `reelmesh upload --detect sequences`.",
                 planned.path
             ));
         } else if stored_frames == shot.frames.len()

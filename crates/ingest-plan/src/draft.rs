@@ -109,6 +109,7 @@ impl Draft {
                 intake: intakes.index(&shot.directory, Kind::Item),
                 video: None,
                 is_duplicate: false,
+                is_in_place: false,
                 replaced_frames: 0,
                 needs_confirmation: false,
             })
@@ -137,6 +138,19 @@ impl Draft {
             card_files,
             skipped: unusable + unlisted,
         })
+    }
+
+    /// Takes the WAV files of shots off the card, for a cluster whose cards don't list shots. It
+    /// would hide such a file as the sidecar of a video with the same name.
+    pub fn take_shot_audio_off_card(&mut self) {
+        self.card_files.retain(|&index| {
+            let file = &mut self.plan.files[index];
+            file.is_off_card =
+                file.role == IngestRole::ShotAudio && file.action == IngestAction::Send;
+            // It counts as missing, so that it can't make up for its shot if a client adds it anyway.
+            self.skipped += usize::from(file.is_off_card);
+            !file.is_off_card
+        });
     }
 
     /// The indexes of the files whose samples identify the card: its recordings, or all its files if

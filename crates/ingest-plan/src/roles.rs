@@ -100,6 +100,7 @@ pub(crate) fn check_paths(
         intake: None,
         shot: None,
         frame_number: None,
+        is_off_card: false,
         video: None,
         reason: None,
         detail: None,

@@ -205,6 +205,22 @@ fn a_shot_counts_as_missing_below_format_level_5() {
 }
 
 #[test]
+fn the_audio_of_a_shot_is_on_no_card_below_format_level_5() {
+    for (level, is_off_card, files) in [(4, true, 3), (5, false, 2)] {
+        let library = Project {
+            level: FormatLevel::new(level),
+            ..Project::new()
+        };
+        let detect = Detect::CARD.with(Detect::SEQUENCES);
+        let found = check(&library, detect, "a.1.exr a.wav=y a.mov", "Send Send Send");
+
+        assert_eq!(found.files[1].is_off_card, is_off_card);
+        assert!(!found.files[2].is_off_card);
+        assert_eq!(found.card.unwrap().files, files);
+    }
+}
+
+#[test]
 fn every_occupied_card_path_is_hashed_and_compared() {
     let file = |needs_bytes| Occupant::File {
         video: VIDEO,
@@ -289,7 +305,17 @@ fn an_in_place_sequence_must_have_every_frame() {
     check(&library, Detect::ALL, "a.1.exr=x a.3.exr", "Send Send");
 
     let found = check(&library, Detect::ALL, "a.1.exr=x", "Stored");
-    assert!(found.warnings[0].contains("in-place media"));
+    assert!(found.shots[0].is_in_place && found.warnings[0].contains("keep the files"));
+}
+
+#[test]
+fn an_uploaded_sequence_is_preferred_to_an_older_one_in_place() {
+    let mut library = Project::with_sequence(|stored| stored.is_exact = false);
+    library.sequences.push(library.sequences[0].clone());
+    library.sequences[0].is_in_place = true;
+
+    let found = check(&library, Detect::ALL, "a.1.exr=x", "Stored");
+    assert!(!found.shots[0].is_in_place && found.warnings.is_empty());
 }
 
 #[test]

@@ -197,3 +197,55 @@ async fn frames_are_files_below_format_level_3() {
     assert!(plan.is_final && !plan.uses_intake && plan.shots.is_empty());
     assert!(plan.warnings[0].contains("require format level 3"));
 }
+
+#[tokio::test]
+async fn a_disconnected_node_records_the_manifest_and_asks_for_duplicates_and_frames_as_files() {
+    let mut node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    node.api.catalog = node.catalog.with_local_view();
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+    node.catalog.simulate_outage(true);
+
+    let body = request(&[("a.mov", "a.mov"), ("b.1.exr", "x"), ("empty", "")]);
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    assert!(plan.is_final && plan.shots.is_empty());
+    assert!(plan.warnings[0].contains("disconnected"));
+    assert_eq!(
+        (plan.files[0].action, plan.files[0].video),
+        (IngestAction::Send, None)
+    );
+
+    let shown = card(&node, &plan).await.card;
+    assert!(!shown.safe_to_erase);
+    node.api
+        .catalog
+        .read(|all| assert_eq!(all.unmet_paths(shown.id, &[]), ["a.mov", "b.1.exr"]));
+    assert_eq!(node.catalog.read(|all| all.cards().count()), 0);
+}
+
+#[tokio::test]
+async fn a_card_is_listed_in_the_folders_above_its_items() {
+    let node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    let mut body = request(&[("edit/a.mov", "a.mov")]);
+    body["options"]["into_path"] = json!("Day 1");
+    post(&node, "prepare", &body).await;
+
+    let route = format!("/api/v1/projects/{}/folders", ProjectId::LIBRARY);
+    for (path, count) in [
+        ("Day 1", 1),
+        ("Day 1/Coast/edit", 1),
+        ("Day 1/Coast/audio", 0),
+        ("Coast", 0),
+    ] {
+        let new = json!({"path": path}).to_string();
+        let folder: Value = node.json(Method::POST, &route, &new).await.json();
+        let id = folder["id"].as_str().unwrap();
+
+        let cards: Value = node
+            .get(&format!("/api/v1/cards?in_folder={id}"))
+            .await
+            .json();
+        assert_eq!(cards["items"].as_array().unwrap().len(), count, "{path}");
+    }
+}

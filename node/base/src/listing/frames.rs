@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
-use protocol::upload::card::camera_root;
+use protocol::upload::card::{camera_root, is_audio};
 
 use super::filter::Filter;
 use super::skipped::{self, Reason};
@@ -73,7 +73,7 @@ impl FrameFilter {
         let (folder, name) = split(path);
         let imported = self.lock();
         let mut patterns = imported.patterns.get(folder).into_iter().flatten();
-        patterns.any(|it| it.audio_match(folder, name).is_some())
+        is_audio(name) && patterns.any(|it| it.audio_match(folder, name).is_some())
     }
 
     /// The sequences among the file names of one folder. If some frames are already ordinary files,

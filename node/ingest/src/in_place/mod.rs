@@ -475,9 +475,17 @@ impl Service {
         let mut listing = self.options.source.list(now, filter, kept).await?;
 
         let detect = selection::supported(filter.detect_or(Detect::FILE), self.catalog.level());
+        // The plan sees no frames, so it would take a shot's audio for the sidecar of a video.
+        let frames = filter
+            .frames
+            .clone()
+            .filter(|_| filter.has_detect() && detect.has(Detect::AUDIO));
         let mut plan = std::mem::take(&mut self.plan);
         let (plan, mut listing, known) = blocking(move || {
-            let selected = plan.select(detect, &mut listing.files, |path| known.contains_key(path));
+            let selected = plan.select(detect, &mut listing.files, |path| {
+                known.contains_key(path)
+                    || frames.as_ref().is_some_and(|frames| frames.is_audio(path))
+            });
             selected.map(|()| (plan, listing, known))
         })
         .await?;

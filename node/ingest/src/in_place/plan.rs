@@ -19,13 +19,13 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Plans `files`, and removes those that aren't selected. A file that `is_known` to the library
-    /// stays, because settings apply only to new files.
+    /// Plans `files`, and removes those that aren't selected. A file that `is_kept` stays, such as
+    /// one in the library, because settings apply only to new files.
     pub(super) fn select(
         &mut self,
         detect: Detect,
         files: &mut BTreeMap<String, ListedFile>,
-        is_known: impl Fn(&str) -> bool,
+        is_kept: impl Fn(&str) -> bool,
     ) -> Result<(), ingest_plan::Error> {
         let sizes = files
             .iter()
@@ -44,7 +44,7 @@ impl Plan {
             let paths = listing.files.into_iter().map(|file| file.path);
             let needed = paths
                 .zip(planned)
-                .filter(|(path, file)| file.is_selected() || is_known(path));
+                .filter(|(path, file)| file.is_selected() || is_kept(path));
             *self = Self {
                 digest,
                 detect,
@@ -53,7 +53,7 @@ impl Plan {
         }
 
         files.retain(|path, _| {
-            is_known(path) || self.files.get(path).is_some_and(Planned::is_selected)
+            is_kept(path) || self.files.get(path).is_some_and(Planned::is_selected)
         });
         Ok(())
     }

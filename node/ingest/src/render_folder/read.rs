@@ -12,6 +12,7 @@ use protocol::id::BlobHash;
 use protocol::sequence::complete::{self, Completeness};
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::upload::FileState;
+use rustix::fs::{SeekFrom, seek};
 
 use super::POLL_BUDGET;
 use super::tracker::{Check, Stamp};
@@ -56,7 +57,9 @@ pub(super) fn read_all(requests: Vec<Request>) -> Vec<(FrameNumber, Check, Optio
     let mut results = Vec::new();
     for request in requests {
         let (check, hash) = match read(&request) {
-            Ok((Check::Incomplete, _)) if is_open(&request.path) => (Check::Changed, None),
+            Ok((Check::HasZeros | Check::Incomplete, _)) if is_open(&request.path) => {
+                (Check::Changed, None)
+            }
             Ok(found) => found,
             Err(error) => (failed(&error), None),
         };
@@ -89,11 +92,18 @@ fn read(request: &Request) -> io::Result<(Check, Option<BlobHash>)> {
 
     Ok(if Stamp::from(stamp(&file.metadata()?)) != request.stamp {
         (Check::Changed, None)
-    } else if has_gap && request.depth == Depth::Content {
+    } else if !has_gap || request.depth == Depth::Hash {
+        (structure, Some(hash))
+    } else if structure == Check::Incomplete || has_hole(&file, listed.size_bytes) {
         (Check::Incomplete, Some(hash))
     } else {
-        (structure, Some(hash))
+        (Check::HasZeros, Some(hash))
     })
+}
+
+/// Whether the file system reports a range of the image as never written. Not all of them can tell.
+fn has_hole(file: &File, size_bytes: u64) -> bool {
+    seek(file, SeekFrom::Hole(HEADER_BYTES)).is_ok_and(|offset| offset < size_bytes)
 }
 
 /// The file's hash, and whether it has a block of zeros: an unwritten range, or uncompressed black.
@@ -180,7 +190,11 @@ mod tests {
         );
 
         bytes[100_000..][..64 << 10].fill(0);
-        assert_eq!(result_for(&bytes).1, Check::Incomplete);
+        assert_eq!(result_for(&bytes).1, Check::HasZeros);
+
+        let mut without_end = bytes.clone();
+        without_end[400_000..].fill(0);
+        assert_eq!(result_for(&without_end).1, Check::Incomplete);
 
         let _writer = File::options().write(true).open(&path).unwrap();
         assert_eq!(result_for(&bytes).1, Check::Changed);

@@ -21,6 +21,9 @@ use protocol::upload::FileState;
 const STABLE_FOR: Span = Span::from_millis(400);
 /// An incomplete frame that hasn't changed for this long is used, so that it is reported as damaged.
 const DAMAGED_AFTER: Span = Span::from_secs(60);
+/// A frame's zeros count as black once its content hasn't changed for this long. The gaps that
+/// out-of-order writes leave are filled sooner.
+const BLACK_AFTER: Span = Span::from_secs(5);
 /// Shortest interval between checks of an incomplete frame. A write doesn't always change a coarse time.
 const RECHECK_AFTER: Span = Span::from_secs(2);
 /// Interval between attempts to read an unreadable frame.
@@ -60,6 +63,8 @@ impl From<FileState> for Stamp {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Check {
     Complete,
+    /// It is complete, apart from a run of zeros that is probably uncompressed black.
+    HasZeros,
     Incomplete,
     /// The file has changed since it was listed, or its writer still has it open.
     Changed,
@@ -79,6 +84,7 @@ impl File {
     fn is_ready(&self) -> bool {
         match self.checked {
             Some((Check::Complete, _)) => true,
+            Some((Check::HasZeros, at)) => at.since(self.since) >= BLACK_AFTER,
             Some((Check::Incomplete, at)) => at.since(self.since) >= DAMAGED_AFTER,
             Some((Check::Changed | Check::Unreadable, _)) | None => false,
         }
@@ -97,6 +103,7 @@ impl File {
 
         match check {
             Check::Unreadable => waited >= RETRY_AFTER,
+            Check::HasZeros => now.since(self.since) >= BLACK_AFTER,
             _ if waited < RECHECK_AFTER => false,
             // Each check reads the whole file, so back off while its content stays the same.
             Check::Incomplete if self.hash.is_some() => {
@@ -199,7 +206,10 @@ impl Tracker {
         };
 
         // Over SMB, writing to a preallocated file may change none of its attributes.
-        if check == Check::Incomplete && hash.is_some() && hash != file.hash {
+        if matches!(check, Check::HasZeros | Check::Incomplete)
+            && hash.is_some()
+            && hash != file.hash
+        {
             file.since = now;
         }
         file.checked = Some((check, now));
@@ -325,19 +335,29 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_frame_whose_content_changes_without_its_attributes_is_not_used() {
+    /// The second at which a frame is ready whose attributes never change.
+    fn ready_at(check: Check, last_write_s: i64) -> Option<i64> {
         let mut tracker = Tracker::new(at(0));
-        let ready_at = (0..400_i64).find(|&second| {
+        (0..400_i64).find(|&second| {
             let now = at(second * 1000);
             tracker.observe(now, &frame(5));
             if tracker.unchecked(now).count() == 1 {
-                let content = BlobHash::of(&second.min(201).to_be_bytes());
-                tracker.record(1, Check::Incomplete, Some(content), now);
+                let content = BlobHash::of(&second.min(last_write_s).to_be_bytes());
+                tracker.record(1, check, Some(content), now);
             }
             tracker.ready().count() == 1
-        });
+        })
+    }
 
-        assert_eq!(ready_at, Some(261));
+    #[test]
+    fn a_frame_whose_content_changes_without_its_attributes_is_not_used() {
+        assert_eq!(ready_at(Check::Incomplete, 201), Some(261));
+        assert_eq!(ready_at(Check::HasZeros, 201), Some(206));
+    }
+
+    #[test]
+    fn black_rows_delay_a_frame_by_five_seconds() {
+        assert_eq!(ready_at(Check::Complete, 0), Some(1));
+        assert_eq!(ready_at(Check::HasZeros, 0), Some(6));
     }
 }

@@ -150,7 +150,7 @@ impl Handle {
         // Never resume an upload that belongs to another API token.
         begin.key = begin.key.filter(|key| self.is_free(key, begin.owner));
         if let Some(live) = begin.key.and_then(|key| self.by_key(&key)) {
-            if begin.is_fresh {
+            if begin.is_fresh || self.has_failed(&live.meta(), caller.project(), &begin) {
                 self.abort(live.upload()).await?;
             } else if !self.is_stale(&live).await? {
                 return self.resume_local(live, begin.is_here).await;

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use catalog::access::caller::Caller;
+use catalog::library::video::Status;
 use catalog::sequence::SequenceCommand;
 use catalog::upload::duplicate::Incoming;
 use catalog::upload::resume::IngestCommand;
@@ -14,6 +15,7 @@ use protocol::upload::{Detect, Intake};
 use tracing::warn;
 
 use super::card_identity::stored_id;
+use super::session::{Meta, Stage};
 use super::{Begin, Error, Handle};
 
 impl Handle {
@@ -68,6 +70,29 @@ impl Handle {
             }
             proposed => proposed.map(drop),
         }
+    }
+
+    /// Whether `begin` needs a new item, because the video of its `earlier` upload has failed. A card
+    /// keeps its own file, and the defaults for scripts, which ignore sources, return that video.
+    pub(super) fn has_failed(&self, earlier: &Meta, project: ProjectId, begin: &Begin<'_>) -> bool {
+        let applies_rule = begin
+            .intake
+            .as_deref()
+            .is_some_and(|intake| intake.detect.has(Detect::DUPLICATES) && !intake.ignores_source);
+        if !applies_rule || !matches!(earlier.stage, Stage::Finished(_)) {
+            return false;
+        }
+
+        let is_on_card = begin
+            .location
+            .as_ref()
+            .and_then(|location| self.file_on_card(location, project))
+            .is_some_and(|file| file.id == earlier.video);
+        !is_on_card
+            && self.catalogue().read(|all| {
+                all.video(earlier.video)
+                    .is_some_and(|video| video.status == Status::Failed)
+            })
     }
 
     /// Whether the rule for duplicates forbids that `begin` resumes the upload of `video`.

@@ -226,7 +226,11 @@ impl Sequences {
             intake: &intake,
         };
         let catalogue = self.handle.catalogue();
-        let similar = catalogue.read(|all| all.similar_sequences(&shot));
+        let similar = catalogue.read(|all| {
+            let mut similar = all.similar_sequences(&shot);
+            similar.sort_by_key(|video| !takes_packs(all, *video));
+            similar
+        });
 
         let reader = Reader::new(self.handle.originals());
         let video = match self.folder.compare(key, similar, &reader, now).await {
@@ -234,7 +238,11 @@ impl Sequences {
             Comparison::Undecided(progress) => return Ok(Some(progress)),
             Comparison::Duplicate(video) => video,
         };
-        info!(%video, folder = key.folder, "an image sequence is already in the library");
+        if catalogue.read(|all| takes_packs(all, video)) {
+            info!(%video, folder = key.folder, "an image sequence is already in the library");
+        } else {
+            warn!(%video, folder = key.folder, "an image sequence is already in the library as in-place media, so its frames are neither copied nor moved");
+        }
 
         // Frames that aren't recorded as sent are uploaded next, which repairs the sequence.
         let mut sent = Sent::new(video);

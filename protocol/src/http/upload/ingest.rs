@@ -115,7 +115,8 @@ pub struct IngestPlan {
     pub warnings: Vec<String>,
 }
 
-/// The card of an uploaded folder. Every file but a frame is on it, at its path in the listing.
+/// The card of an uploaded folder. A file is on it at its listed path, unless it is a frame or
+/// `is_off_card`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PlannedCard {
@@ -145,6 +146,8 @@ pub struct PlannedShot {
     pub video: Option<VideoId>,
     /// Whether `video` came by another path. Don't open it then, and send any frames to `video`.
     pub is_duplicate: bool,
+    /// Whether `video` is in-place media. The cluster then stores no copy of the frames.
+    pub is_in_place: bool,
     /// Number of stored frames that the upload replaces with other content.
     pub replaced_frames: u64,
     /// Whether the card needs `POST /api/v1/ingest/confirm` after the frames have been sent.
@@ -162,6 +165,8 @@ pub struct PlannedFile {
     /// For a frame, the index into `shots`.
     pub shot: Option<usize>,
     pub frame_number: Option<i64>,
+    /// Whether to send it without the plan's card. Below format level 5, a shot's audio is sent so.
+    pub is_off_card: bool,
     /// The existing video, if the file is stored or is sent to give that video a copy.
     pub video: Option<VideoId>,
     /// Why it is skipped: `system`, which isn't worth reporting, `hidden`, `too_deep`, `bad_path`,

@@ -88,6 +88,9 @@ async fn plan(
     })
     .await;
     let mut draft = draft.map_err(|error| from_plan_error(&error))?;
+    if !api.catalog.level().lists_shots_on_cards() {
+        draft.take_shot_audio_off_card();
+    }
 
     let caller = caller.in_project(api.catalog.node(), project);
     let mut library = ProjectLibrary::new(api, project, request.options.into);

@@ -271,7 +271,7 @@ impl Planned {
 
         let mut commands = Vec::new();
         let mut is_on_card = false;
-        if let Some(card) = &plan.card {
+        if let Some(card) = plan.card.as_ref().filter(|_| !file.is_off_card) {
             match file_at(catalog, card.id, path) {
                 Some(stored) if stored.id == video.id => is_on_card = true,
                 Some(_) => return None,

@@ -53,3 +53,25 @@ async fn an_uploaded_file_gets_no_second_item_if_duplicates_are_detected() {
         assert!(studio.warnings.borrow().is_empty());
     }
 }
+
+#[tokio::test]
+async fn the_audio_of_a_shot_is_an_item_beside_a_video_with_its_name() {
+    let mut studio = Studio::new().await;
+    let filter = detect_all();
+    let frames = filter.frames.as_ref().unwrap();
+    frames.add_sequence("sh", &"a.####.exr".parse().unwrap());
+    studio.service.options.filter = filter;
+    for path in ["sh/a.mov", "sh/a.wav", "sh/b.mov", "sh/b.wav"] {
+        studio.write(path, path);
+    }
+    studio.sync().await;
+
+    studio.catalog.read(|all| {
+        let names: BTreeSet<&str> = all
+            .videos()
+            .filter(|file| file.is_media())
+            .map(|file| file.filename.as_str())
+            .collect();
+        assert_eq!(names, BTreeSet::from(["a.mov", "a.wav", "b.mov"]));
+    });
+}

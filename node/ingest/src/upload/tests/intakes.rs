@@ -1,6 +1,12 @@
 //! Tests of uploads that carry an intake.
 
+use catalog::Command;
+use catalog::command::AssignJob;
+use node_storage::blob::fixture::{announce, propose};
+use protocol::failure::FailureClass;
 use protocol::upload::{Detect, Intake};
+use testkit::commands::fail_job;
+use testkit::world::{at_ms, failure};
 
 use super::*;
 
@@ -45,5 +51,29 @@ async fn the_source_decides_what_is_a_duplicate_and_the_resume_key_does_not() {
         .handle
         .adopt(Caller::Node, hash, 100, "a.mov", None, Some(&intake));
     assert_eq!(Box::pin(adopted).await.unwrap(), Some((second.video, true)));
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_finished_upload_is_not_resumed_once_its_video_has_failed() {
+    let world = World::new();
+    propose(&world.catalogue, announce(NodeId(1), "")).await;
+    let node = world.start();
+    let (path, _) = world.file("a.mov", 100);
+    let first = send(&node, &path, "/show", false).await;
+    assert_eq!(send(&node, &path, "/show", false).await.video, first.video);
+
+    let probe = world
+        .catalogue
+        .read(|all| all.jobs().next().map(|job| (job.id, job.epoch)));
+    let (job, epoch) = probe.unwrap();
+    let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
+    propose(&world.catalogue, Command::AssignJob(assign)).await;
+    let fail = fail_job(job, epoch + 1, NodeId(1), failure(FailureClass::Input));
+    propose(&world.catalogue, fail).await;
+
+    let second = send(&node, &path, "/show", false).await;
+    assert!(second.video != first.video && !second.was_there);
+    assert_eq!(world.catalogue.read(|all| all.videos().count()), 2);
     node.stop().await;
 }

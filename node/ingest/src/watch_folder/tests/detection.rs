@@ -4,10 +4,13 @@ use std::fs;
 
 use catalog::library::video::{FileKind, Video};
 use node_base::listing::stamp;
+use node_storage::blob::fixture::propose;
 use protocol::upload::Detect;
+use testkit::world::upload_id;
 
 use super::*;
 use crate::render_folder::sample_png;
+use crate::watch_folder::imported_files::Change;
 use crate::watch_folder::sequences::Sequences;
 
 fn detect_all(options: &mut Options) {
@@ -58,6 +61,60 @@ async fn a_video_on_no_card_has_its_source_folder_and_its_library_folder() {
         .catalogue
         .read(|all| all.folder_path(video.folder.unwrap()));
     assert_eq!(folder, "in/ep02");
+}
+
+#[tokio::test]
+async fn a_video_from_before_format_level_5_is_put_into_its_folder() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("ep02/a.mov", "shot");
+    node.settle(0).await;
+
+    // Point the journal to a video that came without an intake.
+    propose(&world.catalogue, commands::open(1, "old.mov", 4, NodeId(1))).await;
+    let complete = commands::complete_upload(upload_id(1), BlobHash::of(b"shot"), NodeId(1));
+    propose(&world.catalogue, complete).await;
+    let path = PathBuf::from("ep02/a.mov");
+    let mut entry = node.journal.known().get(&path).unwrap().clone();
+    entry.video = Some(world.file("old.mov").id);
+    let file = Some(entry);
+    node.journal.record(vec![Change { path, file }]).unwrap();
+    drop(node);
+    assert_eq!(world.file("old.mov").folder, None);
+
+    world.start(detect_all).poll(100).await;
+    let old = world.file("old.mov");
+    let folder = world
+        .catalogue
+        .read(|all| all.folder_path(old.folder.unwrap()));
+    assert_eq!(folder, "in/ep02");
+    assert!(!old.detects(Detect::SPANS));
+}
+
+#[tokio::test]
+async fn the_small_files_of_a_card_are_batched_and_imported_once() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    for (name, content) in [("a.mov", "video"), ("b.bin", "same"), ("c.bin", "same")] {
+        world.write(&format!("A001/{name}"), content);
+    }
+    node.settle(0).await;
+
+    // A batch needs no upload session.
+    let has_session = ["a.mov", "b.bin", "c.bin"].map(|name| {
+        let upload = world.file(name).upload.unwrap();
+        node.service.handle.find(upload).is_ok()
+    });
+    assert_eq!(has_session, [true, false, false]);
+
+    node.settle(100).await;
+    assert_eq!(node.status.borrow().taken, 3);
+    assert_eq!(world.cards(), ["a.mov=5 b.bin=4 c.bin=4"]);
+    world.catalogue.read(|all| {
+        let card = all.cards().next().unwrap().id;
+        assert_eq!(all.manifest(card).count(), 3);
+        assert!(all.unmet_paths(card, &[]).is_empty());
+    });
 }
 
 #[tokio::test]
