@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
-use protocol::upload::card::{camera_root, is_audio};
+use protocol::upload::card::camera_root;
 
 use super::filter::Filter;
 use super::skipped::{self, Reason};
@@ -73,7 +73,9 @@ impl FrameFilter {
         let (folder, name) = split(path);
         let imported = self.lock();
         let mut patterns = imported.patterns.get(folder).into_iter().flatten();
-        is_audio(name) && patterns.any(|it| it.audio_match(folder, name).is_some())
+        let extension = name.rsplit('.').next().unwrap_or_default();
+        extension.eq_ignore_ascii_case("wav")
+            && patterns.any(|it| it.audio_match(folder, name).is_some())
     }
 
     /// The sequences among the file names of one folder. If some frames are already ordinary files,
