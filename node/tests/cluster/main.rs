@@ -3,6 +3,7 @@
 mod addresses;
 mod ca;
 mod download_all;
+mod folders;
 mod found;
 mod pool;
 mod recovery;

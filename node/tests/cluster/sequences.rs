@@ -192,6 +192,47 @@ fn the_tasks_of_a_farm_create_one_shot_with_its_audio() {
 }
 
 #[test]
+fn a_refused_shot_does_not_give_its_audio_to_another() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let [first, second] = ["ep01", "ep02"].map(|name| cluster.path(name));
+    write_frame(&first, 1001, 10);
+    write_frame(&second, 1001, 20);
+    let wav = second.join("sh010.wav");
+    fs::write(&wav, silent_wav()).unwrap();
+
+    let lines = run(url, 0, "upload --wait", Some(&wav));
+    let audio = last_event(&lines, "uploaded")["video"].as_str().unwrap();
+    let route = format!("/api/v1/videos/{audio}/source-folders");
+    let before: Value = cluster.json(0, &route).unwrap();
+
+    for (folder, code) in [(first, 0), (second, 5)] {
+        let pattern = folder.join("sh010.####.png");
+        run(url, code, "upload --wait --folder shared", Some(&pattern));
+    }
+    assert_eq!(cluster.json::<Value>(0, &route), Some(before));
+}
+
+#[test]
+fn waiting_for_a_folder_includes_a_grade_that_arrives_after_its_frames() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let shot = cluster.path("render");
+    write_frame(&shot, 1001, 10);
+    write_frame(&shot, 1002, 20);
+    run(url, 0, "upload --detect all --wait", Some(&shot));
+
+    let grade =
+        "<ColorCorrection><SatNode><Saturation>0.5</Saturation></SatNode></ColorCorrection>";
+    fs::write(shot.join("sh010.cc"), grade).unwrap();
+    run(url, 0, "upload --detect all --wait", Some(&shot));
+
+    let video = run(url, 0, "ls", None).remove(0);
+    assert_eq!(video["grade"]["saturation"], json!(0.5), "{video}");
+    assert_eq!(video["sequence"]["is_updating"], false);
+}
+
+#[test]
 fn a_folder_stays_a_card_unless_sequences_are_requested() {
     let cluster = single_node();
     let url = cluster.machines[0].url.as_str();

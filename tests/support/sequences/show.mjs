@@ -89,7 +89,9 @@ export async function checkShow(cluster, seed, size) {
     const [sequence] = rest.splice(chance.below(rest.length), 1);
     await send(cluster, sequence);
     const search = `videos?q=${encodeURIComponent(sequence.folder)}`;
-    const { id } = await until(sequence.folder, async () => (await cluster.api(search)).items[0], LIMIT_SECONDS);
+    // The WAV file from that folder matches too.
+    const find = async () => (await cluster.api(search)).items.find((item) => item.sequence);
+    const { id } = await until(sequence.folder, find, LIMIT_SECONDS);
     await cluster.waitUntilReady(id);
     await cluster.post(`videos/${id}/markers`, { in_frame_number: FRAME, text: sequence.shot, author: "Ana" });
     sent.push({ ...sequence, id });

@@ -65,6 +65,17 @@ test("uploads into folders, and creates, moves and deletes them", async ({ page,
   await link("Scripts").dragTo(link("Shoot"));
   await paths.toContain("Shoot/Scripts/d.pdf");
 
+  await test.step("a file that is dropped on a folder goes there, not into the open one", async () => {
+    const dataTransfer = await page.evaluateHandle((content) => {
+      const data = new DataTransfer();
+      data.items.add(new File([content], "e.pdf"));
+      return data;
+    }, pdf("e"));
+    await link("Scripts").dispatchEvent("drop", { dataTransfer });
+    await paths.toContain("Shoot/Scripts/e.pdf");
+    await button(page.getByRole("region", { name: "Uploads" }), "Close").click();
+  });
+
   await chooseFromMenu(page, "Folder actions: Shoot", "Delete");
   await button(dialog, "Delete").click();
   await paths.toEqual(["/c.pdf"]);

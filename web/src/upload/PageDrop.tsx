@@ -7,7 +7,7 @@ import { loadChunk } from "../app/chunks";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { notify } from "../ui/notify";
-import { isSubtitleFile, uploadOptions, uploadTarget } from "./project";
+import { dropTarget, isSubtitleFile, uploadOptions, uploadTarget } from "./project";
 
 const loadDropped = () => import("./dropped");
 
@@ -38,8 +38,11 @@ export function PageDrop() {
     };
     const onDrop = (event: DragEvent) => {
       if (!hasFiles(event)) return;
+      const options = { ...uploadOptions(), ...dropTarget.folder };
+      const isHandled = event.defaultPrevented && !dropTarget.folder;
+      dropTarget.folder = null;
       // The timeline import page handles its own drops.
-      if (!isAllowed && !event.defaultPrevented) notify(SHELL.dropNotAllowed, { tone: "bad" });
+      if (!isAllowed && !isHandled) notify(SHELL.dropNotAllowed, { tone: "bad" });
       event.preventDefault();
       depth = 0;
       setOver(false);
@@ -51,7 +54,6 @@ export function PageDrop() {
       const { importSubtitles } = uploadTarget;
       if (importSubtitles && files.every(({ name }) => isSubtitleFile(name)))
         return void importSubtitles(files);
-      const options = uploadOptions();
       void loadChunk(loadDropped).then(
         ({ takeEntries, takeFiles }) =>
           entries.some((entry) => entry?.isDirectory)

@@ -19,6 +19,9 @@ export const uploadTarget: UploadOptions & {
   importSubtitles: ((files: readonly File[]) => Promise<void>) | null;
 } = { project: null, into: null, findsSequences: true, firstFrame: 0, importSubtitles: null };
 
+/** The folder link that files are being dropped on. The page's drop handler runs next, and clears it. */
+export const dropTarget: { folder: Pick<UploadOptions, "project" | "into"> | null } = { folder: null };
+
 export const isSubtitleFile = (name: string) => /\.(srt|vtt)$/i.test(name);
 
 export function setDestination(project: string | null, folder: string | null = null) {
@@ -35,4 +38,10 @@ export function uploadOptions(): UploadOptions {
 /** The projects that the user can upload to. */
 export function uploadProjects(me: Me | undefined): Me["projects"] {
   return me?.projects.filter(({ id }) => hasRole(me, "editor", id)) ?? [];
+}
+
+/** The project that the node chooses for this user, which has the lowest ID. It is unknown without users. */
+export function defaultProject(me: Me | undefined): string | undefined {
+  const ids = uploadProjects(me).map(({ id }) => id);
+  return me?.has_people ? ids.sort()[0] : undefined;
 }

@@ -47,7 +47,8 @@ def until_rendered(http: Transport, route: str, name: str, timeout: float, *, li
 
 
 def _is_unfinished(data: dict[str, Any]) -> bool:
-    return bool(data["status"] in UNFINISHED or data.get("joining") or (data.get("sequence") or {}).get("is_updating"))
+    is_updating = (data.get("sequence") or {}).get("is_updating")
+    return bool(data["status"] in UNFINISHED or data.get("joining") or data.get("grading") or is_updating)
 
 
 def _warnings(http: Transport, route: str, data: dict[str, Any]) -> list[str]:

@@ -9,7 +9,7 @@ use super::choices::Choices;
 use super::failures::Failures;
 use super::folder::{Folder, Item};
 use super::listing::{self, Listed, Scope};
-use super::plan::{self, Planned};
+use super::plan::{self, Planned, Step};
 use crate::client::Client;
 use crate::progress::Bars;
 use crate::{Error, table};
@@ -23,7 +23,8 @@ pub(super) async fn run(client: &Client, bars: &Bars, choices: &Choices<'_>) -> 
 
     for listed in &listings.listed {
         let request = choices.request(listed);
-        let planned = Box::pin(plan::fetch(client, bars, choices, listed, request)).await?;
+        let fetched = plan::fetch(client, bars, choices, listed, request, Step::Preview);
+        let planned = Box::pin(fetched).await?;
         let folder = Folder::new(choices, listed, &planned)?;
 
         if bars.is_json() {

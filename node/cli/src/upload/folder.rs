@@ -38,6 +38,8 @@ pub(super) struct Item {
     /// Whether the file is only stored and not rendered, such as a sidecar.
     pub(super) is_kept: bool,
     pub(super) is_shot_audio: bool,
+    /// `None` without a plan.
+    pub(super) role: Option<IngestRole>,
     pub(super) grading: Grading,
     /// The video that already has this file, which then isn't sent.
     pub(super) stored: Option<VideoId>,
@@ -64,6 +66,11 @@ impl Item {
             was_sent: false,
             storage: None,
         })
+    }
+
+    /// Whether it is a grade file that the node pairs with its media.
+    pub(super) fn is_grade_for_node(&self) -> bool {
+        self.grading == Grading::Node && self.role == Some(IngestRole::Grade)
     }
 
     pub(super) fn card_path(&self) -> Option<&str> {
@@ -205,6 +212,7 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
         uses_intake: plan.uses_intake,
         checksum: listed.checksums.checksum(Path::new(&entry.path)),
         is_shot_audio: file.role == IngestRole::ShotAudio,
+        role: Some(file.role),
         grading: Grading::of(choices, listed, plan),
         stored: file.video.filter(|_| file.action == IngestAction::Stored),
         hash: entry.blake3.filter(|hash| *hash != ingest_plan::UNREADABLE),

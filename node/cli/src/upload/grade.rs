@@ -1,6 +1,7 @@
 //! Applies the `.cdl` or `.cc` file that is next to an uploaded video or image sequence.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use media::interchange::read::Place;
 use media::interchange::read::grades::{Grades, shot_names};
@@ -21,6 +22,10 @@ use crate::editing::timeline_import::read_file;
 use crate::progress::Bars;
 use crate::{Error, Kind, table};
 
+/// How long `--wait` waits for the node to read a grade file, which may be on an offline node.
+const PAIRED_WITHIN: Duration = Duration::from_mins(1);
+const POLL_EVERY: Duration = Duration::from_millis(50);
+
 /// Which side applies the grades of a listing.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Grading {
@@ -39,6 +44,29 @@ impl Grading {
             Self::Node
         } else {
             Self::Client
+        }
+    }
+}
+
+/// Waits until the node has read the grade files of `videos`. A delay doesn't fail the upload.
+pub(super) async fn wait_for_node(client: &Client, bars: &Bars, videos: &[VideoId]) {
+    let began = Instant::now();
+
+    for id in videos {
+        let path = format!("/videos/{id}");
+        let problem = loop {
+            match client.fetch::<Video>(&path, &[]).await {
+                Ok(video) if !video.grading => break None,
+                Ok(_) if began.elapsed() < PAIRED_WITHIN => tokio::time::sleep(POLL_EVERY).await,
+                Ok(_) => break Some("the cluster hasn't read their files".to_owned()),
+                Err(error) => break Some(error.to_string()),
+            }
+        };
+        if let Some(problem) = problem {
+            bars.warn(&format!(
+                "Warning: some grades may not be applied yet: {problem}"
+            ));
+            return;
         }
     }
 }

@@ -209,6 +209,14 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     }
     bars.finish();
 
+    // The grade files have arrived, and the frames haven't, so these are rendered only once.
+    if args.wait && items.iter().any(Item::is_grade_for_node) {
+        let media = stored.iter().filter(|(item, ..)| !item.is_kept);
+        let mut videos: Vec<VideoId> = media.map(|(_, video, _)| *video).collect();
+        videos.extend(sequences.videos());
+        Box::pin(grade::wait_for_node(&api, &bars, &videos)).await;
+    }
+
     if sequences.count() > 0 {
         Box::pin(legacy::source_folder::add_on_cards(
             &api, &bars, args, &stored,

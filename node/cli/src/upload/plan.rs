@@ -33,19 +33,27 @@ pub(super) struct Planned {
     pub(super) is_local: bool,
 }
 
-/// Plans the upload of `listed`. Unless this is a dry run, the node also records its manifest.
+/// Whether a request for a plan changes anything.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Preview,
+    /// The node also records the manifest, and the sources of the files that it already has.
+    Prepare,
+}
+
+/// Plans the upload of `listed`.
 pub(super) async fn fetch(
     client: &Client,
     bars: &Bars,
     choices: &Choices<'_>,
     listed: &Listed,
     mut request: IngestRequest,
+    step: Step,
 ) -> Result<Planned, Error> {
     let is_dry_run = choices.args.dry_run;
-    let route = if is_dry_run {
-        "/ingest/plan"
-    } else {
-        "/ingest/prepare"
+    let route = match step {
+        Step::Preview => "/ingest/plan",
+        Step::Prepare => "/ingest/prepare",
     };
     let has_destination = !request.options.into_path.is_empty();
     // Single files have no manifest, so they needn't wait for this node if another one takes them.
@@ -74,8 +82,13 @@ pub(super) async fn fetch(
         Box::pin(add_hashes(bars, choices, listed, &plan, &mut request)).await;
     }
 
-    let message = "cannot plan the upload, because the project's files keep changing";
-    Err(Error::new(Kind::Failed, message).hint("run the command again"))
+    Err(unstable())
+}
+
+/// The error for plans that keep changing.
+pub(super) fn unstable() -> Error {
+    let message = "cannot plan the upload, because the cluster changed in the meantime";
+    Error::new(Kind::Failed, message).hint("run the command again")
 }
 
 async fn post(

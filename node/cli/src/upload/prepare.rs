@@ -8,8 +8,9 @@ use protocol::upload::Detect;
 use super::choices::Choices;
 use super::folder::{Folder, Item};
 use super::listing::{self, Listed, Scope};
+use super::plan::{self, Step};
 use super::sequence::Sequences;
-use super::{dry_run, legacy, plan};
+use super::{dry_run, legacy};
 use crate::Error;
 use crate::client::Client;
 use crate::progress::Bars;
@@ -92,17 +93,35 @@ async fn one(
     sequences: &mut Sequences<'_>,
     listed: &Listed,
 ) -> Result<Folder, Error> {
-    let request = choices.request(listed);
-    let mut planned = Box::pin(plan::fetch(client, bars, choices, listed, request)).await?;
-    let mut folder = Folder::new(choices, listed, &planned)?;
+    let fetch = |request, step| Box::pin(plan::fetch(client, bars, choices, listed, request, step));
+    let mut request = choices.request(listed);
+    let has_shots = request.options.detect.has(Detect::SEQUENCES)
+        && !plan::local(listed, request.clone())?.plan.shots.is_empty();
 
-    let is_required =
-        choices.args.sequence.is_explicit() || matches!(listed.scope, Scope::Pattern(..));
-    if !Box::pin(sequences.open_all(&folder.shots, is_required, bars)).await? {
-        let mut request = planned.request;
-        request.options.detect = request.options.detect.without(Detect::SEQUENCES);
-        planned = Box::pin(plan::fetch(client, bars, choices, listed, request)).await?;
-        folder = Folder::new(choices, listed, &planned)?;
+    // Shots are opened before anything is recorded. A refused one must neither give its WAV file to
+    // another shot, nor stay in the card's manifest.
+    let mut shot_count = 0;
+    if has_shots {
+        let preview = fetch(request, Step::Preview).await?;
+        let found = Folder::new(choices, listed, &preview)?;
+        request = preview.request;
+
+        let is_required =
+            choices.args.sequence.is_explicit() || matches!(listed.scope, Scope::Pattern(..));
+        if Box::pin(sequences.open_all(&found.shots, is_required, bars)).await? {
+            shot_count = found.shot_count;
+        } else {
+            request.options.detect = request.options.detect.without(Detect::SEQUENCES);
+        }
+    }
+
+    let planned = fetch(request, Step::Prepare).await?;
+    let mut folder = Folder::new(choices, listed, &planned)?;
+    if shot_count == 0 {
+        // The site may have reconnected, or a newer node may recognise more shots than this CLI.
+        Box::pin(sequences.open_all(&folder.shots, true, bars)).await?;
+    } else if folder.shot_count != shot_count {
+        return Err(plan::unstable());
     }
 
     if planned.is_local && folder.card.is_some() {

@@ -29,6 +29,7 @@ import {
   moveItems,
   renameFolder,
 } from "./api";
+import { fileDrop } from "./fileDrop";
 import MoveToFolder from "./MoveToFolder";
 import { useFolder } from "./queries";
 import { FOLDERS as F } from "./strings";
@@ -146,7 +147,7 @@ function Row({ folder, ...props }: RowProps) {
             name={name}
             title={label}
             videos={isTop ? undefined : folder.videos}
-            drops={canEdit ? drops : []}
+            drops={[...(canEdit ? drops : []), fileDrop(folder)]}
             onDragStart={({ dataTransfer }) => {
               dragged.current = folder;
               dataTransfer.setData(DRAGGED_FOLDER, id);

@@ -13,6 +13,7 @@ import { urlOf, type View } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
 import { LIBRARY } from "../strings";
 import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
+import { fileDrop } from "./fileDrop";
 import { FolderLinks } from "./FolderLinks";
 import { useFolder } from "./queries";
 import { FOLDERS as F } from "./strings";
@@ -50,7 +51,7 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
         to: urlAt(folder.id),
         videos: folder.videos,
         isCameraCard: folder.is_camera_card,
-        drops: canEdit ? [dropOn(folder)] : [],
+        drops: [...(canEdit ? [dropOn(folder)] : []), fileDrop(folder)],
       }))}
       isTop={!in_folder}
       onRetry={isError ? () => void refetch() : null}

@@ -100,6 +100,29 @@ it("asks for the project before it records anything", async () => {
   expect(requests[1]?.body).toMatchObject({ project: "B" });
 });
 
+it.each([
+  ["A", null],
+  ["B", "B"],
+])(
+  "lets a moved shot keep its project unless another than the default is chosen: %s",
+  async (chosen, project) => {
+    responses = [
+      { has_people: true, projects: ["B", "A"].map((id) => ({ id, level: "editor" })) },
+      plan([frame(1, "send")], { project: chosen, shots: [SHOT] }),
+      { video: "v", is_new: true },
+    ];
+    await drop([file("a.1.dpx")], null);
+    chooseProject(chosen);
+    await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
+
+    await openShot(queued.jobs[0]?.shot as Shot, () => undefined);
+    expect(requests.slice(1)).toMatchObject([
+      { body: { project } },
+      { path: "/sequences", body: { project } },
+    ]);
+  },
+);
+
 it("retries while the node is unavailable, and reports a refusal", async () => {
   responses = [503, 413].map((status) =>
     Response.json({ code: "code", detail: `Error ${status}` }, { status }),

@@ -3,7 +3,7 @@
 import { fetchMe } from "../../access/api";
 import { ApiError } from "../../api/client";
 import { applyFirstFrame } from "../firstFrame";
-import { uploadProjects } from "../project";
+import { defaultProject, uploadProjects } from "../project";
 import { addFinished, addJobs, type Job } from "../queue/queue";
 import { changingFrames } from "../sequence/settle";
 import { isRetryable, retryDelayMs } from "../session";
@@ -32,9 +32,12 @@ const PROGRESS_MS = 200;
 export const startIngest = (source: Source) => runIngest(addIngest(source));
 
 /** Continues all ingests that are waiting for a project. */
-export function chooseProject(project: string) {
-  for (const ingest of ingests())
-    if (ingest.phase === "asking") void runIngest({ ...ingest, options: { ...ingest.options, project } });
+export function chooseProject(chosen: string) {
+  for (const ingest of ingests().filter(({ phase }) => phase === "asking")) {
+    // Naming the default project would keep new frames and versions from following a shot that was moved.
+    const project = chosen === ingest.defaultProject ? null : chosen;
+    void runIngest({ ...ingest, options: { ...ingest.options, project } });
+  }
 }
 
 /** Starts or repeats an ingest. Like an upload, it is retried for as long as the node is unreachable. */
@@ -49,8 +52,15 @@ export async function runIngest(ingest: Ingest) {
   for (let failures = 1; ; failures += 1) {
     try {
       report(UPLOAD.planning);
-      const projects = options.project ? [] : uploadProjects(await fetchMe());
-      if (projects.length > 1) return changeIngest(key, { phase: "asking", projects, status: "" });
+      const me = options.project || ingest.projects.length > 0 ? undefined : await fetchMe();
+      const projects = uploadProjects(me);
+      if (projects.length > 1)
+        return changeIngest(key, {
+          phase: "asking",
+          projects,
+          defaultProject: defaultProject(me),
+          status: "",
+        });
 
       const listing = await withoutSystemFolders(ingest.listing, options);
       const plan = await fetchPlan("prepare", listing, options, progress(report, UPLOAD.comparing));

@@ -10,8 +10,10 @@ export interface Ingest extends Source {
   phase: "asking" | "working" | "queued" | "failed";
   /** The current step, or the error. */
   status: string;
-  /** While it is `asking`, the projects to choose from. */
+  /** The projects to choose from; empty unless the user has been asked. */
   projects: Me["projects"];
+  /** The project that the node uses if none is named. */
+  defaultProject?: string | undefined;
   /** Set once the node has planned it. */
   outline: { summary: string; destination: string; card: string | null; isCameraCard: boolean } | null;
   warnings: readonly string[];

@@ -11,10 +11,10 @@ vi.mock(
 );
 vi.mock("./hash", () => ({ hashOf: (file: Blob) => file.text(), UNREADABLE_HASH: "0" }));
 
-const summary = vi.hoisted(() => ({ permille: -1 }));
+const summary = vi.hoisted(() => ({ permille: -1, updates: 0 }));
 vi.mock("../summary", async (original) => ({
   ...(await original<object>()),
-  publishSummary: (next: object) => Object.assign(summary, next),
+  publishSummary: (next: object) => Object.assign(summary, next, { updates: summary.updates + 1 }),
 }));
 
 // Puts each frame into a pack of its own.
@@ -169,6 +169,25 @@ it("counts finished files in the progress of the top bar", async () => {
   expect(summary).toMatchObject({ active: 1, permille: 500 });
 });
 
+it("shows a long queue twice a second, and retries only a few of its files during an outage", async () => {
+  const { addJobs, sessions } = await import("./queue");
+  const count = (wanted: string) => sessions().filter(({ phase }) => phase === wanted).length;
+  respond = (request) => {
+    offset = 0;
+    return accept(request);
+  };
+  await addJobs(Array.from({ length: 1000 }, (_, index) => job("one", `${index}`)));
+
+  summary.updates = 0;
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(count("done")).toBeGreaterThan(10);
+  expect(summary.updates).toBeLessThanOrEqual(10);
+
+  respond = () => null;
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(count("waiting") + count("sending")).toBe(32);
+});
+
 it("ignores a file with a queued one's name, size and time only if its hash and destination match", async () => {
   const { addJobs, sessions } = await import("./queue");
   const counts: number[] = [];
@@ -310,7 +329,7 @@ it("sends the packs of a sequence one after another in one session, and retries 
   };
   const { addJobs, sessions } = await import("./queue");
   const unsent = ["a.1001.exr", "a.1002.exr"].map((name) => new File([new Uint8Array(600)], name));
-  const shot = { unsent, plan: { intakes: [] } } as unknown as Shot;
+  const shot = { unsent, options: {}, plan: { intakes: [] } } as unknown as Shot;
   await addJobs([{ file: new File(unsent, "a.####.exr"), metadata: {}, shot }]);
   await vi.advanceTimersByTimeAsync(800);
   expect(sessions()).toMatchObject([{ filename: "a.####.exr", phase: "waiting", sentBytes: 600 }]);

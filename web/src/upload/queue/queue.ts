@@ -13,12 +13,12 @@ import type { OnProgress } from "../ingest/plan";
 import { sendAhead } from "./indexFirst";
 import { totalOf } from "./progress";
 import { findResumable } from "./resumable";
+import { SessionTable } from "./table";
 import { withOrigin, nextEndpoint } from "./nodes";
 import {
   isNodeGone,
   isRetryable,
   isStalled,
-  isActive,
   openSession,
   startable,
   step,
@@ -40,6 +40,8 @@ const CHUNK_BYTES = 32 * 1024 * 1024;
 /** For proxies that reject larger requests: the default limit of nginx is 1 MiB. */
 const SMALL_CHUNK_BYTES = 960 * 1024;
 const TICK_MS = 500;
+/** The progress of a longer queue is shown once per tick, because that reads every session. */
+const SHORT_QUEUE_MAX = 200;
 /** The endpoint of this page, used until it stops responding. */
 const HOME_ENDPOINT = new URL(UPLOADS_URL, location.href).href;
 /** Authorises the upload at other nodes, where this browser is not signed in. */
@@ -97,6 +99,8 @@ interface Entry extends Job {
   isAtNearest: boolean;
 }
 
+const table = new SessionTable();
+/** The state that is shown, which can be a tick behind `table`. */
 let queue: Queue = { sessions: [], unfinished: [] };
 const entries = new Map<string, Entry>();
 /** The hashes of files that continue an earlier upload, whose data may have come from a faulty copy. */
@@ -117,7 +121,7 @@ export function useQueue(): Queue {
 }
 
 export function sessions(): readonly Session[] {
-  return queue.sessions;
+  return table.list();
 }
 
 export function jobOf(key: string): Job | undefined {
@@ -130,7 +134,7 @@ export async function addJobs(jobs: readonly Job[], onProgress?: OnProgress) {
   void loadEndpoints();
 
   const unfinished = new Map<string, string>();
-  for (const { key, phase } of queue.sessions) {
+  for (const { key, phase } of table.list()) {
     const entry = entries.get(key);
     if (entry && phase !== "done" && phase !== "failed") unfinished.set(signatureOf(entry), key);
   }
@@ -151,7 +155,7 @@ export function addFinished(files: readonly { file: File; video: string | null; 
   const finished = files.map(({ file, video, isDuplicate }) =>
     step(openSession(newKey(), file.name, file.size), { kind: "finish", videoId: video, isDuplicate }),
   );
-  update({ sessions: [...queue.sessions, ...finished] });
+  append(finished);
 }
 
 /** Resumes an unfinished upload. Returns false if `file` is a different file. */
@@ -163,8 +167,7 @@ export async function resumeWith(unfinished: Unfinished, file: File): Promise<bo
   const match = previous.find(({ uploadUrl }) => uploadUrl === unfinished.previous.uploadUrl);
   if (!match) return false;
 
-  const session = addEntry(job, match, unfinished.offsetBytes ?? 0);
-  update({ sessions: [...queue.sessions, session] });
+  append([addEntry(job, match, unfinished.offsetBytes ?? 0)]);
   schedule();
   return true;
 }
@@ -190,23 +193,27 @@ export function resume(key: string) {
 
 /** Removes an upload from the queue, and deletes an incomplete one on the node. */
 export function remove(key: string) {
-  const session = queue.sessions.find((each) => each.key === key);
+  const session = table.get(key);
   const entry = entries.get(key);
   entries.delete(key);
-  update({ sessions: queue.sessions.filter((each) => each.key !== key) });
+  table.delete(key);
+  updateSoon();
   if (entry && session && session.phase !== "done") void entry.upload.abort(true).catch(() => undefined);
   void schedule();
 }
 
 export function clearDone() {
-  for (const { key, phase } of queue.sessions) if (phase === "done") entries.delete(key);
-  update({ sessions: queue.sessions.filter(({ phase }) => phase !== "done") });
+  for (const { key } of table.list().filter(({ phase }) => phase === "done")) {
+    entries.delete(key);
+    table.delete(key);
+  }
+  update();
 }
 
 /** Empties the list. Only when nothing is under way. */
 export function clearAll() {
   clearDone();
-  for (const { key } of queue.sessions) remove(key);
+  for (const { key } of table.list()) remove(key);
   clearSkipped();
 }
 
@@ -225,8 +232,14 @@ function signatureOf({ file, metadata, card, shot }: Job): string {
 }
 
 function enqueue(jobs: readonly Job[]) {
-  update({ sessions: [...queue.sessions, ...jobs.map((job) => addEntry(job, null))] });
+  append(jobs.map((job) => addEntry(job, null)));
   schedule();
+}
+
+/** New sessions are shown at once, so that their folder never seems complete. */
+function append(added: readonly Session[]) {
+  for (const session of added) table.put(session);
+  update();
 }
 
 function addEntry(job: Job, previous: PreviousUpload | null, sentBytes = 0): Session {
@@ -415,18 +428,29 @@ function messageFor(status: number | null): string {
 }
 
 function dispatch(key: string, event: Event) {
-  const at = queue.sessions.findIndex((session) => session.key === key);
-  const old = queue.sessions[at];
+  const old = table.get(key);
   if (!old) return;
   const next = step(old, event);
-  if (next !== old) update({ sessions: queue.sessions.with(at, next) });
+  if (next === old) return;
+
+  table.put(next);
+  updateSoon();
 }
 
-function update(part: Partial<Queue>) {
-  queue = { ...queue, ...part };
-  const active = queue.sessions.filter(isActive);
+let updateTimer: ReturnType<typeof setTimeout> | undefined;
+
+function updateSoon() {
+  if (table.size <= SHORT_QUEUE_MAX) update();
+  else updateTimer ??= setTimeout(() => update(), TICK_MS);
+}
+
+function update({ unfinished }: Pick<Queue, "unfinished"> = queue) {
+  clearTimeout(updateTimer);
+  updateTimer = undefined;
+
+  queue = { sessions: table.list(), unfinished };
   const { permille } = totalOf(queue.sessions);
-  publishSummary({ active: active.length, listed: queue.sessions.length, permille });
+  publishSummary({ active: table.activeCount, listed: table.size, permille });
   for (const listener of listeners) listener();
 }
 
@@ -435,7 +459,7 @@ let ticker: ReturnType<typeof setInterval> | undefined;
 /** Aborts stalled uploads and starts queued ones. Runs after each change, and periodically while uploads are active. */
 function schedule() {
   const nowMs = Date.now();
-  for (const session of queue.sessions) {
+  for (const session of table.front()) {
     if (!isStalled(session, nowMs)) continue;
     void entries.get(session.key)?.upload.abort();
     dispatch(session.key, {
@@ -446,13 +470,13 @@ function schedule() {
       answered: false,
     });
   }
-  for (const session of startable(queue.sessions, nowMs, PARALLEL_UPLOADS)) {
+  for (const session of startable(table.front(), nowMs, PARALLEL_UPLOADS)) {
     const { key } = session;
     if (isNodeGone(session)) moveToNextNode(key);
     dispatch(key, { kind: "start", atMs: nowMs });
     void start(key);
   }
-  if (queue.sessions.some(isActive)) {
+  if (table.activeCount > 0) {
     ticker ??= setInterval(schedule, TICK_MS);
   } else {
     clearInterval(ticker);
@@ -509,7 +533,7 @@ async function resumeEarlier({ upload, file, metadata, card, into }: Entry) {
 }
 
 function isSending(key: string): boolean {
-  return queue.sessions.find((session) => session.key === key)?.phase === "sending";
+  return table.get(key)?.phase === "sending";
 }
 
 /** Opens a shot before its first pack, or finishes it after its last. */
@@ -598,9 +622,9 @@ export async function findUnfinished() {
 }
 
 addEventListener("beforeunload", (event) => {
-  if (queue.sessions.some(isActive)) event.preventDefault();
+  if (table.activeCount > 0) event.preventDefault();
 });
 // Retry at once, without waiting for the rest of the delay.
 addEventListener("online", () => {
-  for (const { key, phase } of queue.sessions) if (phase === "waiting") resume(key);
+  for (const { key, phase } of table.list()) if (phase === "waiting") resume(key);
 });

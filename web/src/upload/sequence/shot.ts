@@ -19,8 +19,9 @@ export interface Shot extends Body<"PlannedShot"> {
 
 /** Finds or creates the sequence. `replaces` is whether it has other content for some of the frames. */
 export async function openShot(shot: Shot, onProgress: () => void) {
-  const { pattern, folder, plan } = shot;
-  const body = { pattern, folder, project: plan.project, intake: intakeOf(plan, shot) };
+  const { pattern, folder, plan, options } = shot;
+  // Without a project, a new version follows its shot, which may have moved to a restricted one.
+  const body = { pattern, folder, project: options.project, intake: intakeOf(plan, shot) };
   const { video, is_new } =
     shot.is_duplicate && shot.video
       ? { video: shot.video, is_new: false }
@@ -30,7 +31,7 @@ export async function openShot(shot: Shot, onProgress: () => void) {
   // Other frames may have arrived while the shot was queued.
   const files = shot.frames.map(({ path, file }) => [path, file] as const);
   const listing = { ...shot.listing, files, unreadable: [], emptyFolders: [] };
-  const { shots } = await fetchPlan("plan", listing, { ...shot.options, project: plan.project }, onProgress);
+  const { shots } = await fetchPlan("plan", listing, options, onProgress);
   return { video, replaces: shots.some(({ replaced_frames }) => replaced_frames > 0) };
 }
 

@@ -19,6 +19,7 @@ use protocol::sequence::Settings;
 use protocol::sequence::set::FrameSet;
 use reqwest::Method;
 
+use super::grade::Grading;
 use super::known_nodes::KnownNodes;
 use super::{Args, RetryTimer, patch, source_folder};
 use crate::client::Client;
@@ -119,6 +120,10 @@ impl<'a> Sequences<'a> {
 
     pub(super) const fn count(&self) -> usize {
         self.opened.len()
+    }
+
+    pub(super) fn videos(&self) -> impl Iterator<Item = VideoId> {
+        self.opened.iter().map(|(_, opened)| opened.video)
     }
 
     /// Fails if the cluster can't take sequences. If the node doesn't say, opening one will show it.
@@ -350,10 +355,12 @@ impl<'a> Sequences<'a> {
 
         // `--wait-safe` asks about the sequence, so the polled node must know its new frames.
         if !sent.frames.is_empty() && (self.args.wait || self.args.wait_safe) {
+            let may_change_all =
+                !self.args.sequence.settings.is_empty() || plan.grading == Grading::Node;
             let goal = match (self.args.wait, sent.new_frames) {
                 (false, _) => wait::Goal::Listed,
-                // Only the settings can have changed, and they apply to all frames.
-                (true, 0) if !self.args.sequence.settings.is_empty() => wait::Goal::Idle,
+                // Only the settings or the grade can have changed, and they apply to all frames.
+                (true, 0) if may_change_all => wait::Goal::Idle,
                 (true, _) => wait::Goal::Playing,
             };
             wait::wait(self.client, bars, &path, video, &sent.frames, goal).await?;
