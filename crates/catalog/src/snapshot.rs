@@ -59,6 +59,7 @@ use crate::usage::Sample;
 /// needs `#[since]`.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
+#[allow(clippy::large_enum_variant, reason = "many records are videos")]
 pub enum Record {
     Head {
         settings: Settings,

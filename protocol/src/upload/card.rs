@@ -147,9 +147,14 @@ fn is_recording(path: &str) -> bool {
     Rules::Level3.is_recording(path)
 }
 
+/// Whether the file at `path` is camera raw: a clip or a single frame.
+pub fn is_raw_footage(path: &str) -> bool {
+    has_extension(path, &RAW) && !is_sidecar_path(path)
+}
+
 /// Whether `clip` is a camera raw file that holds a clip rather than a single frame.
 pub fn is_raw(clip: &str) -> bool {
-    has_extension(clip, &RAW) && !has_extension(clip, &RAW_FRAMES) && !is_sidecar_path(clip)
+    is_raw_footage(clip) && !has_extension(clip, &RAW_FRAMES)
 }
 
 /// Whether `clip` is a continuation file of a spanned raw clip.

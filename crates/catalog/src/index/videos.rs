@@ -104,9 +104,8 @@ impl VideoIndex {
     }
 
     fn update_bytes(&mut self, old: Option<&Video>, new: Option<&Video>) {
-        // In-place media uses none of the cluster's storage.
         let share = |video: &Video| {
-            let is_stored = video.in_place.is_none() && video.size_bytes > 0;
+            let is_stored = !video.is_only_in_place() && video.size_bytes > 0;
             is_stored.then_some((video.project, video.size_bytes))
         };
         if old.and_then(share) == new.and_then(share) {

@@ -375,6 +375,7 @@ impl Catalog {
             || (self.level().joins_outside_cards()
                 && (video.is_part() || !video.span().parts.is_empty()))
             || !video.slots.is_empty()
+            || !video.merged_uploads.is_empty()
             || self.index.in_place.followers(id).next().is_some()
     }
 

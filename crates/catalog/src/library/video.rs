@@ -1,7 +1,6 @@
 //! Pure: the life cycle of a video: uploading, probing, rendering, ready or failed.
 
 use crate::command::RenameVideo;
-use crate::upload::sidecar::Pairing;
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
@@ -27,6 +26,7 @@ use crate::sequence::Sequence;
 use crate::sequence::pack::Pack;
 use crate::upload::card::Slot;
 use crate::upload::duplicate::MergedUpload;
+use crate::upload::sidecar::Pairing;
 use crate::upload::span::Spanned;
 
 /// A video. Target size: less than 1 KiB, so that a million fit in memory.

@@ -123,7 +123,7 @@ impl Video {
         match self.in_place.as_deref() {
             None => Source::Uploaded,
             Some(location) if location.missing.is_some() => Source::InPlaceMissing,
-            Some(_) if self.merged_uploads.is_empty() => Source::InPlace,
+            Some(_) if self.is_only_in_place() => Source::InPlace,
             Some(_) => Source::InPlaceUploaded,
         }
     }

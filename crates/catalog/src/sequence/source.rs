@@ -108,7 +108,7 @@ impl Catalog {
             };
             let sequence = self.find_sequence(project, folder, &other)?.sequence()?;
             let first = first.or_else(|| Some(sequence.numbers()?.first))?;
-            (first >= 0 && other.filename(first) == pattern.filename(first)).then_some(other)
+            pattern.agrees_from(first, &other).then_some(other)
         });
         let is_known = self.find_sequence(project, folder, pattern).is_some();
         others.min().filter(|_| !is_known)

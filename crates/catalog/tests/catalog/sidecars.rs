@@ -1,7 +1,9 @@
 //! Sidecar files pair with their media by source folder, in any order of arrival.
 
 use catalog::Command;
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::editing::grade::SetGrade;
+use catalog::library::folder::FolderCommand;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::sequence::Origin;
@@ -17,6 +19,8 @@ use protocol::upload::{Detect, Intake};
 use testkit::world::{World, at_ms, card_id, node, video_id};
 use testkit::{commands, samples};
 
+use crate::users::{create, project};
+
 struct Library(World);
 
 /// Opens the upload of the file at `path` on the client.
@@ -26,6 +30,7 @@ pub(crate) fn open(number: u64, path: &str, detect: Detect) -> Command {
     upload.intake = Some(Box::new(Intake {
         source_folder: folder.to_owned(),
         detect,
+        is_sidecar: matches!(name.rsplit_once('.'), Some((_, "cc" | "cdl" | "mhl"))),
         ..Intake::default()
     }));
     Command::OpenUpload(upload)
@@ -215,6 +220,7 @@ fn a_late_checksum_file_flags_a_file_until_it_is_deleted() {
     library.add(1, "/a/CLIP/a.mov");
     library.add(2, "/ab/CLIP/a.mov");
     library.add(3, "/a/ascmhl/0001.mhl");
+    assert!(library.0.catalog.awaits_checksum(library.video(3)));
     let below = library.0.catalog.checksum_task(video_id(3)).unwrap().below;
     let files: Vec<_> = below.iter().map(|coverage| coverage.file).collect();
     assert_eq!(files, [video_id(1)]);
@@ -223,7 +229,10 @@ fn a_late_checksum_file_flags_a_file_until_it_is_deleted() {
     let outdated = library.report(1, Comparison::Intact);
     library.apply(SidecarCommand::Verify(files).into());
     library.apply(outdated);
+    assert!(library.0.catalog.awaits_checksum(library.video(1)));
+
     library.apply(library.report(1, Comparison::Mismatch));
+    assert!(!library.0.catalog.awaits_checksum(library.video(1)));
     assert!(library.0.catalog.fails_checksum(video_id(1)));
     assert!(library.warnings(1).contains("checksum file"));
 
@@ -250,4 +259,56 @@ fn a_checksum_file_does_not_cover_the_next_card_at_its_mount_point() {
 
     let is_due = [2, 3].map(|number| library.0.catalog.checksum_task(video_id(number)).is_some());
     assert_eq!(is_due, [true, false]);
+}
+
+#[test]
+fn a_deleted_folder_takes_its_sidecar_files_to_the_trash_except_attached_subtitles() {
+    let mut library = Library::new();
+    for (number, path) in (1..).zip(["a/a.mov", "a/a.cdl", "a/a.mhl", "a/a.srt"]) {
+        library.add(number, path);
+    }
+    let folder = library.video(1).folder_id();
+
+    library.apply(FolderCommand::Delete { folder }.into());
+    let is_trashed =
+        [1, 2, 3, 4].map(|number| library.0.catalog.trashed(video_id(number)).is_some());
+    assert_eq!(is_trashed, [true, true, true, false]);
+
+    library.apply(Command::Trash(TrashCommand::Restore { video: video_id(2) }));
+    assert!(library.video(2).is_sidecar());
+    assert_eq!(library.video(2).folder_id(), folder);
+}
+
+#[test]
+fn sidecar_files_move_with_their_last_video_and_end_with_an_unlocked_project() {
+    let mut library = Library::new();
+    for (number, path) in (1..).zip(["/a/a.mov", "/a/b.mov", "/a/a.cdl", "/a/day.mhl"]) {
+        library.add(number, path);
+    }
+    let project = project(1);
+    library.apply(Command::Users(create(0, true)));
+    library.apply(Command::Users(commands::create_project(project, "Harbour")));
+
+    for (number, expected) in [(1, [true, false]), (2, [true, true])] {
+        let video = video_id(number);
+        library.apply(Command::Users(commands::move_video(video, project)));
+        assert_eq!(
+            [3, 4].map(|file| library.video(file).project == project),
+            expected
+        );
+        library.apply(Command::DeleteVideo { video });
+    }
+
+    library.apply(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project,
+        locked_until: Some(at_ms(2000)),
+        ..ChangeProject::default()
+    })));
+    for (now_ms, files_left) in [(1000, 2), (3000, 0)] {
+        let remove = Command::Users(UserCommand::RemoveProject { project });
+        let reply = library.0.apply(at_ms(now_ms), remove).reply;
+        assert_eq!(reply.is_ok(), files_left == 0, "{reply:?}");
+        assert_eq!(library.0.catalog.videos().count(), files_left);
+        library.0.assert_invariants();
+    }
 }

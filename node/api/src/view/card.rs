@@ -38,6 +38,7 @@ pub(crate) fn card(
         safety_detail,
         archive: super::archive::of_card(catalog, permissions, card.id),
         is_camera_card: false,
+        verifying_files: tally.verifying_files(),
     };
     let files = catalog.files_of_card(card.id);
     for (path, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
@@ -168,6 +169,8 @@ struct Tally {
     lost: u32,
     /// Files and shots that differ from a checksum file.
     mismatched: u32,
+    /// Files and shots that haven't been compared with their checksum files yet.
+    unverified: u32,
     /// Files whose content has changed in the client's folder.
     outdated: u32,
     /// Files that went to another card because their paths were taken, and that aren't safe.
@@ -209,6 +212,7 @@ impl Tally {
                 let safety = catalog.safety(file, is_online);
                 let safety = safety.filter(|safety| safety.state == SafetyState::Safe);
                 tally.mismatched += u32::from(catalog.fails_checksum(file.id));
+                tally.unverified += u32::from(catalog.awaits_checksum(file));
                 tally.displaced += u32::from(safety.is_none());
                 tally.is_single_copy |= safety.as_ref().is_some_and(|safety| safety.is_single_copy);
                 let shortfall = safety.and_then(|safety| safety.shortfall);
@@ -233,6 +237,20 @@ impl Tally {
         self.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
         self.copies = Some(self.copies.map_or(copies, |fewest| fewest.min(copies)));
         self.mismatched += u32::from(catalog.fails_checksum(file.id));
+        self.unverified += u32::from(catalog.awaits_checksum(file));
+    }
+
+    /// Number of unverified files, if the card is otherwise safe to erase.
+    fn verifying_files(&self) -> u32 {
+        let verified = Self {
+            unverified: 0,
+            ..*self
+        };
+        if verified.assess().0 {
+            self.unverified
+        } else {
+            0
+        }
     }
 
     /// Whether the card is safe to erase, and the reason in full sentences.
@@ -276,6 +294,8 @@ impl Tally {
             )
         } else if self.expected.is_none() {
             "Files may be missing, because the card was recovered or its uploader didn't report a file count. If you still have the card, upload it again to check it.".to_owned()
+        } else if self.unverified > 0 {
+            "Its files are still being verified with a checksum file.".to_owned()
         } else if self.copies.is_none() {
             return (true, "It has only empty files.".to_owned());
         } else {
@@ -352,6 +372,7 @@ mod tests {
         );
         check(|it| it.uploading = 1, "Only 3 of its 4 files have finished");
         check(|it| it.mismatched = 1, "A checksum file doesn't match 1 of");
+        check(|it| it.unverified = 1, "Its files are still being verified");
         check(|it| it.outdated = 1, "The latest version of 1 of");
         check(|it| it.displaced = 1, "Some files were stored on a second");
         check(|it| it.at_risk = 1, "Required copies are missing for 1 of");

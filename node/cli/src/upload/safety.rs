@@ -4,7 +4,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
-use protocol::id::VideoId;
+use protocol::http::upload::card::Card;
+use protocol::id::{CardId, VideoId};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -63,6 +64,25 @@ impl Polled {
                 Err(Error::new(Kind::Failed, message).hint("upload the file again to repair it"))
             }
         }
+    }
+}
+
+/// Waits while only its verification with checksum files keeps a card from being safe to erase. A
+/// file may be unreadable, so this waits no longer than for a backup of `files`.
+pub(super) async fn wait_for_checksums(client: &Client, card: CardId, files: &[(&Path, VideoId)]) {
+    let path = format!("/cards/{card}");
+    let began = Instant::now();
+    let mut limit = None;
+
+    loop {
+        // The upload has succeeded even if the card can't be fetched.
+        let card = client.fetch::<Card>(&path, &[]).await.ok();
+        if card.is_none_or(|card| card.verifying_files == 0)
+            || began.elapsed() > *limit.get_or_insert_with(|| backup_time(files))
+        {
+            return;
+        }
+        tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
     }
 }
 

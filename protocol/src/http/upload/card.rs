@@ -43,6 +43,10 @@ pub struct Card {
     /// Whether the folder is a camera's card, rather than an ordinary folder.
     #[serde(default)]
     pub is_camera_card: bool,
+    /// Number of files that still have to be verified with a checksum file. It is 0 unless that is
+    /// the only reason why the card isn't safe to erase.
+    #[serde(default)]
+    pub verifying_files: u32,
 }
 
 /// A camera card with its files, grouped by recording.

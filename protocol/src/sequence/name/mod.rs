@@ -48,6 +48,11 @@ impl Pattern {
         format!("{}{number:0width$}{}", self.prefix, self.suffix)
     }
 
+    /// Whether `other` gives the same names to all frames from `first` on.
+    pub fn agrees_from(&self, first: FrameNumber, other: &Self) -> bool {
+        first >= 0 && self.filename(first) == other.filename(first)
+    }
+
     /// The inverse of [`Self::filename`].
     pub fn number_of(&self, name: &str) -> Option<FrameNumber> {
         let text = name.strip_prefix(&self.prefix)?;

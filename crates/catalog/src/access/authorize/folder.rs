@@ -41,11 +41,11 @@ impl Catalog {
             }
             FolderCommand::Delete { folder } => (folder, Action::FolderDelete, path(*folder)),
             FolderCommand::MoveVideos { folder, videos } => {
-                let moved = self.on_videos(videos, Action::VideoFolder);
+                let moved = self.on_videos(videos, Action::VideoMoveToFolder);
                 video = moved.video;
 
                 let subject = format!("{} → {}", moved.subject, path(*folder));
-                (folder, Action::VideoFolder, subject)
+                (folder, Action::VideoMoveToFolder, subject)
             }
         };
 

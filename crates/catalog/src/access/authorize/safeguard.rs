@@ -43,7 +43,10 @@ impl Catalog {
             Command::Users(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
                 // would no longer be protected by its deletion lock or by its being sealed.
-                if self.videos().any(|file| file.project == *project) {
+                if self
+                    .videos()
+                    .any(|file| file.project == *project && !file.ends_with_project())
+                {
                     return Err(Rejection::WrongState {
                         what: "the project".to_owned(),
                         state: "not empty; move or delete its videos and forget its cards first"

@@ -186,6 +186,7 @@ impl Catalog {
             }
         }
         files.extend(self.subtitle_files_of(&videos));
+        files.extend(self.sidecar_files_of(&videos));
         videos.extend(files);
         self.with_parts(videos)
     }

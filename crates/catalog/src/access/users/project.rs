@@ -264,6 +264,7 @@ impl Catalog {
             ));
         }
         self.release_stringouts_of(id)?;
+        self.purge_sidecars_of(context, id)?;
         let bins: Vec<_> = self
             .bins
             .values()

@@ -142,12 +142,17 @@ impl Catalog {
         let parent = self.subfolder_or_refuse(id)?.parent;
         let tree: BTreeSet<FolderId> = self.folder_tree(id).into_iter().collect();
 
-        // An attached subtitle file must last as long as its video, wherever that is.
+        // An attached subtitle file must last as long as its video, wherever that is. A folder
+        // doesn't show its unlisted raw files, so they are deleted only with their card.
+        let is_kept = |id: &VideoId| {
+            self.is_needed_without_card(*id)
+                || self.video(*id).is_some_and(|file| file.is_unlisted_raw())
+        };
         let (kept, trashed): (Vec<VideoId>, Vec<VideoId>) = self
             .videos()
             .filter(|file| file.belongs_in_folder() && tree.contains(&file.folder_id()))
             .map(|file| file.id)
-            .partition(|file| self.is_needed_without_card(*file));
+            .partition(is_kept);
         if trashed.len() > FOLDER_DELETED_MAX {
             return Err(Reason::FolderTooLarge.into());
         }

@@ -13,6 +13,7 @@ use imbl::OrdMap;
 use protocol::Record;
 use protocol::id::{CardId, FolderId, ProjectId};
 use protocol::name::folded;
+use protocol::upload::card::is_raw_footage;
 
 use super::video::Video;
 use crate::Catalog;
@@ -162,7 +163,12 @@ impl Video {
 
     /// Whether it is in a folder of its own. Other files belong to a card or to another video.
     pub(crate) fn belongs_in_folder(&self) -> bool {
-        self.is_listed() || (self.is_sidecar() && self.slots.is_empty())
+        self.is_listed() || (self.is_sidecar() && self.slots.is_empty()) || self.is_unlisted_raw()
+    }
+
+    /// Whether it is camera raw on a card that can't be played. Only its folder leads to its card.
+    pub(crate) fn is_unlisted_raw(&self) -> bool {
+        self.is_sidecar() && self.slots.iter().any(|slot| is_raw_footage(&slot.path))
     }
 }
 

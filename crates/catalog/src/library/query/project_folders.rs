@@ -9,6 +9,7 @@ use roaring::{MultiOps, RoaringBitmap};
 use super::VideoQuery;
 use crate::Catalog;
 use crate::index::Facet;
+use crate::library::video::Video;
 
 impl Catalog {
     /// Number of items in a folder and in its subfolders.
@@ -22,16 +23,26 @@ impl Catalog {
             .sum()
     }
 
-    /// The cards that have an item in a folder or in its subfolders.
+    /// The cards that have an item in a folder or in its subfolders. For a card without items, its
+    /// first raw file counts.
     pub fn cards_below_folder(&self, folder: FolderId) -> BTreeSet<CardId> {
         let index = &self.index.videos.by_text;
         let items = self.items_in_folders(self.folder_tree(folder));
+        let is_below = |file: &Video| {
+            folder == FolderId::top(file.project)
+                || self
+                    .folder_chain(file.folder_id())
+                    .any(|above| above.id == folder)
+        };
 
         self.cards()
             .map(|card| card.id)
-            .filter(|id| {
-                let on_card = index.with(&Facet::Card(*id));
-                on_card.is_some_and(|on_card| !on_card.is_disjoint(&items))
+            .filter(|id| match index.with(&Facet::Card(*id)) {
+                Some(on_card) => !on_card.is_disjoint(&items),
+                None => self
+                    .files_of_card(*id)
+                    .find(|(_, file)| file.is_unlisted_raw())
+                    .is_some_and(|(_, file)| is_below(file)),
             })
             .collect()
     }

@@ -161,6 +161,27 @@ impl Catalog {
         self.purge(context, context.by, Target::Stringout(id))
     }
 
+    /// Purges the remaining sidecar files of a project that is being removed, or none of them.
+    pub(crate) fn purge_sidecars_of(
+        &mut self,
+        context: &mut Context,
+        project: ProjectId,
+    ) -> Result<(), Rejection> {
+        let targets: Vec<Target> = self
+            .videos()
+            .filter(|file| file.project == project && file.ends_with_project())
+            .map(|file| Target::Video(file.id))
+            .collect();
+
+        for target in &targets {
+            self.authorize_purge(context.at, context.by, *target)?;
+        }
+        for target in targets {
+            self.purge(context, context.by, target)?;
+        }
+        Ok(())
+    }
+
     /// Lets go of the string-outs of a project that is being removed.
     pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
         if self.level().trashes_everything() {

@@ -20,7 +20,7 @@ const UPLOADS_KEPT: usize = 256;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct MergedUpload {
     pub upload: UploadId,
-    /// The account that can query it. The item isn't charged to that account.
+    /// The account that can query it. The item can be charged to another one.
     pub owner: Option<BlobHash>,
     /// Whether its client has terminated it.
     pub is_terminated: bool,
@@ -31,6 +31,12 @@ impl Video {
     pub fn has_terminated(&self, upload: UploadId) -> bool {
         self.merged_upload(upload)
             .map_or(self.is_upload_terminated, |merged| merged.is_terminated)
+    }
+
+    /// Whether it is in-place media that hasn't been uploaded too. Nodes may drop their copies of
+    /// it, and it counts against no quota.
+    pub(crate) fn is_only_in_place(&self) -> bool {
+        self.in_place.is_some() && self.merged_uploads.is_empty()
     }
 
     pub(crate) fn terminate(&mut self, upload: UploadId) {
@@ -94,6 +100,8 @@ impl Catalog {
         }
 
         let mut item = self.video(existing)?.merged_with(&own)?;
+        let adds_bytes = item.is_only_in_place() && self.charge(existing).is_none();
+        let charge = self.charge(id).copied().filter(|_| adds_bytes);
         let owner = self.owner(id);
         let merged = MergedUpload {
             upload: own.upload?,
@@ -111,6 +119,10 @@ impl Catalog {
         item.take_destination(intake);
 
         self.discard_upload(context, &own);
+        if let Some(mut charge) = charge {
+            charge.video = existing;
+            self.load_charge(charge);
+        }
         if item.is_sidecar() && !own.slots.is_empty() {
             self.reclassify_file(context, item);
         } else {

@@ -7,6 +7,7 @@ mod source;
 use std::collections::BTreeSet;
 
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
+use protocol::sequence::name::Pattern;
 use protocol::upload::{Detect, Intake};
 use protocol::{fields, name};
 
@@ -16,6 +17,9 @@ pub(crate) use merge::check_intake;
 use super::card::SLOTS_PER_VIDEO_MAX;
 use crate::Catalog;
 use crate::library::video::{Status, Video};
+
+/// The longest frame number has nine digits and a sign.
+const PADDING_COMPARED: u8 = 10;
 
 /// A file or an image sequence that is about to enter a project.
 #[derive(Debug, Clone, Copy)]
@@ -52,20 +56,44 @@ impl Catalog {
 
     /// The sequences that `shot` is a duplicate of if their frames are equal, oldest first.
     pub fn similar_sequences(&self, shot: &Incoming<'_>) -> Vec<VideoId> {
-        let mut similar = self.duplicate_candidates(shot, None);
-        similar.retain(|item| self.matches_incoming(item, shot));
-        similar.sort_by_key(|item| (item.created_at, item.id));
-        similar.into_iter().map(|item| item.id).collect()
+        let Ok(given) = shot.filename.parse::<Pattern>() else {
+            return Vec::new();
+        };
+        let mut similar = BTreeSet::new();
+
+        // Frame 1001 has the same name with `%d` as with `####`.
+        for padding in 1..=given.padding.max(PADDING_COMPARED) {
+            let pattern = Pattern {
+                padding,
+                ..given.clone()
+            };
+            let filename = pattern.to_string();
+            let shot = Incoming {
+                filename: &filename,
+                ..*shot
+            };
+
+            for item in self.duplicate_candidates(&shot, None) {
+                let contents = item
+                    .sequence()
+                    .and_then(|sequence| sequence.contents.as_ref());
+                let has_same_names = pattern == given
+                    || contents
+                        .is_some_and(|frames| pattern.agrees_from(frames.numbers.first, &given));
+
+                if has_same_names && self.matches_incoming(item, &shot) {
+                    similar.insert((item.created_at, item.id));
+                }
+            }
+        }
+        similar.into_iter().map(|(_, id)| id).collect()
     }
 
     /// Whether a duplicate of `video` must be stored anyway, because the original is only in place,
     /// lost, damaged, only archived, or only on `offline` nodes.
     pub fn needs_bytes(&self, video: VideoId, offline: &BTreeSet<NodeId>) -> bool {
         self.video(video).is_none_or(|item| {
-            // Nodes may drop their copies of in-place media until it has been uploaded too.
-            let is_only_in_place = item.in_place.is_some() && item.merged_uploads.is_empty();
-
-            is_only_in_place
+            item.is_only_in_place()
                 || !item.damaged_copies.is_empty()
                 || item.intact_copies().all(|node| offline.contains(&node))
         })

@@ -59,6 +59,19 @@ impl Catalog {
         found.is_some_and(|(comparison, ..)| comparison == Comparison::Mismatch)
     }
 
+    /// Whether a node has yet to compare a file with its checksum files, or to read a checksum file.
+    /// A file that is only in an archive doesn't count until it is restored.
+    pub fn awaits_checksum(&self, file: &Video) -> bool {
+        let is_at_hand = |file: &Video| file.in_place.is_some() || !file.copies.is_empty();
+
+        self.index.sidecars.due_checksums.contains(&file.id)
+            && file.has_content()
+            && is_at_hand(file)
+            && self
+                .packs_of(file.id)
+                .all(|pack| pack.blob.is_none() || is_at_hand(pack))
+    }
+
     fn checksum_problem<'a>(&'a self, file: &'a Video) -> Option<(Comparison, &'a Video, &'a str)> {
         let pairing = file.pairing.as_deref()?;
         let (blob, comparison) = pairing.compared?;
@@ -89,7 +102,7 @@ impl Catalog {
     }
 
     /// The files that are due, each with the node that has it and should read it. With `None`, the
-    /// leader reads it over the network. Files that are only in an archive wait for their restore.
+    /// leader reads it over the network.
     pub fn due_checksums<'a>(
         &'a self,
         offline: &'a BTreeSet<NodeId>,
@@ -97,20 +110,14 @@ impl Catalog {
         let can_read = move |node: &NodeId| {
             self.index.voters_and_learners.contains(node) && !offline.contains(node)
         };
-        let is_at_hand = |file: &Video| file.in_place.is_some() || !file.copies.is_empty();
 
         self.index
             .sidecars
             .due_checksums
             .iter()
             .filter_map(move |id| {
-                let file = self
-                    .video(*id)
-                    .filter(|file| file.has_content() && is_at_hand(file))?;
-                let has_frames = self
-                    .packs_of(*id)
-                    .all(|pack| pack.blob.is_none() || is_at_hand(pack));
-                has_frames.then(|| (*id, self.media_holders(file).into_iter().find(can_read)))
+                let file = self.video(*id).filter(|file| self.awaits_checksum(file))?;
+                Some((*id, self.media_holders(file).into_iter().find(can_read)))
             })
     }
 
@@ -124,7 +131,7 @@ impl Catalog {
         let places = location::all(file);
         let below = places
             .iter()
-            .filter_map(|place| self.files_below(file, place));
+            .filter_map(|place| self.files_below(file, place, needs_comparing));
 
         Some(ChecksumTask {
             file: id,
@@ -184,10 +191,14 @@ impl Catalog {
     }
 
     fn coverage(&self, file: &Video) -> Vec<Coverage> {
-        if !needs_comparing(file) {
-            return Vec::new();
+        if needs_comparing(file) {
+            self.checksum_files_above(file)
+        } else {
+            Vec::new()
         }
+    }
 
+    pub(super) fn checksum_files_above(&self, file: &Video) -> Vec<Coverage> {
         let mut found = Vec::new();
         for place in self.current_locations(file) {
             let mut lists: Vec<_> = std::iter::successors(place.parent(), Location::parent)
@@ -213,8 +224,13 @@ impl Catalog {
         found
     }
 
-    /// The unverified files in the folder that `list` describes, if it is a checksum file at `place`.
-    fn files_below(&self, list: &Video, place: &Location) -> Option<Vec<Coverage>> {
+    /// The wanted files in the folder that `list` describes, if it is a checksum file at `place`.
+    pub(super) fn files_below(
+        &self,
+        list: &Video,
+        place: &Location,
+        is_wanted: fn(&Video) -> bool,
+    ) -> Option<Vec<Coverage>> {
         let folder = base(list, place)?;
         let prefix = Location::new(folder.root.clone(), &folder.path, "");
         let sidecar = SidecarFile::new(list, &place.path)?;
@@ -239,7 +255,7 @@ impl Catalog {
 
         let found = files.into_iter().filter_map(|(path, id)| {
             let file = self.video(id).filter(|_| path.starts_with(&prefix.path))?;
-            (folder.root.relates(list, file) && needs_comparing(file)).then(|| Coverage {
+            (folder.root.relates(list, file) && is_wanted(file)).then(|| Coverage {
                 file: id,
                 path: path.to_owned(),
                 is_sequence: file.sequence.is_some(),

@@ -1,5 +1,7 @@
 //! Pure: gives a video the grade in the `.cdl` or `.cc` file that is named after it.
 
+use std::collections::BTreeSet;
+
 use protocol::Record;
 use protocol::grade::Cdl;
 use protocol::id::VideoId;
@@ -102,16 +104,8 @@ impl Catalog {
             return;
         };
 
-        let mut ids = vec![changed];
-        for place in location::all(file) {
-            if let Some((_, name)) = key(file, &place) {
-                ids.extend(self.index.videos.by_text.with_stem(&name));
-                let shots = self.shots_named(file.project, &place.stem().to_lowercase());
-                ids.extend(shots.into_iter().map(|shot| shot.id));
-            }
-        }
-        ids.sort_unstable();
-        ids.dedup();
+        let mut ids = self.namesakes_of_grade(file);
+        ids.insert(changed);
 
         for id in ids {
             let video = self.media_file(id).filter(|video| {
@@ -125,6 +119,19 @@ impl Catalog {
                 self.put_video(context, video);
             }
         }
+    }
+
+    /// The videos in any folder whose name fits `file`, if that is a grade file.
+    pub(super) fn namesakes_of_grade(&self, file: &Video) -> BTreeSet<VideoId> {
+        let mut ids = BTreeSet::new();
+        for place in location::all(file) {
+            if let Some((_, name)) = key(file, &place) {
+                ids.extend(self.index.videos.by_text.with_stem(&name));
+                let shots = self.shots_named(file.project, &place.stem().to_lowercase());
+                ids.extend(shots.into_iter().map(|shot| shot.id));
+            }
+        }
+        ids
     }
 
     /// The grade file of a video, and the video's name without an extension or frame numbers.
@@ -143,7 +150,11 @@ impl Catalog {
     }
 
     /// The longest name wins, then the nearest folder, then `.cdl`, then the newest file.
-    fn grade_file_at(&self, video: &Video, place: &Location) -> Option<(SidecarFile, String)> {
+    pub(super) fn grade_file_at(
+        &self,
+        video: &Video,
+        place: &Location,
+    ) -> Option<(SidecarFile, String)> {
         let folder = place.parent()?;
         let (stem, names, above) = match video.sequence() {
             Some(sequence) => {

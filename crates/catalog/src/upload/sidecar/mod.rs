@@ -6,6 +6,7 @@
 mod checksum;
 mod grade;
 pub(crate) mod index;
+mod lifecycle;
 pub(crate) mod location;
 
 use protocol::Record;

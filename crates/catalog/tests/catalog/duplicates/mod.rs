@@ -2,26 +2,35 @@
 
 use std::collections::BTreeSet;
 
+use catalog::access::api_token::AccessCommand;
+use catalog::access::caller::{Actor, Principal};
+use catalog::access::users::account_of;
 use catalog::cluster::membership::{ClusterCommand, DropCopy};
 use catalog::command::AssignJob;
 use catalog::library::in_place::{FoundFile, FoundFiles, HashedFile, InPlaceCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::placement::MarkDamaged;
+use catalog::review::review_link::ShareSecret;
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::duplicate::Incoming;
+use catalog::upload::link::{CreateUploadLink, UploadLinkCommand, link_account};
 use catalog::upload::offline::{File, Item};
+use catalog::upload::quota::OpenCharged;
 use catalog::upload::resume::{AdoptOriginal, IngestCommand};
 use catalog::{Catalog, Command, Reply};
 use protocol::failure::FailureClass;
 use protocol::format_level::FormatLevel;
-use protocol::id::{NodeId, ProjectId, VideoId};
+use protocol::id::{BlobHash, NodeId, ProjectId, UploadLinkId, VideoId};
 use protocol::upload::{Detect, FileState, Intake};
 use testkit::world::{
     World, at_ms, blob, card_id, failure, node, offline_file, upload_id, video_id,
 };
 use testkit::{commands, samples};
+
+use crate::model::{Proposer, Studio, actor};
+use crate::users::{project, user};
 
 const NODE: NodeId = NodeId(1);
 
@@ -215,9 +224,8 @@ fn a_duplicate_repairs_a_lost_original() {
     assert!(!library.needs_bytes(&[]));
 }
 
-#[test]
-fn in_place_media_keeps_the_copies_of_an_uploaded_duplicate() {
-    let mut library = Library::new();
+/// Adds `Coast/edit/a.mov` as video 1.
+fn find_in_place() -> [InPlaceCommand; 3] {
     let video = video_id(1);
     let state = FileState {
         size_bytes: 10,
@@ -237,11 +245,19 @@ fn in_place_media_keeps_the_copies_of_an_uploaded_duplicate() {
         hash: blob(1),
         essence: None,
     }];
-    for command in [
+
+    [
         commands::mount("Coast", NODE),
         InPlaceCommand::Found(found),
         InPlaceCommand::Hashed { files },
-    ] {
+    ]
+}
+
+#[test]
+fn in_place_media_keeps_the_copies_of_an_uploaded_duplicate() {
+    let mut library = Library::new();
+    let video = video_id(1);
+    for command in find_in_place() {
         library.apply(Command::InPlace(command));
     }
     assert!(library.needs_bytes(&[]));
@@ -295,4 +311,78 @@ fn a_planned_sidecar_file_is_no_document_even_after_a_restore() {
     library.apply(Command::Trash(TrashCommand::Put { video }));
     library.apply(Command::Trash(TrashCommand::Restore { video }));
     assert!(library.first().is_sidecar());
+}
+
+/// Uploads `a.mov` for an account, and returns the resulting video.
+fn upload_as(studio: &mut Studio, token: BlobHash, number: u64) -> VideoId {
+    let open = OpenUpload {
+        intake: Some(Box::new(from("edit"))),
+        ..commands::upload(number, "a.mov", 10, NODE)
+    };
+    let upload = open.upload;
+    let open = AccessCommand::OpenUpload(OpenCharged {
+        token,
+        open,
+        key: None,
+    });
+
+    studio.must(
+        Some(commands::actor(token, project(1))),
+        Command::Access(open),
+    );
+    studio.must(None, commands::complete_upload(upload, blob(1), NODE));
+    assert_eq!(catalog::invariant::check(&studio.catalog), []);
+    assert_eq!(studio.catalog.owner_of_upload(upload), Some(token));
+
+    studio.catalog.video_of_upload(upload).expect("a video").id
+}
+
+#[test]
+fn only_the_account_that_first_sends_the_bytes_is_charged() {
+    for is_in_place in [false, true] {
+        let mut studio = Studio::new(FormatLevel::NEWEST, Proposer::Current, 0);
+        if is_in_place {
+            let scanner = Actor {
+                who: Principal::Machine(NODE),
+                project: project(1),
+            };
+            for command in find_in_place() {
+                studio.must(Some(scanner), Command::InPlace(command));
+            }
+        }
+        assert_eq!(studio.catalog.bytes_in_project(project(1)), 0);
+
+        let accounts = [3, 4].map(|number| account_of(user(number)));
+        let video = video_id(if is_in_place { 1 } else { 2 });
+        assert_eq!(upload_as(&mut studio, accounts[0], 2), video);
+        assert_eq!(upload_as(&mut studio, accounts[1], 3), video);
+
+        let used = accounts.map(|hash| studio.catalog.account(&hash).unwrap().used_bytes);
+        assert_eq!(used, [10, 0]);
+        assert_eq!(studio.catalog.bytes_in_project(project(1)), 10);
+    }
+}
+
+#[test]
+fn the_upload_of_a_guest_is_never_merged_in_either_direction() {
+    let mut studio = Studio::new(FormatLevel::NEWEST, Proposer::Current, 0);
+    let id = UploadLinkId::LEAST;
+    let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
+        id,
+        secret: ShareSecret([2; 16]),
+        project: project(1),
+        title: "Cuts".to_owned(),
+        message: String::new(),
+        expires_at: at_ms(1_000_000),
+        limit_bytes: 1000,
+    }));
+    studio.must(
+        Some(actor(4, 1)),
+        Command::Access(AccessCommand::UploadLink(create)),
+    );
+
+    let guest = link_account(id);
+    for (number, account) in [(1, guest), (2, account_of(user(3))), (3, guest)] {
+        assert_eq!(upload_as(&mut studio, account, number), video_id(number));
+    }
 }

@@ -81,7 +81,6 @@ mod audio_sync;
 mod ca;
 mod colour_transforms;
 mod deletions;
-mod folders;
 mod in_place;
 mod intake;
 mod manifests;
@@ -95,7 +94,6 @@ mod reviews;
 mod rules;
 mod safety;
 mod sequence;
-mod sidecars;
 mod stringouts;
 mod transactions;
 mod transcripts;
@@ -199,7 +197,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::AssignJob(_) => "assign_job",
         Command::DuplicateJob(_) => "duplicate_job",
         Command::Offline(_) => "offline",
-        Command::Sidecar(command) => sidecars::name(command),
+        Command::Sidecar(command) => intake::sidecars::name(command),
         Command::ClipMetadata(_) => "clip_metadata",
         Command::Sequence(command) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
@@ -211,7 +209,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Recognition(command) => transcripts::name_of_recognition(command),
         Command::Pool(command) => pools::name_of(command),
         Command::Archive(command) => archive::name_of(command),
-        Command::Folder(command) => folders::name_of(command),
+        Command::Folder(command) => intake::folders::name_of(command),
         Command::Deletion(command) => deletions::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -1332,13 +1330,13 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(archive::commands());
     commands.extend(archive_names::commands());
     commands.extend(deletions::commands());
-    commands.extend(folders::commands());
+    commands.extend(intake::folders::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
     commands.push(manifests::command());
     commands.push(intake::command());
     commands.extend(sequence::commands());
-    commands.extend(sidecars::commands());
+    commands.extend(intake::sidecars::commands());
     commands.extend(stringouts::commands());
     commands.extend(transactions::commands());
     commands.extend(policies::commands());
@@ -1410,7 +1408,7 @@ fn stored_bytes_never_change() {
     }
     on_demand::check_render_records(&mut golden);
     deletions::check_records(&mut golden);
-    folders::check_records(&mut golden);
+    intake::folders::check_records(&mut golden);
     golden.check("command_offline_manifest", &manifests::offline_command());
     golden.check_since(5, "sidecar_pairing", &crate::sidecars::sample());
     golden.check("record_manifest", &manifests::record());

@@ -64,7 +64,7 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::ArchiveNeeded(given),
         Reason::ArchiveHasPolicy(name()),
         Reason::InvalidIntake,
-        Reason::NoFolder(super::folders::folder_id(1)),
+        Reason::NoFolder(super::intake::folders::folder_id(1)),
         Reason::FolderExists(name()),
         Reason::InvalidFolderName,
         Reason::FolderInItself,

@@ -9,13 +9,15 @@ use catalog::library::trash::TrashCommand;
 use catalog::rejection::Reason;
 use catalog::review::ReviewCommand;
 use catalog::review::version::AddVersion;
-use catalog::sequence::SequenceCommand;
+use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::format_level::FormatLevel;
 use protocol::id::{FolderId, NodeId, ProjectId, StackId, UserId};
 use protocol::upload::{Destination, Detect, FileState, Intake};
 use testkit::world::{World, add, at_ms, card_id, complete, node, video_id};
 use testkit::{commands, samples};
+
+use crate::sequence::pattern;
 
 const TOP: FolderId = FolderId::top(ProjectId::LIBRARY);
 
@@ -339,4 +341,62 @@ fn an_upgrade_puts_items_into_the_folders_that_they_came_from() {
         ]
     );
     assert_eq!(library.0.catalog.jobs().count(), jobs);
+}
+
+#[test]
+fn a_sequence_goes_to_its_destination_or_else_to_its_source() {
+    let mut library = Library::new();
+    let storage = "san".to_owned();
+    for (number, folder, origin) in [
+        (1, "ep01/v001", Origin::Uploaded),
+        (2, "ep02/v001", Origin::InPlace { storage }),
+        (3, "/mnt/ep03", Origin::Uploaded),
+    ] {
+        library.apply(commands::open_sequence(
+            video_id(number),
+            pattern("sh010"),
+            folder,
+            origin,
+        ));
+    }
+
+    let mut intake = Intake::default();
+    intake.destination.path.push_str("Shots");
+    let mut planned = crate::model::new_shot("sh020", 4);
+    planned.intake = Some(Box::new(intake));
+    library.apply(SequenceCommand::Open(Box::new(planned)));
+
+    assert_eq!(
+        [1, 2, 3, 4].map(|number| library.path_of(number)),
+        ["ep01/v001", "san/ep02/v001", "", "Shots"]
+    );
+}
+
+#[test]
+fn a_card_with_only_undecodable_raw_has_a_folder_and_outlasts_it() {
+    for path in ["take.braw", "take.0001.ari"] {
+        let mut library = Library::new();
+        library.upload_on_card(1, 1, path);
+        assert_eq!(library.tree(), ["A001*"]);
+
+        let folder = library.id("A001");
+        assert_eq!(library.0.catalog.count_below_folder(folder), 0);
+        assert!(
+            library
+                .0
+                .catalog
+                .cards_below_folder(folder)
+                .contains(&card_id(1))
+        );
+
+        library.apply(FolderCommand::Delete { folder });
+        assert_eq!(library.path_of(1), "");
+        assert!(
+            library
+                .0
+                .catalog
+                .cards_below_folder(TOP)
+                .contains(&card_id(1))
+        );
+    }
 }

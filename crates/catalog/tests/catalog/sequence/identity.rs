@@ -6,9 +6,11 @@ use catalog::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use catalog::library::query::VideoQuery;
 use catalog::sequence::source::SourceFolder;
 use catalog::sequence::{Origin, SequenceCommand};
+use catalog::upload::duplicate::Incoming;
 use protocol::format_level::FormatLevel;
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::VideoTrack;
+use protocol::upload::{Detect, Intake};
 use testkit::commands;
 use testkit::world::{probe, video_id};
 
@@ -191,4 +193,39 @@ fn a_search_finds_sequences_by_their_folders() {
         ..VideoQuery::default()
     });
     assert!(found.items.iter().map(|it| it.id).eq([beauty]));
+}
+
+#[test]
+fn a_sequence_is_similar_if_its_source_and_the_names_of_its_frames_agree() {
+    for (first, folder, filename, is_similar) in [
+        (1, "/mnt/renders", "sh010.####.exr", true),
+        (1, "renders", "sh010.%04d.exr", true),
+        (1001, "renders", "sh010.%d.exr", true),
+        (1, "renders", "sh010.%d.exr", false),
+        (1001, "renders", "sh010.#####.exr", false),
+        (1001, "renders", "sh020.####.exr", false),
+        (1001, "plates", "sh010.####.exr", false),
+    ] {
+        let mut shot = Shot::new();
+        shot.write([first, first + 1]);
+
+        let intake = Intake {
+            source_folder: folder.to_owned(),
+            detect: Detect::ALL,
+            ..Intake::default()
+        };
+        let similar = shot.world.catalog.similar_sequences(&Incoming {
+            project: ProjectId::LIBRARY,
+            filename,
+            size_bytes: 0,
+            card: None,
+            in_place: None,
+            intake: &intake,
+        });
+        assert_eq!(
+            similar == [shot.id],
+            is_similar,
+            "{first} {folder}/{filename}"
+        );
+    }
 }

@@ -1,5 +1,8 @@
 //! Samples of intakes and of merged uploads.
 
+pub(super) mod folders;
+pub(super) mod sidecars;
+
 use catalog::Command;
 use catalog::library::video::Video;
 use catalog::upload::duplicate::MergedUpload;

@@ -9,7 +9,7 @@ use protocol::upload::Destination;
 use testkit::golden::Golden;
 use testkit::world::{at_ms, video_id};
 
-pub(super) const fn name_of(command: &FolderCommand) -> &'static str {
+pub(crate) const fn name_of(command: &FolderCommand) -> &'static str {
     match command {
         FolderCommand::Create { .. } => "folder_create",
         FolderCommand::Change { .. } => "folder_change",
@@ -18,7 +18,7 @@ pub(super) const fn name_of(command: &FolderCommand) -> &'static str {
     }
 }
 
-pub(super) fn commands() -> [Command; 4] {
+pub(crate) fn commands() -> [Command; 4] {
     let (folder, parent) = (folder_id(1), folder_id(2));
 
     [
@@ -40,7 +40,7 @@ pub(super) fn commands() -> [Command; 4] {
     .map(Command::Folder)
 }
 
-pub(super) fn check_records(golden: &mut Golden) {
+pub(crate) fn check_records(golden: &mut Golden) {
     let folder = Folder {
         id: folder_id(1),
         project: ProjectId::LIBRARY,
@@ -62,6 +62,6 @@ pub(super) fn check_records(golden: &mut Golden) {
     golden.check("record_video_in_folder", &Record::Video(video));
 }
 
-pub(super) fn folder_id(number: u64) -> FolderId {
+pub(crate) fn folder_id(number: u64) -> FolderId {
     FolderId::derived(at_ms(1), number, 0)
 }

@@ -5,7 +5,7 @@ use catalog::upload::sidecar::{Comparison, Grading, Problem, SidecarCommand, Ver
 use protocol::grade::Cdl;
 use testkit::world::{blob, video_id};
 
-pub(super) fn commands() -> [Command; 3] {
+pub(crate) fn commands() -> [Command; 3] {
     let problem = Some(Problem::new(video_id(2), "the file is too large"));
     let grading = Grading {
         video: video_id(1),
@@ -28,7 +28,7 @@ pub(super) fn commands() -> [Command; 3] {
     ]
 }
 
-pub(super) const fn name(command: &SidecarCommand) -> &'static str {
+pub(crate) const fn name(command: &SidecarCommand) -> &'static str {
     match command {
         SidecarCommand::Graded(_) => "sidecar_graded",
         SidecarCommand::Verify(_) => "sidecar_verify",
