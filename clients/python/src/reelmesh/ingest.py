@@ -83,7 +83,7 @@ class Ingest:
             "project": self._plan.project_id,
             "intake": compact(planned.intake),
         }
-        if card := self._plan.card:
+        if not planned.is_off_card and (card := self._plan.card):
             metadata.update(
                 card=card["key"], cardName=card["name"], cardFiles=str(card["files"]), cardPath=planned.path
             )

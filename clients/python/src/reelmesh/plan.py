@@ -31,6 +31,7 @@ class PlannedFile:
     video_id: str | None
     # Set if the node asked for it.
     hash: str | None
+    is_off_card: bool
 
 
 @dataclass(frozen=True)
@@ -67,7 +68,8 @@ class Plan:
 
             intake = None if item["intake"] is None else data["intakes"][item["intake"]]
             file_hash = entries[index].get("blake3")
-            planned = PlannedFile(path, file, item["role"], item["action"], intake, item["video"], file_hash)
+            off_card = item.get("is_off_card", False)
+            planned = PlannedFile(path, file, item["role"], item["action"], intake, item["video"], file_hash, off_card)
             if item["shot"] is None:
                 self.files.append(planned)
             else:

@@ -91,6 +91,7 @@ impl Subject {
                     let video = view::owner(catalog, file).unwrap_or(file);
                     !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)
                         || video.is_joining()
+                        || video.is_grading()
                         || catalog.is_updating(video)
                 })
             }

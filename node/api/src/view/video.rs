@@ -180,6 +180,7 @@ pub(crate) fn video(
         parts: span::parts(catalog, video),
         part_of: (whole.id != video.id).then_some(whole.id),
         joining: video.is_joining(),
+        grading: whole.is_grading(),
         error: whole.failure.as_deref().map(error),
         upload: video
             .upload

@@ -219,7 +219,7 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
         ..Item::single(listed.paths[index].clone())
     };
 
-    if let Some(card) = &plan.card {
+    if let Some(card) = plan.card.as_ref().filter(|_| !file.is_off_card) {
         item.size_bytes = Some(entry.size_bytes);
         item.card = Some(card.id);
         item.is_kept = !matches!(file.role, IngestRole::Media | IngestRole::ShotAudio);

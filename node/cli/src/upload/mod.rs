@@ -261,6 +261,9 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
     }
     for folder in &folders {
+        if let Some(card) = folder.card.filter(|_| args.wait || args.wait_safe) {
+            Box::pin(safety::wait_for_checksums(&api, card, &uploaded)).await;
+        }
         // Another node may not know the new manifest yet, and call the card safe.
         report_folder(&api, &bars, folder, args.wait_safe).await;
     }

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use futures::StreamExt as _;
-use ingest_plan::{Mode, NoLibrary, UNREADABLE};
+use ingest_plan::{Draft, Mode, NoLibrary, UNREADABLE};
 use node_base::card_manifest::ManifestFile;
 use node_base::runtime::blocking;
 use protocol::http::upload::ingest::{IngestAction, IngestPlan, IngestRequest, PlannedFile};
@@ -168,7 +168,11 @@ pub(super) fn fall_back(
 /// The plan for an empty project.
 pub(super) fn local(listed: &Listed, request: IngestRequest) -> Result<Planned, Error> {
     let root = listed.root.display();
-    let plan = ingest_plan::plan(&request.listing, &request.options, Mode::Upload, &NoLibrary);
+    let plan = Draft::new(&request.listing, &request.options, Mode::Upload).map(|mut draft| {
+        draft.take_shot_audio_off_card();
+        draft.compare(&request.listing, &NoLibrary);
+        draft.plan
+    });
     let mut plan = plan.map_err(|error| {
         if let ingest_plan::Error::TooManyCardFiles(count) = error {
             let limit = protocol::upload::card::FILES_MAX;

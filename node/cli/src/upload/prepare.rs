@@ -36,9 +36,7 @@ pub(super) async fn all(
         for warning in &folder.warnings {
             bars.warn(warning);
         }
-        if folder.card.is_none() {
-            loose.append(&mut folder.items);
-        }
+        loose.extend(folder.items.extract_if(.., |item| item.location.is_none()));
         if listed.is_folder() {
             folders.push(folder);
         }

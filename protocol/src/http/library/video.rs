@@ -248,6 +248,9 @@ pub struct Video {
     /// Whether further files are being added to the video, after which it is rendered again.
     #[serde(default)]
     pub joining: bool,
+    /// Whether a grade file beside the video is about to be read and applied.
+    #[serde(default)]
+    pub grading: bool,
     /// Why the video failed; `null` if it did not fail.
     pub error: Option<VideoError>,
     /// The unfinished upload; `null` if there is none.

@@ -121,7 +121,7 @@ async function follow(ingest: Ingest, plan: Plan, report: Report) {
     .map((planned): Job => ({
       file: planned.file,
       metadata: metadataOf(plan, planned),
-      card: outline.card,
+      card: planned.is_off_card ? null : outline.card,
       into: options.into,
       firstFrame: planned.role === "media" ? options.firstFrame : 0,
     }));

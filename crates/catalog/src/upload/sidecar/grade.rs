@@ -49,6 +49,12 @@ pub(super) enum GradeOrigin {
 }
 
 impl Video {
+    /// Whether the leader has yet to read its grade file.
+    pub fn is_grading(&self) -> bool {
+        let pairing = self.pairing.as_deref();
+        pairing.is_some_and(|state| state.grade.is_due)
+    }
+
     /// Whether it has a grade that a user has set.
     pub(crate) fn has_own_grade(&self) -> bool {
         self.grade.is_some() && self.grade_origin() != GradeOrigin::Sidecar

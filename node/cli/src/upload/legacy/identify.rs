@@ -58,7 +58,7 @@ pub(in crate::upload) async fn identify(
         location.card = card;
     }
     for item in &mut folder.items {
-        item.card = Some(found.id);
+        item.card = item.location.is_some().then_some(found.id);
     }
     let contents = match client.fetch(&format!("/cards/{}", found.id), &[]).await {
         Ok(contents) => Some::<CardContents>(contents),

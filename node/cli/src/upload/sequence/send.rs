@@ -159,7 +159,12 @@ pub(super) async fn send(
             shot.frame(frame.number).display()
         ));
     }
-    if !sent.frames.is_empty() {
+    if plan.is_only_in_place() {
+        bars.say(&format!(
+            "{} is the in-place video {video}, and was not copied",
+            path.display()
+        ));
+    } else if !sent.frames.is_empty() {
         bars.say(&format!(
             "{} was uploaded as video {video}: {} sent, {unchanged} unchanged",
             path.display(),
