@@ -1,9 +1,10 @@
 // The dropped folders and files: their plan, their destination, and whether a folder is safe to erase.
 
 import { CardSafety, CardStatus } from "../library/originals/CardSafety";
+import { COPIES } from "../library/originals/copyStrings";
 import { Icon } from "../ui/Icon";
-import { runIngest } from "./ingest/run";
-import { removeIngests, useIngests, type Ingest } from "./ingest/store";
+import { retryIngest } from "./ingest/run";
+import { removeIngests, useHasPendingDrop, useIngests, type Ingest } from "./ingest/store";
 import { jobOf } from "./queue/queue";
 import type { Session } from "./session";
 import { UPLOAD } from "./strings";
@@ -16,24 +17,25 @@ export function IngestList({ sessions }: { sessions: readonly Session[] }) {
   const openCards = new Set(
     sessions.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card),
   );
-  const openNames = new Set(
-    ingests.filter(({ phase }) => phase !== "queued").map(({ listing }) => listing.name),
-  );
+  // A card's status says nothing about an earlier drop, whose files may have been replaced.
+  const lastDrops = new Map(ingests.map(({ key, outline }) => [outline?.card, key]));
   return (
     <ul className="upload-cards" aria-label={UPLOAD.sources}>
       {ingests.toReversed().map((ingest) => (
         <Row
           key={ingest.key}
           ingest={ingest}
-          isUploaded={!openCards.has(ingest.outline?.card) && !openNames.has(ingest.listing.name)}
+          isUploaded={!openCards.has(ingest.outline?.card)}
+          isLast={lastDrops.get(ingest.outline?.card) === ingest.key}
         />
       ))}
     </ul>
   );
 }
 
-function Row({ ingest, isUploaded }: { ingest: Ingest; isUploaded: boolean }) {
+function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boolean; isLast: boolean }) {
   const { key, listing, phase, status, outline, warnings } = ingest;
+  const isPending = useHasPendingDrop(listing.name);
   const name = listing.name ?? UPLOAD.fileCount(listing.files.length);
   return (
     <li data-ingest={phase}>
@@ -68,7 +70,7 @@ function Row({ ingest, isUploaded }: { ingest: Ingest; isUploaded: boolean }) {
                 className="icon-button"
                 type="button"
                 aria-label={UPLOAD.retry(name)}
-                onClick={() => void runIngest(ingest)}
+                onClick={() => retryIngest(ingest)}
               >
                 <Icon name="retry" />
               </button>
@@ -85,10 +87,12 @@ function Row({ ingest, isUploaded }: { ingest: Ingest; isUploaded: boolean }) {
         </div>
       )}
       {outline?.card &&
-        (isUploaded ? (
+        (!isLast ? (
+          <span className="hint">{UPLOAD.superseded}</span>
+        ) : isUploaded && !isPending ? (
           <CardSafety id={outline.card} />
         ) : (
-          <CardStatus isSafe={false} detail={UPLOAD.cardIncomplete} />
+          <CardStatus isSafe={false} detail={COPIES.cardIncomplete} />
         ))}
     </li>
   );

@@ -17,7 +17,7 @@ export function ProjectPicker() {
   const [opened, setOpened] = useState(uploadTarget.into);
   const into = project === chosen ? opened : null;
   const folder = useFolder(into && project, into).data?.folder;
-  useLayoutEffect(() => setDestination(project, into), [project, into]);
+  useLayoutEffect(() => setDestination(project, into, into === null), [project, into]);
 
   const choose = (id: string) => {
     setChosen(id);

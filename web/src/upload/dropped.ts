@@ -6,7 +6,7 @@ import { isCutList } from "../editing/timeline-import/recognise";
 import { navigate } from "../lib/router";
 import { routePath } from "../lib/basePath";
 import { listFiles, listFolder, toFile } from "./ingest/listing";
-import { uploadOptions } from "./project";
+import { uploadOptions, type UploadOptions } from "./project";
 import { reportSkipped } from "./skipped";
 import { UPLOAD } from "./strings";
 import { uploadListings } from "./summary";
@@ -31,8 +31,17 @@ export async function takeFiles(all: readonly File[], options = uploadOptions(),
     await (await import("../editing/grades/api")).importGrades(file, video, options.project);
 }
 
+/** Drops are listed one at a time, so that a slow disk doesn't change their order. */
+let lastDrop: Promise<unknown> = Promise.resolve();
+
 /** Files and folders. Timelines and grades in a folder are uploaded with it. */
-export async function takeEntries(entries: readonly FileSystemEntry[], options = uploadOptions()) {
+export function takeEntries(entries: readonly FileSystemEntry[], options = uploadOptions()) {
+  const taken = lastDrop.then(() => listEntries(entries, options));
+  lastDrop = Promise.allSettled([taken]);
+  return taken;
+}
+
+async function listEntries(entries: readonly FileSystemEntry[], options: UploadOptions) {
   const isBundle = ({ name, isDirectory }: FileSystemEntry) => isDirectory && BUNDLE.test(name);
   const bundles = entries.filter(isBundle) as FileSystemDirectoryEntry[];
   const lists = await Promise.all(bundles.map(listIn));

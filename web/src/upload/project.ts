@@ -8,6 +8,8 @@ export interface UploadOptions {
   project: string | null;
   /** The folder; `null` for the project's top folder. */
   into: string | null;
+  /** Whether frames follow a shot that was moved to another project, if `project` is the default one. */
+  followsShots: boolean;
   findsSequences: boolean;
   /** The first frame number of video files; 0 for none. */
   firstFrame: number;
@@ -17,16 +19,26 @@ export interface UploadOptions {
 export const uploadTarget: UploadOptions & {
   /** Set by the page of a video that can take dropped subtitle files. */
   importSubtitles: ((files: readonly File[]) => Promise<void>) | null;
-} = { project: null, into: null, findsSequences: true, firstFrame: 0, importSubtitles: null };
+} = {
+  project: null,
+  into: null,
+  followsShots: false,
+  findsSequences: true,
+  firstFrame: 0,
+  importSubtitles: null,
+};
 
 /** The folder link that files are being dropped on. The page's drop handler runs next, and clears it. */
-export const dropTarget: { folder: Pick<UploadOptions, "project" | "into"> | null } = { folder: null };
+export const dropTarget: { folder: Pick<UploadOptions, "project" | "into" | "followsShots"> | null } = {
+  folder: null,
+};
 
 export const isSubtitleFile = (name: string) => /\.(srt|vtt)$/i.test(name);
 
-export function setDestination(project: string | null, folder: string | null = null) {
+export function setDestination(project: string | null, folder: string | null = null, followsShots = false) {
   uploadTarget.project = project;
   uploadTarget.into = project && folder !== project ? folder : null;
+  uploadTarget.followsShots = followsShots;
 }
 
 /** A copy of the current options, which doesn't change if the user opens another page during the upload. */

@@ -90,6 +90,7 @@ export default {
     offline: "offline",
     safeToErase: "Karte kann gelöscht werden",
     keepCard: "Karte noch nicht löschen",
+    cardIncomplete: "Einige ihrer Dateien sind noch nicht hochgeladen.",
     onlyCopies: (copies) => `Nur ${n(copies, "Kopie", "Kopien")}`,
     tooFewNodes: (copies, configured) =>
       `Nur ${n(copies, "Kopie", "Kopien")}: Der Cluster hat zu wenige Knoten für die konfigurierten ${configured}.`,
@@ -117,6 +118,7 @@ export default {
     deleteTitle: (name) => `Ordner ${name} löschen?`,
     deleteHint:
       "Seine Unterordner werden ebenfalls gelöscht, und alle Dateien darin werden in den Papierkorb verschoben.",
+    moreSources: "Weitere Quellen anzeigen",
     sources: (shown, all) => `Löschstatus für ${grouped(shown)} von ${n(all, "Quelle", "Quellen")}`,
     showAll: "Alle Ordner anzeigen",
     showFewer: "Weniger Ordner anzeigen",
@@ -133,6 +135,7 @@ export default {
     cards: "Karten",
     storages: "Externer Speicher",
     inside: (folder) => `Ordner in ${folder}`,
+    offlineStorages: "Speicher offline",
     away: (folder) => `${folder} ist offline: Kein laufender Knoten kann darauf zugreifen.`,
   },
   SEARCHES: {

@@ -91,6 +91,7 @@ export default {
     offline: "hors ligne",
     safeToErase: "La carte peut être effacée",
     keepCard: "N’effacez pas encore la carte",
+    cardIncomplete: "Certains de ses fichiers n’ont pas encore été importés.",
     onlyCopies: (copies) => `${n(copies, "copie", "copies")} seulement`,
     tooFewNodes: (copies, configured) =>
       `${n(copies, "copie", "copies")} seulement, car le cluster a trop peu de nœuds pour les ${configured} copies configurées.`,
@@ -117,6 +118,7 @@ export default {
       "Ces éléments sont dans un autre projet. Un gestionnaire doit d’abord les déplacer vers ce projet.",
     deleteTitle: (name) => `Supprimer le dossier ${name} ?`,
     deleteHint: "Ses sous-dossiers sont aussi supprimés, et tous les éléments sont placés dans la corbeille.",
+    moreSources: "Afficher plus de sources",
     sources: (shown, all) => `État d’effacement de ${n(shown, "source", "sources")} sur ${grouped(all)}`,
     showAll: "Afficher tous les dossiers",
     showFewer: "Afficher moins de dossiers",
@@ -133,6 +135,7 @@ export default {
     cards: "Cartes",
     storages: "Stockage externe",
     inside: (folder) => `Dossiers dans ${folder}`,
+    offlineStorages: "Stockage hors ligne",
     away: (folder) => `${folder} est hors ligne : aucun nœud actif ne peut y accéder.`,
   },
   SEARCHES: {

@@ -21,6 +21,8 @@ export default {
     planning: "Upload wird vorbereitet…",
     comparing: (done, all) => `Dateien werden verglichen: ${grouped(done)} von ${grouped(all)}`,
     batching: (done, all) => `Kleine Dateien werden hochgeladen: ${grouped(done)} von ${grouped(all)}`,
+    waitingForEarlier: "Wartet, bis ein früherer Upload mit demselben Namen abgeschlossen ist.",
+    superseded: "Durch einen späteren Upload dieses Ordners ersetzt.",
     settling: "Neue Frames werden auf Vollständigkeit geprüft. Das dauert bis zu einer Minute.",
     noPlan:
       "Der Knoten konnte den Vergleich der Dateien mit dem Projekt nicht abschließen. Versuchen Sie es erneut.",
@@ -84,7 +86,6 @@ export default {
     unnamed: "Unbenannte Datei",
     play: "Abspielen",
     open: "Öffnen",
-    cardIncomplete: "Einige ihrer Dateien sind noch nicht hochgeladen.",
     project: "In Projekt hochladen",
     firstFrame: "Erste Bildnummer von Videodateien (optional)",
     firstFrameFailed: (name: string) => `Die erste Bildnummer von ${name} konnte nicht gesetzt werden.`,

@@ -48,7 +48,7 @@ interface FolderTreeProps {
   urlAt: (part: Partial<View>) => string;
   /** Finds dragged videos. */
   videosOf: (ids: readonly string[]) => readonly Video[];
-  onMoveToProject: (videos: readonly Video[], project: MyProject) => Promise<void>;
+  onMoveToProject: (videos: readonly Video[], project: MyProject, folder?: string) => Promise<void>;
 }
 
 export function FolderTree(props: FolderTreeProps) {
@@ -209,8 +209,8 @@ function useDrops({ folder, project, dragged, videosOf, onMoveToProject }: RowPr
   const onVideos = (ids: string) => {
     const videos = videosOf(ids.split(","));
     const isForeign = videos.some((video) => video.project !== project.id);
-    if (isForeign && folder.id === project.id && project.level === "manager")
-      void onMoveToProject(videos, project);
+    if (isForeign && project.level === "manager")
+      void onMoveToProject(videos, project, folder.id === project.id ? undefined : folder.id);
     else void run(() => moveItems(client, videos, folder));
   };
   const onFolder = () => {

@@ -1,6 +1,7 @@
 // The breadcrumb and the subfolders of a project's open folder, and the erase status of its sources.
 
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
+import { useInfiniteQuery, useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { hasRole } from "../../access/projectRole";
 import { request } from "../../api/client";
@@ -31,6 +32,7 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
   if (!hasFolders) return null;
 
   const canEdit = hasRole(me, "editor", project);
+  const openFolder = in_folder ?? project;
   const urlAt = (id: string) => urlOf({ ...view, in_folder: id === project ? null : id });
   const ids = data ? [...data.folder.ancestors, data.folder.id] : [];
   const projectName = me?.projects.find(({ id }) => id === project)?.name ?? LIBRARY.title;
@@ -44,39 +46,51 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
   });
 
   return (
-    <FolderLinks
-      crumbs={ids.map((id, depth) => ({ name: names[depth] ?? "…", to: urlAt(id) }))}
-      subfolders={data?.items.map((folder) => ({
-        name: folder.name,
-        to: urlAt(folder.id),
-        videos: folder.videos,
-        isCameraCard: folder.is_camera_card,
-        drops: [...(canEdit ? [dropOn(folder)] : []), fileDrop(folder)],
-      }))}
-      isTop={!in_folder}
-      onRetry={isError ? () => void refetch() : null}
-    >
-      {in_folder && canEdit && <Sources key={in_folder} folder={in_folder} />}
-    </FolderLinks>
+    <>
+      <FolderLinks
+        crumbs={ids.map((id, depth) => ({ name: names[depth] ?? "…", to: urlAt(id) }))}
+        subfolders={data?.items.map((folder) => ({
+          name: folder.name,
+          to: urlAt(folder.id),
+          videos: folder.videos,
+          isCameraCard: folder.is_camera_card,
+          drops: [...(canEdit ? [dropOn(folder)] : []), fileDrop(folder)],
+        }))}
+        isTop={!in_folder}
+        onRetry={isError ? () => void refetch() : null}
+      />
+      {openFolder && canEdit && <Sources key={openFolder} folder={openFolder} />}
+    </>
   );
 }
 
 /** The cards and uploaded folders that the folder's items came from, newest first. */
 function Sources({ folder }: { folder: string }) {
-  const { data, isError, isFetchedAfterMount } = useQuery({
+  const [isOpen, setOpen] = useState(false);
+  const { data, isError, isFetchedAfterMount, hasNextPage, fetchNextPage } = useInfiniteQuery({
     queryKey: ["card", "in-folder", folder],
-    queryFn: ({ signal }) =>
-      request<Page<Body<"Card">>>("GET", "/cards", { query: { in_folder: folder }, signal }),
+    queryFn: ({ signal, pageParam }) =>
+      request<Page<Body<"Card">>>("GET", "/cards", {
+        query: { in_folder: folder, cursor: pageParam },
+        signal,
+      }),
+    initialPageParam: null as string | null,
+    getNextPageParam: (page) => page.next_cursor,
     staleTime: 0,
-    refetchInterval: ({ state }) =>
-      state.data?.items.every((card) => card.safe_to_erase) ? SAFE_POLL_MS : UNSAFE_POLL_MS,
+    refetchInterval: ({ state }) => {
+      const loaded = state.data?.pages.flatMap(({ items }) => items) ?? [];
+      const isShown = isOpen || loaded.length <= SOURCES_SHOWN_MAX;
+      return isShown && loaded.some((card) => !card.safe_to_erase) ? UNSAFE_POLL_MS : SAFE_POLL_MS;
+    },
   });
+  const cards = data?.pages.flatMap(({ items }) => items) ?? [];
+  const total = data?.pages[0]?.total ?? 0;
   // A cached response may be from before more files were added to a card.
-  if (!isFetchedAfterMount || isError || !data?.total) return null;
+  if (!isFetchedAfterMount || isError || total === 0) return null;
 
   const list = (
     <ul className="folder-sources">
-      {data.items.map((card) => (
+      {cards.map((card) => (
         <li key={card.id}>
           <Icon name={card.is_camera_card ? "card" : "upload"} />
           <Link to={`/?card=${card.id}`}>{card.name}</Link>
@@ -85,11 +99,18 @@ function Sources({ folder }: { folder: string }) {
       ))}
     </ul>
   );
-  if (data.total <= SOURCES_SHOWN_MAX) return list;
+  if (total <= SOURCES_SHOWN_MAX) return <div className="folders">{list}</div>;
   return (
-    <details>
-      <summary>{F.sources(data.items.length, data.total)}</summary>
-      {list}
-    </details>
+    <div className="folders">
+      <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>{F.sources(cards.length, total)}</summary>
+        {list}
+        {hasNextPage && (
+          <button className="link" type="button" onClick={() => void fetchNextPage()}>
+            {F.moreSources}
+          </button>
+        )}
+      </details>
+    </div>
   );
 }

@@ -62,21 +62,28 @@ export async function moveItems(client: QueryClient, videos: readonly Video[], t
   if (videos.length === 0) return;
   if (videos.some((video) => video.project !== project)) throw new Error(FOLDERS.otherProject);
 
-  const move = async (moved: readonly Video[], id: string) => {
-    for (let start = 0; start < moved.length; start += MOVED_MAX) {
-      const body = { videos: moved.slice(start, start + MOVED_MAX).map((video) => video.id) };
-      await request("POST", `${pathOf({ project, id })}/videos`, { body });
-    }
-  };
-  await move(videos, target.id);
+  await putInFolder(videos, project, target.id);
+  offerUndo(client, FOLDERS.moved(videos.length, target.name), () => restoreFolders(videos));
+}
 
-  offerUndo(client, FOLDERS.moved(videos.length, target.name), async () => {
-    for (const source of new Set(videos.map(({ folder_id }) => folder_id)))
-      await move(
-        videos.filter(({ folder_id }) => folder_id === source),
-        source ?? project,
-      );
-  });
+export type FolderItem = Pick<Video, "id" | "project" | "folder_id">;
+
+export async function putInFolder(videos: readonly FolderItem[], project: string, id: string) {
+  for (let start = 0; start < videos.length; start += MOVED_MAX) {
+    const body = { videos: videos.slice(start, start + MOVED_MAX).map((video) => video.id) };
+    await request("POST", `${pathOf({ project, id })}/videos`, { body });
+  }
+}
+
+/** Puts each item into the folder that its record names. It must be in that folder's project. */
+export async function restoreFolders(videos: readonly FolderItem[]) {
+  const folderOf = ({ folder_id, project }: FolderItem) => folder_id ?? project;
+  for (const [folder, project] of new Map(videos.map((video) => [folderOf(video), video.project])))
+    await putInFolder(
+      videos.filter((video) => folderOf(video) === folder),
+      project,
+      folder,
+    );
 }
 
 function offerUndo(client: QueryClient, message: string, undo: () => Promise<unknown>) {

@@ -8,6 +8,6 @@ import type { Drop } from "../sidebar/drag";
 export const fileDrop = ({ project, id }: ProjectFolder): Drop => ({
   type: "Files",
   onDrop: () => {
-    dropTarget.folder = { project, into: id === project ? null : id };
+    dropTarget.folder = { project, into: id === project ? null : id, followsShots: false };
   },
 });

@@ -14,6 +14,7 @@ export const FOLDERS = texts("FOLDERS", {
   otherProject: "These items are in another project. A manager must move them to this project first.",
   deleteTitle: (name: string) => `Delete the folder ${name}?`,
   deleteHint: "Its subfolders are deleted too, and all items in them are moved to the trash.",
+  moreSources: "Show more sources",
   sources: (shown: number, all: number) => `Erase status of ${grouped(shown)} of ${count(all, "source")}`,
   showAll: "Show all folders",
   showFewer: "Show fewer folders",

@@ -1,11 +1,13 @@
 import { QueryClient } from "@tanstack/react-query";
 import { beforeEach, expect, test, vi } from "vitest";
 import { moveVideos, previewMove } from "../../access/api";
+import { request } from "../../api/client";
 import type { MovePreview } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { needsConfirmation, planMove, runMove } from "./moveVideos";
 
 vi.mock("../../access/api");
+vi.mock("../../api/client", async (original) => ({ ...(await original<object>()), request: vi.fn() }));
 vi.mock("../../ui/notify");
 beforeEach(() => void vi.resetAllMocks());
 
@@ -30,6 +32,29 @@ test("the toast counts all versions, and undo returns each video to its own proj
       ["city", ["other"], "coast"],
     ]),
   );
+});
+
+async function moveIntoSelects() {
+  vi.mocked(previewMove).mockResolvedValue({ ...NOTHING, videos: [video("a")] });
+  const items = [{ ...video("a"), folder_id: "day" }];
+  await runMove(new QueryClient(), {
+    ...(await planMove(items, TARGET)),
+    into: { folder: "selects", items },
+  });
+}
+const visitedFolders = () => vi.mocked(request).mock.calls.map(([, path]) => path.split("/").at(-2));
+
+test("an item moves into a folder of another project, and undo returns it to its own", async () => {
+  await moveIntoSelects();
+  expect(visitedFolders()).toEqual(["library", "selects"]);
+  lastToast()[1]?.action?.run();
+  await vi.waitFor(() => expect(visitedFolders().slice(2)).toEqual(["coast", "day"]));
+});
+
+test("an item stays in its folder if the other project refuses it", async () => {
+  vi.mocked(moveVideos).mockRejectedValue(new Error("The project is full."));
+  await moveIntoSelects();
+  expect([visitedFolders().at(-1), lastToast()[0]]).toEqual(["day", "The project is full."]);
 });
 
 test("the previews of a large selection are merged", async () => {

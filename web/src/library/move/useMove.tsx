@@ -10,7 +10,7 @@ import { Dialog } from "../../ui/Dialog";
 import { needsConfirmation, planMove, runMove, type MovePlan, type MyProject } from "./moveVideos";
 
 interface Move {
-  move: (videos: readonly Video[], target: MyProject) => Promise<void>;
+  move: (videos: readonly Video[], target: MyProject, folder?: string) => Promise<void>;
   /** The caller renders this. */
   moveDialog: ReactNode;
 }
@@ -18,9 +18,10 @@ interface Move {
 export function useMove(): Move {
   const client = useQueryClient();
   const [pending, setPending] = useState<MovePlan | null>(null);
-  const move: Move["move"] = async (videos, target) => {
+  const move: Move["move"] = async (videos, target, folder) => {
     try {
       const plan = await planMove(videos, target);
+      if (folder) plan.into = { folder, items: videos };
       if (plan.videos.length === 0) notify(MOVE.alreadyThere(target.name));
       else if (needsConfirmation(plan)) setPending(plan);
       else await runMove(client, plan);

@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import type { Body, Video } from "../../api/types";
 import { quoteCommands } from "../../lib/format";
 import { ArchiveChip, Chip } from "../../ui/StateChip";
+import { useHasPendingDrop } from "../../upload/ingest/store";
 import { cardQuery } from "./api";
 import { COPIES } from "./copyStrings";
 
@@ -24,6 +25,9 @@ export function CardSafety({ id }: { id: string }) {
 }
 
 export function EraseStatus({ card }: { card: Body<"Card"> }) {
+  const isPending = useHasPendingDrop(card.name);
+  if (isPending) return <CardStatus isSafe={false} detail={COPIES.cardIncomplete} />;
+
   const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = card;
   const shared = { detail: safety_detail, archive };
   const only = is_single_copy ? 1 : shortfall?.copies;

@@ -13,6 +13,7 @@ export const COPIES = texts("COPIES", {
   offline: "offline",
   safeToErase: "Safe to erase",
   keepCard: "Don’t erase yet",
+  cardIncomplete: "Some of its files haven’t been uploaded yet.",
   onlyCopies: (copies: number) => `Only ${count(copies, "copy", "copies")}`,
   tooFewNodes: (copies: number, configured: number) =>
     `Only ${count(copies, "copy", "copies")}: the cluster has too few nodes for the configured ${configured}.`,

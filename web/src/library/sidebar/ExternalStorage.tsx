@@ -8,19 +8,22 @@ import { SIDEBAR as P } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { PlaceLink } from "./SidebarLink";
 
+/** No event reports that a storage has gone offline or is back. */
+const POLL_MS = 30_000;
+
 interface StoragesProps {
   /** The address of the current view. */
   here: string;
   urlOfFolder: (folder: string) => string;
 }
 
-export function Storages(props: StoragesProps) {
-  const storages = useFolders(null);
+export function Storages({ isOfflineOnly, ...props }: StoragesProps & { isOfflineOnly: boolean }) {
+  const storages = useFolders(null).filter(({ is_away }) => is_away || !isOfflineOnly);
   if (storages.length === 0) return null;
   return (
     <>
       <div className="places-head">
-        <h2>{P.storages}</h2>
+        <h2>{isOfflineOnly ? P.offlineStorages : P.storages}</h2>
       </div>
       <ul>
         {storages.map((folder) => (
@@ -78,7 +81,8 @@ function useFolders(within: string | null): readonly FolderCount[] {
   const { data } = useQuery({
     queryKey: ["folders", within],
     queryFn: ({ signal }) => listFolders(within, signal),
-    staleTime: 30_000,
+    staleTime: POLL_MS,
+    refetchInterval: ({ state }) => (within === null && state.data?.items.length ? POLL_MS : false),
   });
   return data?.items ?? [];
 }

@@ -115,7 +115,9 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           void changeLabels(client, dragged(ids), change, (number) => LABELS.binAdded(number, bin.name));
         }}
       />
-      {hasFolders === false && <Storages here={here} urlOfFolder={(folder) => at({ folder })} />}
+      {hasFolders !== undefined && (
+        <Storages isOfflineOnly={hasFolders} here={here} urlOfFolder={(folder) => at({ folder })} />
+      )}
       {hasFolders === false && cards.length > 0 && (
         <>
           <div className="places-head">

@@ -12,6 +12,7 @@ export const SIDEBAR = texts("SIDEBAR", {
   cards: "Cards",
   storages: "External storage",
   inside: (folder: string) => `Folders in ${folder}`,
+  offlineStorages: "Offline storage",
   away: (folder: string) => `${folder} is offline. None of the available nodes can access it.`,
 } as const);
 

@@ -1,7 +1,7 @@
 // Ingests with scripted plans and a mocked upload queue, in virtual time.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { uploadOptions } from "../project";
+import { setDestination, uploadOptions } from "../project";
 import type { Job } from "../queue/queue";
 import { confirmShot, openShot, type Shot } from "../sequence/shot";
 import { clearSkipped, skippedFiles } from "../skipped";
@@ -9,7 +9,8 @@ import { ingests, removeIngests } from "./store";
 
 const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[] }));
 vi.mock("../queue/queue", () => ({
-  addJobs: async (jobs: Job[]) => queued.jobs.push(...jobs),
+  sessions: () => [],
+  addJobs: (jobs: Job[]) => queued.jobs.push(...jobs),
   addFinished: (files: object[]) => queued.finished.push(...files),
 }));
 vi.mock("../queue/hash", () => ({ hashOf: (file: Blob) => file.text(), UNREADABLE_HASH: "0" }));
@@ -24,6 +25,7 @@ beforeEach(() => {
   vi.useFakeTimers({ now: 1_000_000 });
   [requests, queued.jobs, queued.finished] = [[], [], []];
   removeIngests(() => true);
+  setDestination(null);
   clearSkipped();
   vi.stubGlobal("fetch", async (url: string, { body }: RequestInit) => {
     requests.push({
@@ -36,6 +38,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
+const ME = { has_people: true, projects: ["B", "A"].map((id) => ({ id, level: "editor" })) };
 const CARD = { id: "card", key: "key", name: "Day", files: 2 };
 const SHOT = {
   path: "a.#.dpx",
@@ -91,13 +94,13 @@ it("sends only the new files of a folder that is dropped again, into the open fo
 });
 
 it("asks for the project before it records anything", async () => {
-  responses = [{ projects: [{ id: "A" }, { id: "B" }] }, plan([{ action: "send" }])];
+  responses = [ME, ME, plan([{ action: "send" }])];
   await drop([file("a.mov")], null);
   expect([ingests()[0]?.phase, requests.length]).toEqual(["asking", 1]);
 
   chooseProject("B");
   await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
-  expect(requests[1]?.body).toMatchObject({ project: "B" });
+  expect(requests[2]?.body).toMatchObject({ project: "B" });
 });
 
 it.each([
@@ -107,7 +110,8 @@ it.each([
   "lets a moved shot keep its project unless another than the default is chosen: %s",
   async (chosen, project) => {
     responses = [
-      { has_people: true, projects: ["B", "A"].map((id) => ({ id, level: "editor" })) },
+      ME,
+      ME,
       plan([frame(1, "send")], { project: chosen, shots: [SHOT] }),
       { video: "v", is_new: true },
     ];
@@ -116,12 +120,20 @@ it.each([
     await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
 
     await openShot(queued.jobs[0]?.shot as Shot, () => undefined);
-    expect(requests.slice(1)).toMatchObject([
+    expect(requests.slice(2)).toMatchObject([
       { body: { project } },
       { path: "/sequences", body: { project } },
     ]);
   },
 );
+
+it("lets shots follow from the Upload page's default project, without asking", async () => {
+  responses = [ME, plan([])];
+  setDestination("A", null, true);
+  const listing = { name: "Day", files: [], unreadable: [], emptyFolders: [], isMixed: false };
+  await startIngest({ listing, options: uploadOptions() });
+  expect(requests[1]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
+});
 
 it("retries while the node is unavailable, and reports a refusal", async () => {
   responses = [503, 413].map((status) =>

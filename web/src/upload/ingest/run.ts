@@ -12,6 +12,7 @@ import { UPLOAD } from "../strings";
 import { onPendingSources, takePendingSources, type Source } from "../summary";
 import { sendBatches } from "./batch";
 import type { Listing } from "./listing";
+import { cancelSuperseded, takeTurn } from "./order";
 import {
   describePlan,
   fetchPlan,
@@ -21,7 +22,7 @@ import {
   type Plan,
   type Planned,
 } from "./plan";
-import { addIngest, addWarning, changeIngest, ingests, isBusy, type Ingest } from "./store";
+import { addIngest, addWarning, changeIngest, ingests, isBusy, removeIngests, type Ingest } from "./store";
 
 /** Shows the current step. It throws if the user has cancelled the ingest. */
 type Report = (status: string) => void;
@@ -31,40 +32,53 @@ const PROGRESS_MS = 200;
 
 export const startIngest = (source: Source) => runIngest(addIngest(source));
 
-/** Continues all ingests that are waiting for a project. */
-export function chooseProject(chosen: string) {
-  for (const ingest of ingests().filter(({ phase }) => phase === "asking")) {
-    // Naming the default project would keep new frames and versions from following a shot that was moved.
-    const project = chosen === ingest.defaultProject ? null : chosen;
-    void runIngest({ ...ingest, options: { ...ingest.options, project } });
-  }
+/** A retry counts as the newest drop. */
+export function retryIngest(ingest: Ingest) {
+  void startIngest(ingest);
+  removeIngests(({ key }) => key === ingest.key);
 }
 
-/** Starts or repeats an ingest. Like an upload, it is retried for as long as the node is unreachable. */
-export async function runIngest(ingest: Ingest) {
-  const { key, options } = ingest;
+/** Continues all ingests that are waiting for a project. */
+export function chooseProject(project: string) {
+  for (const ingest of ingests().filter(({ phase }) => phase === "asking"))
+    void runIngest({ ...ingest, options: { ...ingest.options, project, followsShots: true } });
+}
+
+function runIngest(ingest: Ingest) {
+  const { wait, release } = takeTurn(ingest.listing);
+  return runInTurn(ingest, wait).finally(release);
+}
+
+/** Like an upload, an ingest is retried for as long as the node is unreachable. */
+async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Promise<void>) {
+  const { key } = ingest;
+  const { project, followsShots } = ingest.options;
   const report: Report = (status) => {
-    if (!ingests().some((each) => each.key === key)) throw new Error("The ingest was cancelled.");
-    changeIngest(key, { status });
+    const current = ingests().find((each) => each.key === key);
+    if (!current) throw new Error("The ingest was cancelled.");
+    if (current.status !== status) changeIngest(key, { status });
   };
-  changeIngest(key, { phase: "working", options });
+  changeIngest(key, { phase: "working", options: ingest.options });
 
   for (let failures = 1; ; failures += 1) {
     try {
       report(UPLOAD.planning);
-      const me = options.project || ingest.projects.length > 0 ? undefined : await fetchMe();
-      const projects = uploadProjects(me);
-      if (projects.length > 1)
-        return changeIngest(key, {
-          phase: "asking",
-          projects,
-          defaultProject: defaultProject(me),
-          status: "",
-        });
+      const projects = project ? [] : uploadProjects(await fetchMe());
+      if (projects.length > 1) return changeIngest(key, { phase: "asking", projects, status: "" });
 
+      await waitForTurn(() => report(UPLOAD.waitingForEarlier));
+      report(UPLOAD.planning);
+
+      // Shots follow only if the request names no project, and the node then uses the default one for the rest.
+      const isDefault = followsShots && project === defaultProject(await fetchMe());
+      const options = { ...ingest.options, project: isDefault ? null : project };
       const listing = await withoutSystemFolders(ingest.listing, options);
-      const plan = await fetchPlan("prepare", listing, options, progress(report, UPLOAD.comparing));
-      await follow({ ...ingest, listing }, plan, report);
+      const prepare = () => fetchPlan("prepare", listing, options, progress(report, UPLOAD.comparing));
+      let plan = await prepare();
+      report(UPLOAD.planning);
+      if (await cancelSuperseded(listing, plan)) plan = await prepare();
+
+      await follow({ ...ingest, listing, options }, plan, report);
       return changeIngest(key, { phase: "queued", status: "" });
     } catch (error) {
       const status = messageOf(error);
@@ -121,13 +135,14 @@ async function follow(ingest: Ingest, plan: Plan, report: Report) {
     .map((planned): Job => ({
       file: planned.file,
       metadata: metadataOf(plan, planned),
+      folder: listing.name,
       card: planned.is_off_card ? null : outline.card,
       into: options.into,
       firstFrame: planned.role === "media" ? options.firstFrame : 0,
     }));
   report(UPLOAD.planning);
-  await addJobs(jobs, progress(report, UPLOAD.comparing));
-  await addJobs(await shotJobs(ingest, plan, all, report), progress(report, UPLOAD.comparing));
+  addJobs(jobs);
+  addJobs(await shotJobs(ingest, plan, all, report));
 
   for (const { file, video, role } of stored)
     if (video && role === "media") await applyFirstFrame(file.name, video, options.firstFrame);
@@ -165,6 +180,7 @@ async function shotJobs(
     jobs.push({
       file: new File(unsent, planned.pattern),
       metadata: { project: plan.project },
+      folder: listing.name,
       card: plan.card?.id ?? null,
       shot: { ...planned, needs_confirmation, listing, options, plan, frames, unsent, onWarning },
     });

@@ -12,8 +12,6 @@ export interface Ingest extends Source {
   status: string;
   /** The projects to choose from; empty unless the user has been asked. */
   projects: Me["projects"];
-  /** The project that the node uses if none is named. */
-  defaultProject?: string | undefined;
   /** Set once the node has planned it. */
   outline: { summary: string; destination: string; card: string | null; isCameraCard: boolean } | null;
   warnings: readonly string[];
@@ -32,6 +30,16 @@ export function useIngests(): readonly Ingest[] {
 }
 
 export const isBusy = ({ phase }: Ingest) => phase === "asking" || phase === "working";
+
+/** Folders with the same key can be the same card. The slash sets it apart from file names. */
+export const folderKey = (name: string) => `${name.trim().normalize().toLowerCase()}/`;
+
+/** Whether a dropped folder with this name has files that the node may not know of yet. */
+export function useHasPendingDrop(name: string | null): boolean {
+  const isPending = ({ phase, listing }: Ingest) =>
+    phase !== "queued" && name !== null && folderKey(listing.name ?? "") === folderKey(name);
+  return useSyncExternalStore(subscribe, () => all.some(isPending));
+}
 
 export function addIngest(source: Source): Ingest {
   const ingest: Ingest = {

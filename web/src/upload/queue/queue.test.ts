@@ -135,7 +135,7 @@ const job = (content: BlobPart, project = "A") => ({
 /** Uploads one file. The returned function advances the time and returns the session. */
 async function upload() {
   const { addJobs, sessions } = await import("./queue");
-  await addJobs([job(new Uint8Array(SIZE))]);
+  addJobs([job(new Uint8Array(SIZE))]);
   return async (seconds: number): Promise<Session | undefined> => {
     await vi.advanceTimersByTimeAsync(seconds * 1000);
     return sessions()[0];
@@ -146,26 +146,11 @@ async function upload() {
 const here = { name: "a", role: "voter", draining: false, watches: [], page_url: "http://127.0.0.1:8140" };
 const other = { name: "b", role: "voter", draining: false, watches: null, page_url: "http://127.0.0.1:8150" };
 
-it("uploads a file with the name, size and time of a queued one after that one", async () => {
-  respond = (request) => {
-    if (request.method === "POST") offset = 0;
-    return accept(request);
-  };
-  const { sessions } = await import("./queue");
-  await upload();
-  const after = await upload();
-  expect(sessions().map(({ phase }) => phase)).toEqual(["sending", "queued"]);
-
-  await after(62);
-  expect(sessions().map(({ phase }) => phase)).toEqual(["done", "done"]);
-  expect(requests.map(({ method }) => method).join(" ")).toBe("POST PATCH PATCH POST PATCH PATCH");
-});
-
 it("counts finished files in the progress of the top bar", async () => {
   const after = await upload();
   expect(await after(31)).toMatchObject({ phase: "done" });
   const { addJobs } = await import("./queue");
-  await addJobs([job(new Uint8Array(SIZE))]);
+  addJobs([job(new Uint8Array(SIZE))]);
   expect(summary).toMatchObject({ active: 1, permille: 500 });
 });
 
@@ -176,7 +161,7 @@ it("shows a long queue twice a second, and retries only a few of its files durin
     offset = 0;
     return accept(request);
   };
-  await addJobs(Array.from({ length: 1000 }, (_, index) => job("one", `${index}`)));
+  addJobs(Array.from({ length: 1000 }, (_, index) => job("one", `${index}`)));
 
   summary.updates = 0;
   await vi.advanceTimersByTimeAsync(5000);
@@ -188,14 +173,20 @@ it("shows a long queue twice a second, and retries only a few of its files durin
   expect(count("waiting") + count("sending")).toBe(32);
 });
 
-it("ignores a file with a queued one's name, size and time only if its hash and destination match", async () => {
-  const { addJobs, sessions } = await import("./queue");
-  const counts: number[] = [];
-  for (const each of [job("one"), job("one"), job("two"), job("one", "B")]) {
-    await addJobs([each]);
-    counts.push(sessions().length);
-  }
-  expect(counts).toEqual([1, 1, 2, 3]);
+it("doesn't continue the upload of a similar file in the queue", async () => {
+  const { Upload } = await import("tus-js-client");
+  const { addJobs, pause, sessions } = await import("./queue");
+  addJobs([job("one")]);
+  await vi.waitFor(() => expect(sessions()[0]?.uploadId).toBeTruthy());
+  pause(sessions()[0]?.key ?? "");
+
+  const previous = [{ uploadUrl: HOME + UPLOAD, metadata: { project: "A" } }];
+  const spy = vi.spyOn(Upload.prototype, "findPreviousUploads").mockResolvedValue(previous as never);
+  [requests, offset] = [[], 0];
+  addJobs([job("two")]);
+  await vi.advanceTimersByTimeAsync(5000);
+  spy.mockRestore();
+  expect(requests.map(({ method }) => method)).toEqual(["POST", "PATCH"]);
 });
 
 it.each([
@@ -209,7 +200,7 @@ it.each([
   respond = (request) => (request.method === "HEAD" ? complete : accept(request));
 
   const { addJobs, sessions } = await import("./queue");
-  await addJobs([job("one")]);
+  addJobs([job("one")]);
   await vi.advanceTimersByTimeAsync(5000);
   spy.mockRestore();
   expect([sessions()[0]?.phase, requests.map(({ method }) => method)]).toEqual(["done", methods]);
@@ -330,7 +321,7 @@ it("sends the packs of a sequence one after another in one session, and retries 
   const { addJobs, sessions } = await import("./queue");
   const unsent = ["a.1001.exr", "a.1002.exr"].map((name) => new File([new Uint8Array(600)], name));
   const shot = { unsent, options: {}, plan: { intakes: [] } } as unknown as Shot;
-  await addJobs([{ file: new File(unsent, "a.####.exr"), metadata: {}, shot }]);
+  addJobs([{ file: new File(unsent, "a.####.exr"), metadata: {}, shot }]);
   await vi.advanceTimersByTimeAsync(800);
   expect(sessions()).toMatchObject([{ filename: "a.####.exr", phase: "waiting", sentBytes: 600 }]);
   await vi.advanceTimersByTimeAsync(5000);

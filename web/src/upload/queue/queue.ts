@@ -9,7 +9,6 @@ import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem, Video } from "../../api/types";
 import { UPLOAD } from "../strings";
 import { applyFirstFrame } from "../firstFrame";
-import type { OnProgress } from "../ingest/plan";
 import { sendAhead } from "./indexFirst";
 import { totalOf } from "./progress";
 import { findResumable } from "./resumable";
@@ -70,6 +69,8 @@ export interface Job {
   file: File;
   /** The tus metadata that says where it goes. */
   metadata: Record<string, string>;
+  /** The name of the dropped folder that it is in. */
+  folder?: string | null;
   /** The ID of its card. */
   card?: string | null;
   /** The folder that it was dropped into. */
@@ -128,26 +129,13 @@ export function jobOf(key: string): Job | undefined {
   return entries.get(key);
 }
 
-/** Queues jobs. One is left out only if an unfinished job has the same destination and the same whole hash. */
-export async function addJobs(jobs: readonly Job[], onProgress?: OnProgress) {
+/** Jobs run side by side. `ingest/order.ts` keeps two versions of a file from being queued together. */
+export function addJobs(jobs: readonly Job[]) {
   if (jobs.length === 0) return;
   void loadEndpoints();
 
-  const unfinished = new Map<string, string>();
-  for (const { key, phase } of table.list()) {
-    const entry = entries.get(key);
-    if (entry && phase !== "done" && phase !== "failed") unfinished.set(signatureOf(entry), key);
-  }
-  enqueue(jobs.filter((job) => !unfinished.has(signatureOf(job))));
-
-  const similar = jobs.filter((job) => unfinished.has(signatureOf(job)));
-  for (const [index, job] of similar.entries()) {
-    const key = unfinished.get(signatureOf(job)) ?? "";
-    const other = entries.get(key)?.file;
-    const [hash, otherHash] = await Promise.all([hashOf(job.file), other && hashOf(other)]);
-    onProgress?.(index + 1, similar.length);
-    if (hash === null || hash !== otherHash || !entries.has(key)) enqueue([job]);
-  }
+  append(jobs.map((job) => addEntry(job, null)));
+  schedule();
 }
 
 /** Lists files that need no upload of their own. */
@@ -162,7 +150,8 @@ export function addFinished(files: readonly { file: File; video: string | null; 
 export async function resumeWith(unfinished: Unfinished, file: File): Promise<boolean> {
   if (file.name !== unfinished.filename || file.size !== unfinished.sizeBytes) return false;
   void loadEndpoints();
-  const job = { file, metadata: unfinished.previous.metadata };
+  const { metadata } = unfinished.previous;
+  const job = { file, metadata, folder: metadata["cardName"] ?? null };
   const previous = await newUpload(job, "").findPreviousUploads();
   const match = previous.find(({ uploadUrl }) => uploadUrl === unfinished.previous.uploadUrl);
   if (!match) return false;
@@ -193,13 +182,22 @@ export function resume(key: string) {
 
 /** Removes an upload from the queue, and deletes an incomplete one on the node. */
 export function remove(key: string) {
-  const session = table.get(key);
-  const entry = entries.get(key);
-  entries.delete(key);
-  table.delete(key);
+  void removeAll([key]);
+}
+
+/** Like `remove`. It resolves when the node has responded. */
+export async function removeAll(keys: readonly string[]) {
+  const deletions = keys.map((key) => {
+    const upload = table.get(key)?.phase === "done" ? undefined : entries.get(key)?.upload;
+    entries.delete(key);
+    table.delete(key);
+    return upload?.abort(true);
+  });
   updateSoon();
-  if (entry && session && session.phase !== "done") void entry.upload.abort(true).catch(() => undefined);
-  void schedule();
+  schedule();
+
+  // An upload that can't be deleted expires.
+  await Promise.allSettled(deletions);
 }
 
 export function clearDone() {
@@ -223,17 +221,6 @@ const idOf = (url: string | null) => url?.split("/").at(-1);
 
 function destinationOf({ project, card, cardPath, intake }: Job["metadata"]): string {
   return JSON.stringify([project, card, cardPath, intake]);
-}
-
-/** Everything about a job but its content. */
-function signatureOf({ file, metadata, card, shot }: Job): string {
-  const frames = shot?.unsent.map(({ name, size }) => [name, size]);
-  return JSON.stringify([file.name, file.size, destinationOf(metadata), card, shot?.folder, frames]);
-}
-
-function enqueue(jobs: readonly Job[]) {
-  append(jobs.map((job) => addEntry(job, null)));
-  schedule();
 }
 
 /** New sessions are shown at once, so that their folder never seems complete. */
