@@ -169,7 +169,7 @@ impl Draft {
                 }
             }
 
-            // The oldest wins, but only an uploaded sequence can make the folder safe to erase.
+            // The oldest wins, but an uploaded sequence saves storing the frames twice.
             let best = candidates.iter().min_by_key(|stored| stored.is_in_place);
             if !needs_hashes && let Some(stored) = best {
                 matched.insert(stored.video);
@@ -182,7 +182,6 @@ impl Draft {
         let shot = &mut self.shots[index];
         let planned = &mut self.plan.shots[index];
         planned.video = Some(stored.video);
-        planned.is_in_place = stored.is_in_place;
         planned.is_duplicate = !stored.is_exact || stored.project != self.plan.project;
 
         let mut stored_frames = 0;
@@ -199,13 +198,8 @@ impl Draft {
             }
         }
 
-        if stored.is_in_place {
-            planned.needs_confirmation = false;
-            self.plan.warnings.push(format!(
-                "{} is already in the library as in-place media, so its frames are not uploaded. The cluster has no copy of them, so keep the files. To store them as a second item, use `reelmesh upload --detect sequences`.",
-                planned.path
-            ));
-        } else if stored_frames == shot.frames.len()
+        if !stored.is_in_place
+            && stored_frames == shot.frames.len()
             && !shot.has_skipped_frames
             && !stored.is_pending
         {
@@ -233,8 +227,8 @@ fn changed_recording(file: &IngestFile, occupant: Option<Occupant>) -> Option<St
     ))
 }
 
-/// Whether the two share a frame, and no known size or hash differs. An in-place sequence can't take
-/// frames, so it must have them all.
+/// Whether the two share a frame, and no known size or hash differs. An in-place sequence must have
+/// exactly the shot's frames: it takes no others, and stays in place until all are uploaded.
 fn may_be_same(shot: &Shot, listing: &IngestListing, stored: &StoredSequence) -> bool {
     let mut shared = 0;
     for &(number, file) in &shot.frames {
@@ -250,5 +244,8 @@ fn may_be_same(shot: &Shot, listing: &IngestListing, stored: &StoredSequence) ->
         }
         shared += 1;
     }
-    shared > 0 && (!stored.is_in_place || shared == shot.frames.len())
+
+    let is_whole =
+        || shared == shot.frames.len() && shot.frames.len() as u64 == stored.list.files();
+    shared > 0 && (!stored.is_in_place || is_whole())
 }

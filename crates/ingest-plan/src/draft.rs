@@ -109,7 +109,6 @@ impl Draft {
                 intake: intakes.index(&shot.directory, Kind::Item),
                 video: None,
                 is_duplicate: false,
-                is_in_place: false,
                 replaced_frames: 0,
                 needs_confirmation: false,
             })

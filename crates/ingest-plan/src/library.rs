@@ -106,8 +106,7 @@ impl StoredSequence {
     pub(crate) fn is_available(&self, frame: &Frame) -> bool {
         match frame.location {
             Location::Packed { pack, .. } => self.available_packs.get(pack as usize) == Some(&true),
-            Location::InPlace { .. } => true,
-            Location::Gone => false,
+            Location::InPlace { .. } | Location::Gone => false,
         }
     }
 }

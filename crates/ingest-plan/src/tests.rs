@@ -297,15 +297,17 @@ fn a_similar_sequence_must_share_a_frame_and_differ_in_none() {
 }
 
 #[test]
-fn an_in_place_sequence_must_have_every_frame() {
+fn an_in_place_sequence_with_the_same_frames_gets_those_that_are_not_packed() {
     let library = Project::with_sequence(|stored| {
         stored.is_exact = false;
         stored.is_in_place = true;
+        Arc::make_mut(&mut stored.list).frames[1].location = Location::InPlace { modified_ns: 1 };
     });
-    check(&library, Detect::ALL, "a.1.exr=x a.3.exr", "Send Send");
+    let video = |files, expected| check(&library, Detect::ALL, files, expected).shots[0].video;
 
-    let found = check(&library, Detect::ALL, "a.1.exr=x", "Stored");
-    assert!(found.shots[0].is_in_place && found.warnings[0].contains("keep the files"));
+    assert_eq!(video("a.1.exr=x a.2.exr=x", "Stored Send"), Some(VIDEO));
+    assert_eq!(video("a.1.exr=x a.3.exr", "Send Send"), None);
+    assert_eq!(video("a.1.exr=x", "Send"), None);
 }
 
 #[test]
@@ -313,9 +315,14 @@ fn an_uploaded_sequence_is_preferred_to_an_older_one_in_place() {
     let mut library = Project::with_sequence(|stored| stored.is_exact = false);
     library.sequences.push(library.sequences[0].clone());
     library.sequences[0].is_in_place = true;
+    library.sequences[0].available_packs.clear();
 
-    let found = check(&library, Detect::ALL, "a.1.exr=x", "Stored");
-    assert!(!found.shots[0].is_in_place && found.warnings.is_empty());
+    check(
+        &library,
+        Detect::ALL,
+        "a.1.exr=x a.2.exr=x",
+        "Stored Stored",
+    );
 }
 
 #[test]

@@ -216,6 +216,8 @@ rules! {
     joins_outside_cards = 5,
     /// A card's manifest lists the image sequences of its folder, so it can be safe to erase.
     lists_shots_on_cards = 5,
+    /// An in-place sequence takes packs of its own frames, and is stored once it has them all.
+    stores_in_place_frames = 5,
 }
 
 impl FormatLevel {

@@ -111,6 +111,9 @@ pub struct SetFrames {
     /// The packs that this list is the first to include. The sources of a merged pack are deleted,
     /// so the list must no longer refer to them.
     pub packs: Vec<VideoId>,
+    /// Whether the list of an in-place sequence now has all its files in packs.
+    #[since(5)]
+    pub leaves_storage: bool,
 }
 
 /// Adds a pack with all members of `sources`. It is replicated like any other, and replaces them

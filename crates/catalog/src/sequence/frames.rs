@@ -6,9 +6,10 @@ use protocol::sequence::{FrameNumber, NumberRange};
 use super::command::{PACKS_AT_ONCE, SetFrames};
 use super::open::{check_folder, check_length};
 use super::pack::PackState;
-use super::{Sequence, ranges, refusal};
+use super::{Origin, Sequence, ranges, refusal};
 use crate::Catalog;
 use crate::context::Context;
+use crate::library::in_place::{IgnoredFile, InPlaceRecord};
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
@@ -60,6 +61,13 @@ impl Catalog {
         }
         let needs_probe = self.needs_probe(&sequence, &set);
         set.contents.gone = ranges::bounded(set.contents.gone);
+        if let Some(before) = &sequence.contents
+            && sequence.storage().is_some()
+            && self.packs_of(video.id).next().is_some()
+        {
+            // Packed frames have no time, but scans recognise the files to ignore by the newest one.
+            set.contents.modified_ns = set.contents.modified_ns.max(before.modified_ns);
+        }
         if let Some(before) = sequence.contents.replace(set.contents) {
             let has_returned = !sequence.dirty.is_empty() && before.gone != sequence.gone();
             // Any new list is a reason to retry after a failure: the old one may have been lost.
@@ -77,6 +85,9 @@ impl Catalog {
             video.copies.clear();
             video.damaged_copies.clear();
         }
+        if set.leaves_storage {
+            self.leave_storage(&mut sequence);
+        }
         video.add_copy(set.node);
         for pack in packs {
             self.list_pack(context, pack);
@@ -87,6 +98,25 @@ impl Catalog {
             self.replace_probe_job(context, set.video, Some(context.at));
         }
         Ok(Reply::Done)
+    }
+
+    /// Turns an in-place sequence into a stored one. Scans ignore its files until they change.
+    fn leave_storage(&mut self, sequence: &mut Sequence) {
+        let Some(((storage, path), contents)) = sequence.location().zip(sequence.contents.as_ref())
+        else {
+            return;
+        };
+        let storage = storage.to_owned();
+        self.in_place.load(InPlaceRecord::IgnoredFile(IgnoredFile {
+            folder: storage.clone(),
+            path,
+            state: contents.state(),
+        }));
+
+        // Retry the work that was put off while the frames were away.
+        sequence.is_outdated |= sequence.is_missing && sequence.is_probed();
+        sequence.is_missing = false;
+        sequence.origin = Origin::Stored { storage };
     }
 
     fn packs_to_list(&self, video: &Video, ids: &[VideoId]) -> Result<Vec<Video>, Rejection> {

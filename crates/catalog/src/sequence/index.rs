@@ -7,6 +7,7 @@ use protocol::name::fold_for_search;
 use protocol::sequence::name::Pattern;
 use protocol::time::Timestamp;
 
+use super::Origin;
 use super::pack::{MERGE_FROM, PackState, SMALL_BYTES};
 use crate::library::video::Video;
 use crate::render::generation::Generation;
@@ -16,6 +17,8 @@ use crate::render::generation::Generation;
 pub(crate) enum Scope {
     Project(ProjectId),
     Storage(String),
+    /// The sequences that have left this storage. Neither a scan nor a client can open them.
+    Stored(String),
 }
 
 /// Videos by project and name.
@@ -104,7 +107,7 @@ impl SequenceIndex {
         };
         let (id, project) = (video.id, video.project);
         let (folder, pattern) = (&sequence.folder, &sequence.pattern);
-        let scope = Scope::of(sequence.storage(), project);
+        let scope = Scope::of(&sequence.origin, project);
         let key = (scope, folder.clone(), pattern.clone());
         let ids = self.identities.entry(key.clone()).or_default();
         set(ids, id, is_present);
@@ -151,8 +154,12 @@ impl SequenceIndex {
 }
 
 impl Scope {
-    pub(super) fn of(storage: Option<&str>, project: ProjectId) -> Self {
-        storage.map_or(Self::Project(project), |it| Self::Storage(it.to_owned()))
+    pub(super) fn of(origin: &Origin, project: ProjectId) -> Self {
+        match origin {
+            Origin::Uploaded | Origin::Watched => Self::Project(project),
+            Origin::InPlace { storage } => Self::Storage(storage.clone()),
+            Origin::Stored { storage } => Self::Stored(storage.clone()),
+        }
     }
 }
 

@@ -99,6 +99,22 @@ pub enum Origin {
     InPlace {
         storage: String,
     } = 2,
+    /// It was in place on `storage` until all its frames were uploaded.
+    #[since(5)]
+    Stored {
+        storage: String,
+    } = 3,
+}
+
+impl Origin {
+    /// The external storage that the frames were found on, even if they have been uploaded since.
+    /// The sequence's folder is a path within it.
+    pub fn source_storage(&self) -> Option<&str> {
+        match self {
+            Self::InPlace { storage } | Self::Stored { storage } => Some(storage),
+            Self::Uploaded | Self::Watched => None,
+        }
+    }
 }
 
 /// A summary of a frame list.
@@ -157,7 +173,7 @@ impl Sequence {
     pub fn storage(&self) -> Option<&str> {
         match &self.origin {
             Origin::InPlace { storage } => Some(storage),
-            Origin::Uploaded | Origin::Watched => None,
+            Origin::Uploaded | Origin::Watched | Origin::Stored { .. } => None,
         }
     }
 
@@ -246,8 +262,27 @@ impl Catalog {
         ids.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 
-    /// If an in-place sequence was deleted, returns its [`Contents::state`] at that time. Scans
-    /// ignore its frames until their state differs.
+    /// The sequences that were in place on a storage until their frames were uploaded.
+    pub fn sequences_stored_from<'a>(
+        &'a self,
+        storage: &str,
+    ) -> impl Iterator<Item = &'a Video> + use<'a> {
+        let ids = self
+            .index
+            .sequences
+            .in_scope(&Scope::Stored(storage.to_owned()));
+        ids.filter_map(|id| self.video(id).map(AsRef::as_ref))
+    }
+
+    /// Whether `video` is a sequence in the library that depends on external storage.
+    pub fn is_sequence_in_place(&self, video: VideoId) -> bool {
+        self.video(video)
+            .and_then(|found| found.sequence()?.storage())
+            .is_some()
+    }
+
+    /// If an in-place sequence was deleted or uploaded, returns its [`Contents::state`] at that time.
+    /// Scans ignore its frames until their state differs.
     pub fn ignored_sequence(
         &self,
         storage: &str,

@@ -15,8 +15,8 @@ impl Catalog {
     /// sequence or another version of it was moved to a project that the caller can edit.
     /// `storage` is `None` unless the frames are in place.
     ///
-    /// Sequences in the trash count too. The new video gets all files of the folder, so it would
-    /// otherwise reveal the frames of a restricted shot.
+    /// Sequences in the trash count too, as do those that were in place until they were uploaded. The
+    /// new video gets all files of the folder, so it would otherwise reveal a restricted shot.
     pub fn project_for_frames(
         &self,
         caller: Caller,
@@ -39,7 +39,10 @@ impl Catalog {
             let moved = shots.iter().filter(|it| self.moved.contains_key(&it.id));
             moved.max_by_key(|it| it.id).map(|it| it.project)
         };
-        let has_storage = |shot: &&Video| shot.sequence().is_some_and(|it| it.storage() == storage);
+        let has_storage = |shot: &&Video| {
+            shot.sequence()
+                .is_some_and(|it| it.origin.source_storage() == storage)
+        };
         let same = editable
             .iter()
             .filter_map(|id| self.find_sequence(*id, folder, pattern))
@@ -72,7 +75,12 @@ impl Catalog {
                     .is_some_and(|other| other.key == key)
             })
         };
+        let stored = || {
+            let scope = Scope::Stored(storage?.to_owned());
+            Some(self.sequence_at(scope, folder, pattern)?.project)
+        };
         choose(same.collect())
+            .or_else(stored)
             .or_else(|| trashed(&|it| it.folder == folder && it.pattern == *pattern))
             .or_else(versions)
             .or_else(trashed_versions)
@@ -82,7 +90,7 @@ impl Catalog {
     /// Whether a newer sequence has the same identity as `video`, and therefore gets its frames.
     pub fn has_newer_sequence(&self, video: &Video) -> bool {
         let newest = video.sequence().and_then(|it| {
-            let scope = Scope::of(it.storage(), video.project);
+            let scope = Scope::of(&it.origin, video.project);
             self.sequence_at(scope, &it.folder, &it.pattern)
         });
         newest.is_some_and(|it| it.id != video.id)

@@ -40,10 +40,7 @@ impl OpenSequence {
 impl Catalog {
     /// The existing sequence that `open` refers to, for a caller in `project`.
     pub(crate) fn opened_by(&self, open: &OpenSequence, project: ProjectId) -> Option<&Video> {
-        let scope = match &open.origin {
-            Origin::InPlace { storage } => Scope::Storage(storage.clone()),
-            Origin::Uploaded | Origin::Watched => Scope::Project(project),
-        };
+        let scope = Scope::of(&open.origin, project);
         self.sequence_at(scope, &open.folder, &open.pattern)
     }
 

@@ -157,6 +157,11 @@ impl Catalog {
         })
     }
 
+    /// Whether `video` is a sequence in the library that frames can be uploaded to.
+    pub fn takes_packs(&self, video: VideoId) -> bool {
+        self.project_for_pack(video).is_ok()
+    }
+
     /// The project that a new pack of `sequence` belongs to.
     pub(crate) fn project_for_pack(&self, sequence: VideoId) -> Result<ProjectId, Rejection> {
         if let Some(trashed) = self.trashed(sequence) {
@@ -164,7 +169,7 @@ impl Catalog {
             return Err(refusal(&trashed.video.filename, state));
         }
         let (video, sequence) = self.sequence_or_refuse(sequence)?;
-        if sequence.storage().is_some() {
+        if sequence.storage().is_some() && !self.level.stores_in_place_frames() {
             let state = "on external storage, so frames can't be uploaded to it";
             return Err(refusal(&video.filename, state));
         }

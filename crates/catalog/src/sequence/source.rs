@@ -53,7 +53,7 @@ impl Sequence {
 
     /// The folder of its frames.
     pub fn place(&self) -> Place {
-        match self.storage() {
+        match self.origin.source_storage() {
             Some(storage) => Place::new(&format!("/{storage}/{}", self.folder)),
             None => Place::new(&self.folder),
         }

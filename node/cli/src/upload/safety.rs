@@ -7,6 +7,7 @@ use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetySta
 use protocol::http::upload::card::Card;
 use protocol::id::{CardId, VideoId};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::json;
 
 use super::RetryTimer;
@@ -18,7 +19,7 @@ use crate::{Error, Kind, table};
 /// Limits of the time between two polls of one file.
 const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// How long a file can be unknown to the polled node, which may not have received the upload.
+/// How long a file can be unknown or only in place on the polled node, which may lag behind.
 const UNKNOWN_MAX: Duration = Duration::from_secs(30);
 
 /// A backup is not a required copy, and its archive may be failing. The wait for it ends after this
@@ -33,9 +34,31 @@ struct Polled {
     original: Option<OriginalSafety>,
     /// `None` from older nodes.
     waiting_to_sync: Option<bool>,
+    in_place: Option<IgnoredAny>,
+    sequence: Option<PolledSequence>,
+}
+
+#[derive(Debug, Deserialize)]
+struct PolledSequence {
+    is_updating: bool,
 }
 
 impl Polled {
+    /// Whether the node still describes the in-place media that the upload is a duplicate of.
+    fn is_only_in_place(&self) -> bool {
+        let state = self.original.as_ref().map(|original| original.state);
+        state == Some(SafetyState::External) || (self.sequence.is_some() && self.in_place.is_some())
+    }
+
+    /// Whether the node shows no sign of the upload, not even frames that are being indexed.
+    fn lacks_upload(&self) -> bool {
+        self.is_only_in_place()
+            && self
+                .sequence
+                .as_ref()
+                .is_none_or(|frames| !frames.is_updating)
+    }
+
     /// Why the file at `path` is not safe yet; `None` once it is. Fails if waiting can't help.
     fn waiting_for(self, path: &Path, awaits_backup: bool) -> Result<Option<String>, Error> {
         if self.waiting_to_sync.is_none() {
@@ -44,7 +67,8 @@ impl Polled {
                 Error::new(Kind::Failed, message).hint("upgrade the node to use --wait-safe")
             );
         }
-        let Some(original) = self.original else {
+        let is_only_in_place = self.is_only_in_place();
+        let Some(original) = self.original.filter(|_| !is_only_in_place) else {
             return Ok(Some(
                 "The node has not seen the complete upload yet.".to_owned(),
             ));
@@ -53,8 +77,8 @@ impl Polled {
             SafetyState::Safe if original.is_backup_pending && awaits_backup => {
                 Ok(Some("It is being copied to an archive.".to_owned()))
             }
-            SafetyState::Safe | SafetyState::External => Ok(None),
-            SafetyState::AtRisk => Ok(Some(original.detail)),
+            SafetyState::Safe => Ok(None),
+            SafetyState::AtRisk | SafetyState::External => Ok(Some(original.detail)),
             SafetyState::Unreachable => Ok(Some(format!(
                 "{} To send it to another node, run the command again.",
                 original.detail
@@ -103,7 +127,13 @@ pub(super) async fn wait(
         loop {
             let reason = match poll(clients, video).await {
                 Ok(polled) => {
-                    (known_at, backoff) = (Instant::now(), RetryTimer::new());
+                    backoff = RetryTimer::new();
+                    if !polled.lacks_upload() {
+                        known_at = Instant::now();
+                    } else if known_at.elapsed() >= UNKNOWN_MAX {
+                        return Err(not_stored(path, video));
+                    }
+
                     let original = polled.original.clone();
                     let awaits_backup = Instant::now() < backup_deadline;
                     let Some(reason) = polled.waiting_for(path, awaits_backup)? else {
@@ -187,6 +217,14 @@ async fn poll([first, second]: &[&Client; 2], video: VideoId) -> Result<Polled, 
     }
 }
 
+fn not_stored(path: &Path, video: VideoId) -> Error {
+    let message = format!(
+        "{} was uploaded to video {video}, but that video still depends on external storage",
+        path.display()
+    );
+    Error::new(Kind::Failed, message).hint("keep the files, and upload all of them again")
+}
+
 fn not_found(path: &Path, video: VideoId) -> Error {
     let message = format!(
         "{} was uploaded as video {video}, but it is not in the library, so its copies can't be checked",
@@ -222,6 +260,16 @@ mod tests {
         let unfinished = json!({ "waiting_to_sync": false, "original": null });
         assert!(waiting_for(unfinished).unwrap().is_some());
         assert_eq!(waiting_for(video("lost")).unwrap_err().kind(), Kind::Failed);
+    }
+
+    #[test]
+    fn media_that_is_still_in_place_is_awaited() {
+        assert!(waiting_for(video("external")).unwrap().is_some());
+
+        let mut missing = video("lost");
+        missing["in_place"] = json!({ "state": "missing" });
+        missing["sequence"] = json!({ "is_updating": true });
+        assert!(waiting_for(missing).unwrap().is_some());
     }
 
     #[test]

@@ -365,6 +365,7 @@ impl Service {
             self.catalog.read(|all| {
                 for sequence in all
                     .sequences_in_storage(&self.options.name)
+                    .chain(all.sequences_stored_from(&self.options.name))
                     .filter_map(Video::sequence)
                 {
                     frames.add_sequence(&sequence.folder, &sequence.pattern);

@@ -65,6 +65,11 @@ impl RenderFolder {
             return if is_reading {
                 Comparison::Undecided(Progress::More)
             } else if tracker.is_quiet() && !tracker.has_pending() {
+                // Fewer frames would leave the sequence in place, where they could be replaced.
+                let is_partial = (tracker.ready().count() as u64) < list.files();
+                if is_partial && catalog.read(|all| all.is_sequence_in_place(video)) {
+                    continue;
+                }
                 Comparison::Duplicate(video)
             } else {
                 // A frame that is still to come can differ.

@@ -331,10 +331,7 @@ pub(crate) async fn open(
     origin: Origin,
     intake: Option<Intake>,
 ) -> Result<VideoId, raft::Error> {
-    let storage = match &origin {
-        Origin::InPlace { storage } => Some(storage.as_str()),
-        Origin::Uploaded | Origin::Watched => None,
-    };
+    let storage = origin.source_storage();
     let project = catalog.read(|all| all.project_for_frames(caller, storage, &folder, pattern));
     let caller = caller.in_project(catalog.node(), project);
     let new = VideoId::from_uuid(uuid::Uuid::now_v7());

@@ -26,6 +26,9 @@ const BATCH_BYTES: u64 = 256 << 20;
 /// Number of consecutive attempts to replace a list that other nodes replace too.
 const ATTEMPTS: usize = 16;
 
+const DIFFERS_FROM_STORAGE: &str =
+    "the sequence is on external storage, and its frames there differ from the uploaded ones";
+
 impl Service {
     /// The sequences with a pending pack that this node has.
     pub(super) fn sequences_to_index(&self) -> BTreeSet<VideoId> {
@@ -81,16 +84,26 @@ impl Service {
         }
         let (previous, old) = self.restore_list(video).await?;
         // Read the packs after the list, so that they include all that it refers to.
-        let (order, pending, expected) = self.catalog().read(|all| {
+        let (order, pending, expected, is_in_place) = self.catalog().read(|all| {
             let pending: BTreeSet<_> = all.pending_packs_of(video).map(|it| it.id).collect();
             let expected = all.video(video).and_then(|it| it.sequence()?.expected);
-            (order_of(all, video), pending, expected)
+            (
+                order_of(all, video),
+                pending,
+                expected,
+                all.is_sequence_in_place(video),
+            )
         });
         let indexed = Arc::clone(indexed);
         let (change, refused) = blocking(move || {
             let (mut list, mut packs, mut refused) =
                 (FrameList::clone(&old), Vec::new(), Vec::new());
             for (pack, index) in indexed.iter().filter(|it| pending.contains(&it.0.id)) {
+                if is_in_place && !has_members(&list, index) {
+                    refused.push((pack.id, DIFFERS_FROM_STORAGE.to_owned()));
+                    continue;
+                }
+
                 let fits = list.check_length(&index.members, expected);
                 match fits.and_then(|()| list.add_pack(pack.blob, &index.members, &order)) {
                     Ok(()) => {
@@ -136,6 +149,7 @@ impl Service {
                 let holders = listed(all, *video).map(|it| reader(all, it, &online));
                 let holders: Option<Vec<_>> = holders.collect();
                 holders.is_some_and(|it| it.last() == Some(&me))
+                    && !all.is_sequence_in_place(*video)
             };
             // Frame lists are never archived.
             let lost =
@@ -158,7 +172,10 @@ impl Service {
         };
         let (me, online) = (self.catalog().node(), self.online());
         let found = self.catalog().read(|all| {
-            let sequence = all.video(video)?;
+            // The packs of an in-place sequence lack frames, so its storage's scan rebuilds the list.
+            let sequence = all
+                .video(video)
+                .filter(|_| !all.is_sequence_in_place(video))?;
             // This node has just failed to read its own copy, if it has one.
             let is_lost = sequence
                 .intact_copies()
@@ -212,6 +229,13 @@ impl Service {
     fn holds(&self, file: &Video) -> bool {
         file.intact_copies().any(|it| it == self.catalog().node())
     }
+}
+
+/// Whether `list` has every frame of a pack with the same hash.
+fn has_members(list: &FrameList, pack: &Index) -> bool {
+    pack.members
+        .iter()
+        .all(|member| list.get(member.number).and_then(|frame| frame.hash) == Some(member.hash))
 }
 
 /// An online node that has `pack`, or can read it from an online archive.

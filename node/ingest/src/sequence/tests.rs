@@ -12,6 +12,7 @@ use catalog::upload::OpenUpload;
 use node_storage::blob::{Store, fixture};
 use node_storage::gate::Permit;
 use protocol::id::{BlobHash, UploadId};
+use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::sequence::pack;
 use protocol::time::Timestamp;
 use protocol::upload::{ChunkHash, FileKey};
@@ -247,4 +248,59 @@ async fn a_disconnected_node_refuses_frames() {
         refused,
         Err(upload::Error::FramesWhileDisconnected)
     ));
+}
+
+#[tokio::test]
+async fn an_in_place_sequence_is_stored_once_all_its_own_frames_are_uploaded() {
+    let mut world = World::new().await;
+    let video = video_id(2);
+    world.video = video;
+    let mut list = FrameList::new("a.####.exr".parse().unwrap());
+    list.merge([(1, b"one"), (2, b"two")].map(|(number, bytes)| Frame {
+        number,
+        size_bytes: 3,
+        hash: Some(BlobHash::of(bytes)),
+        location: Location::InPlace {
+            modified_ns: number,
+        },
+    }));
+    let pattern = list.pattern.clone();
+    let storage = "san".to_owned();
+    let open = commands::open_sequence(video, pattern.clone(), "shot", Origin::InPlace { storage });
+    world
+        .propose(Command::InPlace(commands::mount("san", ME)))
+        .await;
+    world.propose(open.into()).await;
+    let change = sequence::ListChange {
+        video,
+        previous: None,
+        list: list.into(),
+        dirty: Vec::new(),
+        packs: Vec::new(),
+    };
+    world.service.reader.propose_list(change).await.unwrap();
+    let catalog = world.service.catalog();
+
+    world.add(&tar(&[("a.0002.exr", "two")])).await;
+    world.add(&tar(&[("a.0001.exr", "new")])).await;
+    assert!(matches!(
+        world.states()[..],
+        [PackState::Listed, PackState::Refused { .. }]
+    ));
+    assert!(catalog.read(|all| all.is_sequence_in_place(video)));
+
+    world.add(&tar(&[("a.0001.exr", "one")])).await;
+    assert_eq!(world.frames().await, ["one", "two"]);
+    catalog.read(|all| {
+        assert!(!all.is_sequence_in_place(video));
+        let ignored = all.ignored_sequence("san", "shot", &pattern).unwrap();
+        assert_eq!((ignored.size_bytes, ignored.modified_ns), (6, 2));
+
+        // It must not take over the uploads from a client's folder with the same name.
+        let project = all.video(video).unwrap().project;
+        assert_eq!(
+            all.find_sequence(project, "shot", &pattern).unwrap().id,
+            video_id(1)
+        );
+    });
 }

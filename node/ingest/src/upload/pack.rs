@@ -2,6 +2,7 @@
 
 use catalog::Catalog;
 use catalog::access::caller::Caller;
+use catalog::sequence::pack::PackState;
 use protocol::id::VideoId;
 
 use super::Error;
@@ -48,9 +49,17 @@ fn sequence_of(catalog: &Catalog, video: VideoId) -> Option<VideoId> {
     Some(catalog.video(video)?.pack()?.sequence)
 }
 
-/// Whether `video` is a pack that a later one follows. Uploading it again must then make its frames
-/// current again.
+/// Whether `video` is a pack whose frames a later one, or a scan of external storage, may have
+/// replaced. Uploading it again must then make its frames current again.
 pub(super) fn is_superseded(catalog: &Catalog, video: VideoId) -> bool {
-    let newest = sequence_of(catalog, video).and_then(|it| catalog.packs_of(it).next_back());
-    newest.is_some_and(|newest| newest.id != video)
+    sequence_of(catalog, video).is_some_and(|sequence| {
+        catalog
+            .packs_of(sequence)
+            .next_back()
+            .is_some_and(|newest| {
+                newest.id != video
+                    || (catalog.is_sequence_in_place(sequence)
+                        && !newest.is_pack_in(&PackState::Pending))
+            })
+    })
 }

@@ -228,7 +228,11 @@ impl Sequences {
         let catalogue = self.handle.catalogue();
         let similar = catalogue.read(|all| {
             let mut similar = all.similar_sequences(&shot);
-            similar.sort_by_key(|video| !takes_packs(all, *video));
+            similar.retain(|&video| {
+                !all.is_sequence_in_place(video)
+                    || (all.takes_packs(video) && !has_refused_pack(all, video))
+            });
+            similar.sort_by_key(|video| all.is_sequence_in_place(*video));
             similar
         });
 
@@ -238,18 +242,14 @@ impl Sequences {
             Comparison::Undecided(progress) => return Ok(Some(progress)),
             Comparison::Duplicate(video) => video,
         };
-        if catalogue.read(|all| takes_packs(all, video)) {
-            info!(%video, folder = key.folder, "an image sequence is already in the library");
-        } else {
-            warn!(%video, folder = key.folder, "an image sequence is already in the library as in-place media, so its frames are neither copied nor moved");
-        }
+        info!(%video, folder = key.folder, "an image sequence is already in the library");
 
-        // Frames that aren't recorded as sent are uploaded next, which repairs the sequence.
+        // Frames that aren't recorded as sent are uploaded next, which stores or repairs the sequence.
         let mut sent = Sent::new(video);
         let offline = offline_nodes(catalogue);
         let needs_frames = catalogue.read(|all| {
             let sequence = all.video(video).and_then(|found| found.sequence());
-            sequence.is_none_or(|sequence| sequence.is_missing)
+            sequence.is_none_or(|sequence| sequence.storage().is_some())
                 || all
                     .packs_of(video)
                     .any(|pack| all.needs_bytes(pack.id, &offline))
@@ -388,7 +388,7 @@ impl Sequences {
         let catalogue = self.handle.catalogue();
         let known = || {
             let video = sent.map(|it| it.video);
-            video.filter(|id| catalogue.read(|all| takes_packs(all, *id)))
+            video.filter(|id| catalogue.read(|all| all.takes_packs(*id)))
         };
         let failed =
             |error: coordinator::raft::Error| format!("It can't be added to the library: {error}.");
@@ -431,6 +431,19 @@ impl Sequences {
         let Some(mut sent) = sent.filter(|_| is_moving || tracker.is_quiet()).cloned() else {
             return Ok(Progress::Done);
         };
+
+        let (is_in_place, is_pending) = self.handle.catalogue().read(|all| {
+            let is_pending = all.pending_packs_of(sent.video).next().is_some();
+            (all.is_sequence_in_place(sent.video), is_pending)
+        });
+        if is_in_place {
+            if !is_pending {
+                // The frames here or on the storage have changed during the import, so start again.
+                self.record(key, None).await?;
+            }
+            return Ok(Progress::More);
+        }
+
         let count = sent.count();
         sent.forget_deleted(tracker);
         let files: Vec<_> = tracker
@@ -465,10 +478,11 @@ impl Sequences {
         files: Vec<(FrameNumber, FileState)>,
     ) -> Result<Progress, String> {
         let (is_pending, is_usable) = self.handle.catalogue().read(|all| {
-            let mut packs = all.packs_of(video).filter_map(Video::pack);
-            let is_refused = packs.any(|it| matches!(it.state, PackState::Refused { .. }));
             let is_pending = all.pending_packs_of(video).next().is_some();
-            (is_pending, takes_packs(all, video) && !is_refused)
+            (
+                is_pending,
+                all.takes_packs(video) && !has_refused_pack(all, video),
+            )
         });
         if !is_usable {
             return Ok(Progress::Done);
@@ -500,10 +514,9 @@ impl Sequences {
     }
 }
 
-/// Whether `video` exists and the cluster stores its frames, unlike those of an in-place sequence.
-fn takes_packs(catalog: &Catalog, video: VideoId) -> bool {
-    let sequence = catalog.video(video).and_then(|found| found.sequence());
-    sequence.is_some_and(|sequence| sequence.storage().is_none())
+fn has_refused_pack(catalog: &Catalog, video: VideoId) -> bool {
+    let mut packs = catalog.packs_of(video).filter_map(Video::pack);
+    packs.any(|pack| matches!(pack.state, PackState::Refused { .. }))
 }
 
 /// Moves `files` away for the time of one poll, and fails at the first whose hash isn't in `stored`.

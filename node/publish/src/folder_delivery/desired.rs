@@ -246,7 +246,10 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
 
 /// The folder and name of a video's original. `on_card` is its path on a card.
 fn original_path<'a>(video: &'a Video, on_card: Option<&'a str>) -> (&'a str, &'a str) {
-    if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
+    if let Some(sequence) = video
+        .sequence()
+        .filter(|it| it.origin.source_storage().is_some())
+    {
         return (&sequence.folder, &video.filename);
     }
     let in_place = video.in_place.as_deref().map(|location| &*location.path);

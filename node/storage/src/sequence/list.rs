@@ -13,7 +13,7 @@ use futures::{StreamExt, stream};
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::NumberRange;
-use protocol::sequence::list::FrameList;
+use protocol::sequence::list::{FrameList, Location};
 use tracing::debug;
 
 use super::{Error, Reader};
@@ -118,6 +118,7 @@ impl Reader {
     /// Stores a list, gives another node a copy, and makes it the sequence's newest list.
     pub async fn propose_list(&self, change: ListChange) -> Result<BlobHash, ProposeError> {
         let (video, list) = (change.video, Arc::clone(&change.list));
+        let is_packed = is_packed(&list);
         let (bytes, contents) = blocking(move || (list.to_bytes(), Contents::of(&list))).await;
         let (list_bytes, contents) = (bytes.len() as u64, contents.ok_or(ProposeError::Empty)?);
         self.originals.check_space(list_bytes)?;
@@ -143,6 +144,7 @@ impl Reader {
             contents,
             dirty: if is_same { Vec::new() } else { change.dirty },
             packs: change.packs,
+            leaves_storage: is_packed && catalog.read(|all| all.is_sequence_in_place(video)),
         }));
         catalog.propose(Caller::Node, set.into()).await?;
         if let Some(node) = copy {
@@ -153,6 +155,13 @@ impl Reader {
         }
         Ok(blob)
     }
+}
+
+/// Whether `list` has files, and all of them are in packs.
+fn is_packed(list: &FrameList) -> bool {
+    let mut frames = list.frames.iter();
+    !list.packs.is_empty()
+        && !frames.any(|frame| matches!(frame.location, Location::InPlace { .. }))
 }
 
 /// Decodes a stored list; `None` if it is damaged or was just deleted. Blocks on the disk.

@@ -146,8 +146,6 @@ pub struct PlannedShot {
     pub video: Option<VideoId>,
     /// Whether `video` came by another path. Don't open it then, and send any frames to `video`.
     pub is_duplicate: bool,
-    /// Whether `video` is in-place media. The cluster then stores no copy of the frames.
-    pub is_in_place: bool,
     /// Number of stored frames that the upload replaces with other content.
     pub replaced_frames: u64,
     /// Whether the card needs `POST /api/v1/ingest/confirm` after the frames have been sent.

@@ -35,7 +35,7 @@ pub(super) fn on_cards<'a>(
 /// The storage and the directory of in-place media.
 pub(super) fn in_place(file: &Video) -> Option<(&str, &str)> {
     if let Some(sequence) = file.sequence() {
-        return Some((sequence.storage()?, sequence.folder.as_str()));
+        return Some((sequence.origin.source_storage()?, sequence.folder.as_str()));
     }
 
     let location = file.in_place.as_deref()?;

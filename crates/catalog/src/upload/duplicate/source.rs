@@ -63,7 +63,8 @@ impl<'a> Incoming<'a> {
         on_card.or_else(|| {
             let (storage, path) = self.in_place?;
             if let Some(sequence) = item.sequence() {
-                return (sequence.storage()? == storage).then(|| sequence.folder == split(path).0);
+                return (sequence.origin.source_storage()? == storage)
+                    .then(|| sequence.folder == split(path).0);
             }
             let location = item.in_place.as_deref()?;
             (location.folder == storage).then(|| location.path == path)
@@ -108,7 +109,7 @@ pub(super) fn folders<'a>(
     }
     if let Some(sequence) = item.sequence() {
         folders.push(Folder(
-            sequence.storage().unwrap_or_default(),
+            sequence.origin.source_storage().unwrap_or_default(),
             &sequence.folder,
         ));
     }

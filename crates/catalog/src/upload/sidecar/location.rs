@@ -115,7 +115,7 @@ pub(super) fn all(file: &Video) -> BTreeSet<Location> {
 
     if let Some(sequence) = file.sequence() {
         name = sequence.pattern.to_string();
-        found.insert(match sequence.storage() {
+        found.insert(match sequence.origin.source_storage() {
             Some(storage) => {
                 Location::new(Root::Storage(storage.to_owned()), &sequence.folder, &name)
             }

@@ -1383,6 +1383,7 @@ fn stored_bytes_never_change() {
         ..request
     };
     golden.check("request_by_somebody", &request);
+    golden.check("sequence_leaves_storage", &sequence::leaving_storage());
     let records = records().into_iter().chain(proxy_records());
     let records = records.chain(user_records()).chain(reviews::records());
     let records = records.chain(webhooks::records()).chain(rules::records());

@@ -75,6 +75,7 @@ pub(super) fn commands() -> [Command; 12] {
             },
             dirty: vec![range(3, 4)],
             packs: Vec::new(),
+            leaves_storage: false,
         })),
         SequenceCommand::RefusePack {
             pack,
@@ -118,6 +119,14 @@ pub(super) fn commands() -> [Command; 12] {
     .map(Command::from)
 }
 
+pub(super) fn leaving_storage() -> Command {
+    let [_, mut command, ..] = commands();
+    if let Command::Sequence(SequenceCommand::SetFrames(set)) = &mut command {
+        set.leaves_storage = true;
+    }
+    command
+}
+
 pub(super) fn records() -> Vec<(&'static str, Record)> {
     let mut world = World::default();
     let node = Box::new(node(1));
@@ -158,7 +167,12 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     with_folders.source_folders.push("/mnt/sh010".to_owned());
     let mut document = video.clone();
     document.is_listed_as_document = true;
+    let mut stored = video.clone();
+    stored.sequence.as_mut().expect("a sequence").origin = Origin::Stored {
+        storage: "san".to_owned(),
+    };
     let mut records = vec![
+        ("video_sequence_stored", Record::Video(stored)),
         ("video_document", Record::Video(document)),
         ("video_source_folders", Record::Video(with_folders)),
         ("video_sequence", Record::Video(video)),

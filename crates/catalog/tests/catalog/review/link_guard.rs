@@ -156,6 +156,7 @@ impl World {
             contents: Contents::of(&list).expect("it has a frame"),
             dirty: changed_ranges(None, &list),
             packs: Vec::new(),
+            leaves_storage: false,
         };
         self.must(None, SequenceCommand::SetFrames(Box::new(set)).into());
         self.settle(&header_probe(1001));

@@ -184,6 +184,7 @@ impl Shot {
             contents: Contents::of(&new).expect("it has frames"),
             dirty: changed_ranges(Some(&self.list), &new),
             packs,
+            leaves_storage: false,
         };
         self.list = new;
         SequenceCommand::SetFrames(Box::new(set))

@@ -252,7 +252,10 @@ fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> L
         Some((folder, _)) => format!("{folder}/{filename}"),
         None => filename.to_owned(),
     };
-    if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
+    if let Some(sequence) = video
+        .sequence()
+        .filter(|it| it.origin.source_storage().is_some())
+    {
         return Location::within(folder, None, &beside(&sequence.path()));
     }
     let Some(slot) = video.slots.first() else {

@@ -183,7 +183,9 @@ impl ProjectLibrary {
                 in_place: None,
                 intake,
             };
-            (all.similar_sequences(&incoming), false)
+            let mut similar = all.similar_sequences(&incoming);
+            similar.retain(|video| all.takes_packs(*video));
+            (similar, false)
         })
     }
 
@@ -280,8 +282,8 @@ fn is_pending(api: &Api, video: VideoId) -> bool {
         .read(|all| all.pending_packs_of(video).next().is_some())
 }
 
-/// Reads a sequence; `None` if it or its folder on external storage is gone. If its list can't be
-/// read, it has no frames, so all are sent.
+/// Reads a sequence; `None` if it is gone. If its list can't be read, it has no frames, so all
+/// are sent.
 pub(super) async fn stored_sequence(
     api: &Api,
     video: VideoId,
@@ -294,7 +296,7 @@ pub(super) async fn stored_sequence(
 
     api.catalog.read(|all| {
         let record = all.video(video)?;
-        let sequence = record.sequence().filter(|sequence| !sequence.is_missing)?;
+        let sequence = record.sequence()?;
         let list = list.unwrap_or_else(|error| {
             debug!(%video, %error, "cannot read a frame list to plan an upload");
             Arc::new(FrameList::new(sequence.pattern.clone()))

@@ -353,15 +353,6 @@ impl<'a> Sequences<'a> {
             patch(self.client, &format!("/videos/{video}/fields"), &fields).await?;
         }
 
-        if self.args.wait_safe && plan.is_only_in_place() {
-            let message = format!(
-                "{} is in the library only as in-place media, so the cluster has no copy of its frames",
-                path.display()
-            );
-            return Err(Error::new(Kind::Refused, message)
-                .hint("keep the files, or store them as a second item with --detect sequences"));
-        }
-
         // `--wait-safe` asks about the sequence, so the polled node must know its new frames.
         if !sent.frames.is_empty() && (self.args.wait || self.args.wait_safe) {
             let may_change_all =

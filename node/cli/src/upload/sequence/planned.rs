@@ -36,11 +36,6 @@ pub(crate) struct ShotPlan {
 }
 
 impl ShotPlan {
-    /// Whether it is a duplicate of in-place media, so that the cluster stores none of its frames.
-    pub(super) const fn is_only_in_place(&self) -> bool {
-        self.duplicate.is_some() && self.planned.is_in_place
-    }
-
     pub(super) fn stored_frame(&self, number: FrameNumber) -> Option<&FrameFile> {
         let found = self
             .stored

@@ -159,12 +159,7 @@ pub(super) async fn send(
             shot.frame(frame.number).display()
         ));
     }
-    if plan.is_only_in_place() {
-        bars.say(&format!(
-            "{} is the in-place video {video}, and was not copied",
-            path.display()
-        ));
-    } else if !sent.frames.is_empty() {
+    if !sent.frames.is_empty() {
         bars.say(&format!(
             "{} was uploaded as video {video}: {} sent, {unchanged} unchanged",
             path.display(),

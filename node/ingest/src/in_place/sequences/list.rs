@@ -31,18 +31,34 @@ pub(super) fn has(list: &FrameList, number: FrameNumber, state: FileState) -> bo
     listed.is_some_and(|it| it.matches(state))
 }
 
+/// Whether an upload has put this frame into a pack.
+pub(super) fn is_packed(list: &FrameList, number: FrameNumber) -> bool {
+    list.get(number)
+        .and_then(|frame| list.pack_of(frame))
+        .is_some()
+}
+
 /// The list with the files that are ready, or `None` if that changes nothing. A file that is being
 /// rewritten keeps its entry. So do all files if none is left, because the folder may have moved.
+/// A packed frame stays, unless its file is known to have another hash.
 pub(super) fn updated(old: &FrameList, tracker: &Tracker) -> Option<FrameList> {
     let gone = old.frames.iter();
-    let gone = gone.filter(|it| it.has_file() && !tracker.is_empty() && tracker.is_gone(it.number));
+    let gone = gone
+        .filter(|it| state_of(it).is_some() && !tracker.is_empty() && tracker.is_gone(it.number));
     let gone = gone.map(|it| Frame {
         location: Location::Gone,
         ..*it
     });
-    let new = tracker
-        .ready()
-        .filter(|(number, state)| !has(old, *number, *state));
+    let new = tracker.ready().filter(|&(number, state)| {
+        if is_packed(old, number) {
+            let packed = old.get(number).and_then(|frame| frame.hash);
+            tracker
+                .hash(number)
+                .is_some_and(|hash| packed != Some(hash))
+        } else {
+            !has(old, number, state)
+        }
+    });
     let changes: Vec<_> = gone.chain(new.map(frame)).collect();
     (!changes.is_empty()).then(|| {
         let mut list = old.clone();
@@ -106,5 +122,5 @@ pub(super) fn is_moved(list: &FrameList, tracker: &Tracker) -> bool {
     let same = tracker
         .files()
         .filter(|(number, state)| has(list, *number, *state));
-    same.count() as u64 * 2 > list.files()
+    same.count() * 2 > list.frames.iter().filter_map(state_of).count()
 }

@@ -65,8 +65,19 @@ impl Sequences {
             }
             (loaded, _) => loaded?,
         };
+        // An upload may have stored the sequence while its list was being read.
+        if !self
+            .lists
+            .catalog
+            .read(|all| all.is_sequence_in_place(video))
+        {
+            return Ok(Progress::More);
+        }
+
         let is_listed = |number, stamp: Stamp| list::has(&old, number, stamp.state);
-        let progress = self.folder.check(key, now, is_listed).await;
+        let checked = self.folder.check(key, now, is_listed).await;
+        let is_hashing = self.hash_packed(key, &old, now).await;
+        let progress = if is_hashing { Progress::More } else { checked };
         let tracker = &self.folder.shots[key].tracker;
         if let Some(new) = list::updated(&old, tracker) {
             self.check_limits(old.size_bytes(), &new)?;
@@ -89,6 +100,19 @@ impl Sequences {
         }
         self.synced.insert(key.clone(), blob);
         Ok(progress)
+    }
+
+    /// Hashes the files of packed frames, so that an abandoned upload can't hide a new render.
+    /// Returns whether there were any to hash.
+    async fn hash_packed(&mut self, key: &Key, old: &FrameList, now: Timestamp) -> bool {
+        let tracker = &self.folder.shots[key].tracker;
+        let frames: Vec<_> = tracker
+            .ready_stamps()
+            .filter(|&(number, _)| list::is_packed(old, number) && tracker.hash(number).is_none())
+            .collect();
+
+        self.folder.hash(key, &frames, now).await;
+        !frames.is_empty()
     }
 
     /// Whether a running node has the list.
@@ -179,7 +203,8 @@ impl Sequences {
         self.lists.catalog.read(|all| {
             let mut similar = all.similar_sequences(&shot);
             similar.retain(|&video| {
-                all.packs_of(video).next().is_some()
+                !all.is_sequence_in_place(video)
+                    && all.packs_of(video).next().is_some()
                     && !all.packs_of(video).any(|pack| all.lacks_original(pack))
             });
             similar

@@ -3,11 +3,13 @@
 use std::fs;
 
 use catalog::library::video::Video;
+use catalog::upload::OpenUpload;
 use node_cluster::node_status::Table;
 use node_storage::blob::Store;
 use node_storage::blob::fixture::propose;
 use protocol::id::NodeId;
 use protocol::sequence::list::{FrameList, Location};
+use testkit::world::{upload_id, video_id};
 use tokio::sync::watch;
 
 use super::*;
@@ -90,6 +92,34 @@ impl Farm {
             .await
             .expect("a readable list")
             .1
+    }
+
+    /// Lists the first `count` frames as an upload of `bytes` for each of them would.
+    async fn pack(&self, count: usize, bytes: &[u8]) {
+        let lists = &self.sequences.lists;
+        let video = self.videos()[0].id;
+        let open = OpenUpload {
+            upload: upload_id(1),
+            video: video_id(1),
+            filename: "frames.tar".to_owned(),
+            size_bytes: 1000,
+            node: NodeId(1),
+            sequence: Some(video),
+            ..OpenUpload::default()
+        };
+        propose(&lists.catalog, catalog::Command::OpenUpload(open)).await;
+
+        let (previous, old) = lists.load(video).await.expect("a readable list");
+        let mut new = FrameList::clone(&old);
+        new.packs.push(BlobHash::of(b"pack"));
+        for frame in &mut new.frames[..count] {
+            frame.hash = Some(BlobHash::of(bytes));
+            frame.location = Location::Packed { pack: 0, offset: 0 };
+        }
+        lists
+            .save(video, previous, Some(&old), new)
+            .await
+            .expect("the newest list");
     }
 
     async fn sizes(&self) -> Vec<(i64, usize)> {
@@ -178,4 +208,41 @@ async fn a_deleted_video_returns_only_when_its_frames_change() {
     farm.write(1002, &sample_png(9));
     farm.poll(10).await;
     assert_eq!(farm.sizes().await.len(), 2);
+}
+
+#[tokio::test]
+async fn a_partly_uploaded_shot_keeps_its_packed_frames_unless_they_are_rendered_again() {
+    let mut farm = Farm::new().await;
+    (1001..=1004).for_each(|number| farm.write(number, &sample_png(9)));
+    farm.poll(10).await;
+    farm.pack(3, &sample_png(9)).await;
+
+    fs::remove_file(farm.path("sh010/a.1002.png")).unwrap();
+    farm.write(1003, &sample_png(20));
+    farm.poll(40).await;
+    farm.poll(40).await;
+
+    let frames = farm.list().await;
+    let packed = [1001, 1002, 1003, 1004].map(|number| list::is_packed(&frames, number));
+    assert_eq!(packed, [true, true, false, false]);
+}
+
+#[tokio::test]
+async fn an_uploaded_shot_is_ignored_until_a_change_makes_it_a_new_video() {
+    let mut farm = Farm::new().await;
+    (1001..=1002).for_each(|number| farm.write(number, &sample_png(9)));
+    farm.poll(10).await;
+    let video = farm.videos()[0].id;
+    farm.pack(2, &sample_png(9)).await;
+    let stored = farm.sequences.lists.load(video).await.unwrap();
+
+    // Another node takes over.
+    farm.sequences.refreshed_at = None;
+    farm.poll(10).await;
+    assert!(farm.videos().is_empty());
+
+    farm.write(1002, &sample_png(20));
+    farm.poll(40).await;
+    assert_ne!(farm.videos()[0].id, video);
+    assert_eq!(farm.sequences.lists.load(video).await.unwrap(), stored);
 }
