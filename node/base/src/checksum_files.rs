@@ -103,29 +103,50 @@ impl ChecksumFiles {
         }
         // A later generation can ignore the files of an earlier one, so all are read first.
         for (path, stamp, files) in lists {
-            let base = base(path).unwrap_or(path);
             sentences.extend(uncompared(path, &files));
-            let missing = files.keys().filter(|file| {
-                let whole = base.join(file);
-                let is_there = slash_path(&whole).is_some_and(|whole| there.contains(&*whole));
-                !is_there
-                    && !is_ignored(file)
-                    && !self.is_excluded(path, &whole)
-                    && !is_frame(&root.join(&whole))
-                    && !was_imported(&root.join(whole))
-            });
-            let missing: Vec<&str> = missing.map(String::as_str).collect();
-            if !missing.is_empty() {
-                sentences.push(format!(
-                    "The checksum file {} lists files that are missing ({}): {}.",
-                    path.display(),
-                    missing.len(),
-                    first(&missing)
-                ));
-            }
+            sentences.extend(self.missing_from(path, &files, &|whole| {
+                there.contains(&*composed(whole))
+                    || is_frame(&root.join(whole))
+                    || was_imported(&root.join(whole))
+            }));
             self.read.insert(path.clone(), (*stamp, files));
         }
         sentences
+    }
+
+    /// Returns a warning for each checksum file that lists a path for which `exists` is false.
+    pub fn missing(&self, exists: &dyn Fn(&str) -> bool) -> Vec<String> {
+        self.read
+            .iter()
+            .filter_map(|(list, (_, files))| self.missing_from(list, files, exists))
+            .collect()
+    }
+
+    fn missing_from(
+        &self,
+        list: &Path,
+        files: &Files,
+        exists: &dyn Fn(&str) -> bool,
+    ) -> Option<String> {
+        let base = base(list)?;
+        let missing: Vec<&str> = files
+            .keys()
+            .map(String::as_str)
+            .filter(|file| {
+                let whole = base.join(file);
+                let is_there = slash_path(&whole).is_some_and(|whole| exists(&whole));
+                !is_there && !is_ignored(file) && !self.is_excluded(list, &whole)
+            })
+            .collect();
+
+        (!missing.is_empty()).then(|| {
+            format!(
+                "The checksum file {} lists files that are missing ({}): {}.",
+                list.display(),
+                missing.len(),
+                first(&missing)
+            )
+        })
     }
 
     /// Adds a checksum file that isn't on this machine, in place of any other at `path`.

@@ -6,6 +6,7 @@ pub mod checksum_files;
 mod checksum_ignore;
 pub mod config;
 pub mod delivery_journal;
+pub mod file_hash;
 pub mod listing;
 #[cfg(target_os = "linux")]
 pub mod local_socket;

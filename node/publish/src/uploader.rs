@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
+use node_base::file_hash::hash_file;
 use node_base::runtime::{blocking, try_blocking};
 use node_storage::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
 use protocol::id::BlobHash;
@@ -211,11 +212,7 @@ async fn put_large(
     object: &Object,
 ) -> Result<(), Error> {
     let read = path.clone();
-    let hashed = try_blocking(move || {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update_reader(File::open(&read)?)?;
-        Ok(BlobHash::from(hasher.finalize()))
-    });
+    let hashed = try_blocking(move || hash_file(&read));
     match hashed.await.expect("hashing a file does not panic") {
         Ok(hash) if hash == object.blake3 => {}
         Ok(_) => return Err(Error::Lost(format!("{} is damaged", object.name))),

@@ -70,6 +70,9 @@ class Ingest:
         for shot, video_id in sent:
             with result.attempt(shot.data["path"]):
                 self._confirm(shot, video_id)
+
+        if self._plan.card and "checksums" in result.roles.values():
+            self._warn_of_missing_files()
         return result
 
     def send_file(self, planned: PlannedFile, progress: Progress | None) -> str:
@@ -118,6 +121,15 @@ class Ingest:
             log.info("Uploading the files of a batch one by one: %s", error)
             return {}
         return {planned.path: videos[index] for index, planned in enumerate(batch) if videos[index]}
+
+    def _warn_of_missing_files(self) -> None:
+        try:
+            card = self._http.get(f"/cards/{self._plan.card['id']}", checksums="true")
+        except Error as error:
+            log.warning("The checksum files couldn't be checked for missing files: %s", error)
+            return
+        for warning in card.get("warnings", []):
+            log.warning("%s", warning)
 
     def _confirm(self, shot: PlannedShot, video_id: str) -> None:
         if not shot.data["needs_confirmation"] or any(frame.file in self._unfinished for frame in shot.frames.values()):

@@ -41,10 +41,14 @@ async fn card(node: &Node, plan: &IngestPlan) -> CardContents {
 
 /// Uploads a file that is on no card. Its content is its name.
 async fn store(node: &Node, number: u128, name: &str) -> VideoId {
-    let (video, upload) = fixture::open(&node.catalog, number, name, name.len() as u64).await;
-    let hash = BlobHash::of(name.as_bytes());
+    store_content(node, number, name, name).await
+}
+
+async fn store_content(node: &Node, number: u128, name: &str, content: &str) -> VideoId {
+    let (video, upload) = fixture::open(&node.catalog, number, name, content.len() as u64).await;
+    let hash = BlobHash::of(content.as_bytes());
     let spool = node.data.path().join("file");
-    std::fs::write(&spool, name).unwrap();
+    std::fs::write(&spool, content).unwrap();
     node.api.blobs.adopt(&spool, &hash).unwrap();
 
     let complete = commands::complete_upload(upload, hash, node.catalog.node());
@@ -154,6 +158,79 @@ async fn a_card_is_safe_only_while_its_confirmed_shot_is_in_the_library() {
     node.call(Method::DELETE, &format!("/api/v1/videos/{video}"), &[], "")
         .await;
     assert!(!card(&node, &plan).await.card.safe_to_erase);
+}
+
+#[tokio::test]
+async fn a_count_that_includes_a_shot_stays_until_the_card_is_removed() {
+    let node = Node::new().await;
+    let video = store(&node, 2, "a.mov").await;
+    let body = request(&[("a.mov", "a.mov"), ("sh010.1001.exr", "frame 1001, take 1")]);
+    let plan: IngestPlan = post(&node, "plan", &body).await.json();
+    let shot = node.empty_shot(&plan.shots[0].folder).await;
+    node.add_frames(shot, 1001..=1001, 1).await;
+
+    // An older client sends this count for a shot, but also for a file that it then fails to upload.
+    let key = &plan.card.as_ref().unwrap().key;
+    let old = json!({"key": key, "name": "Coast", "path": "a.mov", "video": video, "files": 2});
+    node.json(Method::POST, "/api/v1/cards", &old.to_string())
+        .await;
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    let shown = card(&node, &plan).await.card;
+    assert!(
+        !shown.safe_to_erase && shown.safety_detail.contains("cards rm"),
+        "{shown:?}"
+    );
+
+    node.call(
+        Method::DELETE,
+        &format!("/api/v1/cards/{}", shown.id),
+        &[],
+        "",
+    )
+    .await;
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    assert!(card(&node, &plan).await.card.safe_to_erase);
+}
+
+#[tokio::test]
+async fn files_and_frames_that_only_a_checksum_file_lists_are_reported() {
+    let node = Node::new().await;
+    let entries = [
+        "a.mov",
+        "b.mov",
+        "Thumbs.db",
+        "sh010.1001.exr",
+        "sh010.1002.exr",
+    ]
+    .map(|name| format!("<hash><file>{name}</file><size>5</size></hash>"));
+    let list = format!("<hashlist>{}</hashlist>", entries.concat());
+    store(&node, 2, "a.mov").await;
+    store_content(&node, 3, "day.mhl", &list).await;
+    let shot = node.empty_shot("/mnt/Coast").await;
+    node.add_frames(shot, 1001..=1001, 1).await;
+    let files = [
+        ("a.mov", "a.mov"),
+        ("day.mhl", list.as_str()),
+        ("sh010.1001.exr", "frame 1001, take 1"),
+        ("b.mov", "b.mov"),
+    ];
+
+    for (count, missing) in [
+        (3, "(2): b.mov, sh010.1002.exr"),
+        (4, "(1): sh010.1002.exr"),
+    ] {
+        let plan: IngestPlan = post(&node, "prepare", &request(&files[..count]))
+            .await
+            .json();
+        let route = format!("/api/v1/cards/{}?checksums=true", plan.card.unwrap().id);
+        let shown: CardContents = node.get(&route).await.json();
+        assert_eq!(
+            shown.warnings,
+            [format!(
+                "The checksum file day.mhl lists files that are missing {missing}."
+            )]
+        );
+    }
 }
 
 #[tokio::test]

@@ -19,7 +19,7 @@ use protocol::id::{BlobHash, CardId, FolderId};
 use protocol::upload::card::{CardLocation, check_path};
 use serde::Deserialize;
 
-use super::card_match;
+use super::{card_checksums, card_match};
 use crate::access::permissions::Access;
 use crate::cluster::connection;
 use crate::error::Error;
@@ -90,15 +90,29 @@ pub(crate) async fn list(
     })))
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct CardQuery {
+    /// Read the card's checksum files (MHL), and report missing files in `warnings`.
+    checksums: Option<bool>,
+}
+
 /// Get a card with its files, grouped by the clip they belong to
 #[utoipa::path(get, path = "/api/v1/cards/{id}", tag = "cards",
-    params(("id" = CardId, Path)),
+    params(("id" = CardId, Path), CardQuery),
     responses((status = 200, body = CardContents), (status = 404, body = Problem)))]
 pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Id(id): Id<CardId>,
+    Query(query): Query<CardQuery>,
 ) -> Result<Json<CardContents>, Error> {
+    let warnings = if query.checksums == Some(true) {
+        card_checksums::warnings(&api, &access, id).await
+    } else {
+        Vec::new()
+    };
+
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
     let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
@@ -106,6 +120,7 @@ pub(crate) async fn one(
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let mut contents = view::contents(catalog, &access.0, card, &is_online);
         contents.card = with_node_state(&live, exclusion, catalog, contents.card);
+        contents.warnings = warnings;
         Ok(Json(contents))
     })
 }

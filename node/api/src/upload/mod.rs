@@ -2,6 +2,7 @@
 
 pub(crate) mod batch;
 pub(crate) mod card;
+mod card_checksums;
 pub(crate) mod card_match;
 pub(crate) mod ingest;
 pub(crate) mod link;

@@ -39,6 +39,7 @@ pub(crate) fn card(
         archive: super::archive::of_card(catalog, permissions, card.id),
         is_camera_card: false,
         verifying_files: tally.verifying_files(),
+        mismatched_files: tally.mismatched,
     };
     let files = catalog.files_of_card(card.id);
     for (path, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
@@ -108,6 +109,7 @@ pub(crate) fn contents(
         others: shown(sorted.others),
         missing_files: all_files.saturating_sub(files.len() as u64) + shots,
         empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
+        warnings: Vec::new(),
     }
 }
 
@@ -126,6 +128,7 @@ struct Gaps<'a> {
     expected: Option<u32>,
     /// The paths at which the folder has other content.
     outdated: BTreeSet<&'a str>,
+    lacks_listed_files: bool,
 }
 
 impl<'a> Gaps<'a> {
@@ -146,7 +149,11 @@ impl<'a> Gaps<'a> {
         // The count also covers skipped files, and clients that send no manifest.
         let listed = u32::try_from(catalog.count_paths(card.id) + missing.len()).ok();
         let expected = card.files.max(listed.filter(|_| !missing.is_empty()));
-        Self { expected, outdated }
+        Self {
+            expected,
+            outdated,
+            lacks_listed_files: !missing.is_empty(),
+        }
     }
 }
 
@@ -164,6 +171,9 @@ struct Tally {
     expected: Option<u32>,
     complete: u32,
     uploading: u32,
+    /// Whether the file count may include the shots, as it does below format level 5. It can't be
+    /// lowered, because a count doesn't tell a shot from a file that was skipped or never sent.
+    may_count_shots: bool,
     /// Complete files that lack a required copy, including the lost ones.
     at_risk: u32,
     lost: u32,
@@ -202,6 +212,8 @@ impl Tally {
             });
             tally.add(catalog, file, safety);
         }
+        tally.may_count_shots =
+            !gaps.lacks_listed_files && catalog.shots_of_card(card.id).next().is_some();
         // A shot counts as one file, which is as safe as its least safe pack.
         for shot in catalog.shots_of_card(card.id) {
             tally.expected = tally.expected.map(|files| files.saturating_add(1));
@@ -272,8 +284,13 @@ impl Tally {
                 self.mismatched
             )
         } else if total > stored {
+            let hint = if self.may_count_shots {
+                " An upload before format level 5 also counted image sequences as missing. To reset the count, run `reelmesh cards rm` and upload the whole card again."
+            } else {
+                ""
+            };
             format!(
-                "Only {complete} of its {total} files are stored. The others haven't been uploaded, were skipped or were deleted."
+                "Only {complete} of its {total} files are stored. The others haven't been uploaded, were skipped or were deleted.{hint}"
             )
         } else if self.uploading > 0 {
             format!("Only {complete} of its {total} files have finished uploading.")

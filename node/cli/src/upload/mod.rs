@@ -92,7 +92,7 @@ pub(crate) struct Args {
     /// Wait until every file, including sidecar files, has all the copies that its project
     /// requires. There is no time limit, also if a node or a site is unreachable. Files that were
     /// already uploaded are verified first, as with `--verify`, but a copy that can't be read is
-    /// only a warning.
+    /// only a warning. With `--detect`, fails unless every folder is then safe to erase.
     #[arg(long)]
     wait_safe: bool,
     /// Read the stored copies of the files that were already uploaded, and upload a file again if
@@ -260,14 +260,16 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         // Any of the configured nodes can answer while the first one restarts.
         safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
     }
+
+    let mut result = Ok(());
     for folder in &folders {
-        if let Some(card) = folder.card.filter(|_| args.wait || args.wait_safe) {
-            Box::pin(safety::wait_for_checksums(&api, card, &uploaded)).await;
-        }
         // Another node may not know the new manifest yet, and call the card safe.
-        report_folder(&api, &bars, folder, args.wait_safe).await;
+        let card = Box::pin(safety::final_card(&api, &choices, folder, &uploaded)).await;
+        report_folder(&bars, folder, card.as_ref(), args.wait_safe);
+        result =
+            result.and_then(|()| safety::Requirement::of(&choices).check(folder, card.as_ref()));
     }
-    Ok(())
+    result
 }
 
 /// A stored file with its video, and whether it was sent now.
@@ -338,7 +340,7 @@ async fn reupload_damaged<'a>(
     Ok(videos)
 }
 
-async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited: bool) {
+fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>, has_waited: bool) {
     let Some(id) = folder.card else {
         let fields = json!({
             "card": null, "name": folder.name, "videos": folder.shot_count, "other_files": 0,
@@ -348,17 +350,13 @@ async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited
         bars.event("card", fields);
         return;
     };
-    // The upload has succeeded even if the card can't be fetched.
-    let path = format!("/cards/{id}");
-    let card = client.fetch::<Card>(&path, &[]).await.ok();
-    let card = card.filter(|card| !card.safety_detail.is_empty());
-    report_card(bars, folder, id, card.as_ref());
+    report_card(bars, folder, id, card);
     if folder.shots.iter().any(|shot| shot.intake.is_none()) {
         bars.say("The image sequences are not part of the card, so it is listed as incomplete.");
     } else if let Some(card) = card
         && (has_waited || std::io::stderr().is_terminal())
     {
-        bars.say(&cards::erase_advice(&card));
+        bars.say(&cards::erase_advice(card));
     }
 }
 

@@ -1,11 +1,11 @@
 //! Asks a node for the plan of a listing, and reads the samples and hashes that it needs.
 
-use std::fs::File;
 use std::path::Path;
 
 use futures::StreamExt as _;
 use ingest_plan::{Draft, Mode, NoLibrary, UNREADABLE};
 use node_base::card_manifest::ManifestFile;
+use node_base::file_hash::hash_file;
 use node_base::runtime::blocking;
 use protocol::http::upload::ingest::{IngestAction, IngestPlan, IngestRequest, PlannedFile};
 use protocol::id::BlobHash;
@@ -259,10 +259,5 @@ fn is_irrelevant(choices: &Choices<'_>, file: &PlannedFile) -> bool {
 /// `None` if the file can't be read.
 pub(super) async fn hash_of(path: &Path) -> Option<BlobHash> {
     let path = path.to_owned();
-    blocking(move || {
-        let mut hasher = blake3::Hasher::new();
-        hasher.update_reader(File::open(path).ok()?).ok()?;
-        Some(BlobHash::from(hasher.finalize()))
-    })
-    .await
+    blocking(move || hash_file(&path).ok()).await
 }

@@ -28,6 +28,7 @@ impl Service {
         for file in ready {
             if let Some(location) = &file.location
                 && self.plan.is_batched(&file.path)
+                && !self.options.is_sequence_audio(&file.path)
                 && known.get(&file.path).is_none()
             {
                 cards.entry(location.card).or_default().push(file.clone());

@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile, file_count, is_recording};
+use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
 use protocol::id::{CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
+use super::card_shots::Shots;
 use super::imported_files::ImportedFiles;
 use super::{Service, folder};
 use crate::upload::card_identity::{CardHistory, stored_id};
@@ -100,13 +102,20 @@ impl Service {
         self.cards.insert(folder.to_owned(), Some(identified));
     }
 
-    /// Counts the files that the card in `folder` must have before it is safe to erase.
-    pub(super) fn count_files(
+    /// Counts the files that the card in `folder` must have before it is safe to erase. Its shots
+    /// count as missing files, unless they can be listed in its manifest.
+    pub(super) async fn count_files(
         &mut self,
         folder: &Path,
         project: ProjectId,
         all: &BTreeMap<PathBuf, FileStamp>,
+        shots: &Shots,
     ) {
+        let lists_shots = match self.cards.get(folder) {
+            Some(Some(identified)) => self.list_shots(shots, folder, identified.card).await,
+            _ => false,
+        };
+
         let Some(Some(identified)) = self.cards.get_mut(folder) else {
             return;
         };
@@ -118,6 +127,7 @@ impl Service {
             .skipped
             .iter()
             .filter(|(path, reason)| path.starts_with(folder) && reason.may_hold_data())
+            .filter(|(_, reason)| !lists_shots || **reason != Reason::Sequence)
             .count();
         identified.file_count = Some(self.handle.catalogue().read(|catalog| {
             let card = stored_id(catalog, identified.card, project);

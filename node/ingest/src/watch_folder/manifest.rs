@@ -68,13 +68,16 @@ impl Service {
         Some((card, entry))
     }
 
-    async fn extend_manifest(&self, card: CardId, entries: Vec<ManifestEntry>) {
+    /// Returns false after an error.
+    pub(super) async fn extend_manifest(&self, card: CardId, entries: Vec<ManifestEntry>) -> bool {
         let catalogue = self.handle.catalogue();
         // Storing the files matters more, so the import continues after an error.
         if catalogue.level().has_card_manifests()
             && let Err(error) = add_to_manifest(catalogue, self.caller, card, entries).await
         {
             warn!(%card, %error, "cannot record the manifest of a watched card");
+            return false;
         }
+        true
     }
 }

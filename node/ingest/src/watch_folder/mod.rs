@@ -5,7 +5,9 @@
 
 mod batch;
 mod card_names;
+mod card_shots;
 mod cards;
+mod confirmations;
 mod deferred;
 pub mod folder;
 mod frame_checksums;
@@ -27,6 +29,7 @@ use std::time::Duration;
 
 use cards::Identified;
 use catalog::access::caller::Caller;
+use confirmations::Confirmations;
 use coordinator::raft;
 use futures::future::OptionFuture;
 use globset::GlobMatcher;
@@ -147,6 +150,7 @@ pub struct Service {
     backfill: Option<Vec<PathBuf>>,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
+    confirmations: Confirmations,
     /// Skipped files that have already been logged.
     skipped: BTreeMap<PathBuf, Reason>,
     /// Held uploads that have already been reported.
@@ -176,6 +180,7 @@ impl Service {
             backfill: None,
             caller: Caller::Node,
             cards: BTreeMap::new(),
+            confirmations: Confirmations::default(),
             skipped: BTreeMap::new(),
             held: BTreeSet::new(),
             failed: BTreeMap::new(),
@@ -203,8 +208,7 @@ impl Service {
         let (mount, status) = (Mount::new(&self.options.path), self.status.clone());
         let monitor = mount
             .warn_while_hung(|change| status.send_modify(|status| change(&mut status.problems)));
-        let sequences = Sequences::new(&self.options, &self.handle, &self.status);
-        let sequences = OptionFuture::from(sequences.map(|it| Box::pin(it.run())));
+        let sequences = OptionFuture::from(self.sequences().map(|it| Box::pin(it.run())));
         let work = async {
             loop {
                 self.step(&mut journal, now()).await;
@@ -213,6 +217,13 @@ impl Service {
         };
         let all = async { tokio::join!(work, monitor, sequences) };
         Box::pin(shutdown.run_until_cancelled(all)).await;
+    }
+
+    /// The task that imports image sequences, if they are enabled.
+    fn sequences(&self) -> Option<Sequences> {
+        let mut sequences = Sequences::new(&self.options, &self.handle, &self.status)?;
+        sequences.confirmations = self.options.cards.then(|| self.confirmations.clone());
+        Some(sequences)
     }
 
     /// Polls the folder once and imports files that are ready into the folder's project.
@@ -314,6 +325,10 @@ impl Service {
         }
         self.failed.retain(|path, _| all.contains_key(path));
         self.detect_cards(&all);
+
+        let shots = self.shots();
+        Box::pin(self.update_shots(&shots, journal.known(), &all)).await;
+
         // All files of a card are imported, whatever the pattern.
         let is_on_card = |path: &Path| {
             stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
@@ -340,7 +355,7 @@ impl Service {
         for folder in folders.collect::<BTreeSet<_>>() {
             self.identify(folder, project, journal.known(), &all, now)
                 .await;
-            self.count_files(folder, project, &all);
+            Box::pin(self.count_files(folder, project, &all, &shots)).await;
         }
         let root = self.options.path.clone();
         let mut lists = std::mem::take(&mut self.lists);
@@ -509,7 +524,10 @@ impl Service {
 
     /// Path of a file on its card. A file whose path cannot be stored is imported without a card.
     fn location(&self, path: &Path) -> Option<CardLocation> {
-        let folder = stable_files::card(path).filter(|_| !self.options.is_sequence_audio(path))?;
+        // Unless its shot is in the manifest, a WAV file could become the sidecar file of a video.
+        let is_off_card = self.options.is_sequence_audio(path)
+            && !self.handle.catalogue().level().lists_shots_on_cards();
+        let folder = stable_files::card(path).filter(|_| !is_off_card)?;
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
         let identified = self.cards.get(folder)?.as_ref()?;

@@ -82,6 +82,11 @@ impl Sent {
             && content.is_none_or(|(_, hash)| *hash == frame.hash)
     }
 
+    /// The hash with which a frame was uploaded.
+    pub(super) fn hash(&self, number: FrameNumber) -> Option<BlobHash> {
+        self.contents.get(&number).map(|(_, hash)| *hash)
+    }
+
     fn has_state(&self, number: FrameNumber, stamp: Stamp) -> bool {
         let state = self.states.get(&number);
         state.is_some_and(|state| state.matches(stamp.state))

@@ -2,6 +2,7 @@
 //!
 //! The time is passed in, so no test has to wait.
 
+mod card_shots;
 mod detection;
 
 use std::path::{Path, PathBuf};

@@ -47,6 +47,9 @@ pub struct Card {
     /// the only reason why the card isn't safe to erase.
     #[serde(default)]
     pub verifying_files: u32,
+    /// Number of files and shots that don't match a checksum file.
+    #[serde(default)]
+    pub mismatched_files: u32,
 }
 
 /// A camera card with its files, grouped by recording.
@@ -65,6 +68,10 @@ pub struct CardContents {
     /// Paths of the folders that were empty in an upload of the card.
     #[serde(default)]
     pub empty_folders: Vec<String>,
+    /// Warnings about files that a checksum file lists, but that the uploaded folder didn't have. Empty
+    /// unless you ask for `checksums`.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 /// One camera recording with all of its files.

@@ -1,0 +1,135 @@
+//! Tests of watched cards that have image sequences.
+
+use node_cluster::node_status::Table;
+use node_storage::blob::fixture;
+use tokio_util::sync::CancellationToken;
+
+use super::*;
+use crate::render_folder::sample_png;
+use crate::sequence;
+use crate::watch_folder::sequences::Sequences;
+
+const SHOT: &str = "sh010/sh010.####.png";
+
+/// A node that watches the card `A001`, which has a video, a shot and its WAV file.
+struct Watcher {
+    world: World,
+    node: Node,
+    sequences: Sequences,
+    second: i64,
+}
+
+impl Watcher {
+    async fn new(put_away: bool) -> Self {
+        let world = World::new();
+        fixture::propose(&world.catalogue, fixture::announce(NodeId(1), "")).await;
+        world.write("A001/a.mov", "video");
+        world.write("A001/sh010/sh010.wav", "audio");
+
+        let watcher = Self::start(world, put_away);
+        watcher.write_frame(1001, &sample_png(9));
+        watcher.write_frame(1002, &sample_png(9));
+        watcher
+    }
+
+    fn start(world: World, put_away: bool) -> Self {
+        let node = world.start(|options| {
+            options.cards = true;
+            options.put_away = put_away;
+            options.stable = Span::from_secs(30);
+            options.filter = Filter::default().with_sequences(true);
+        });
+        let sequences = node.service.sequences().unwrap();
+        Self {
+            world,
+            node,
+            sequences,
+            second: 0,
+        }
+    }
+
+    fn write_frame(&self, number: u32, bytes: &[u8]) {
+        let path = self.world.path(&format!("A001/sh010/sh010.{number}.png"));
+        std::fs::write(path, bytes).unwrap();
+    }
+
+    /// Polls `count` times, ten seconds apart.
+    async fn poll(&mut self, count: usize) {
+        for _ in 0..count {
+            self.second += 10;
+            Box::pin(self.node.poll(self.second)).await;
+            Box::pin(
+                self.sequences
+                    .step(Timestamp::from_millis(self.second * 1000)),
+            )
+            .await;
+        }
+    }
+
+    async fn index_packs(&self) {
+        let statuses = watch::channel(Table::default()).1;
+        let service = sequence::Service::new(self.node.service.handle.originals(), statuses);
+        let catalogue = &self.world.catalogue;
+        let mut changes = catalogue.changes();
+        let indexed = async {
+            while catalogue.read(|all| {
+                all.videos()
+                    .any(|video| all.pending_packs_of(video.id).next().is_some())
+            }) {
+                changes.changed().await.unwrap();
+            }
+        };
+
+        tokio::select! {
+            () = Box::pin(service.run(CancellationToken::new())) => {}
+            () = indexed => {}
+        }
+    }
+
+    #[track_caller]
+    fn check_unmet(&self, expected: &[&str]) {
+        let (counts, unmet) = self.world.catalogue.read(|all| {
+            let card = all.cards().next().unwrap();
+            let counts = (
+                card.files,
+                all.count_paths(card.id),
+                all.manifest(card.id).count(),
+            );
+            (counts, all.unmet_paths(card.id, &[]).join(" "))
+        });
+        assert_eq!((counts, unmet), ((Some(2), 2, 3), expected.join(" ")));
+    }
+}
+
+#[tokio::test]
+async fn a_card_is_complete_once_its_frames_are_indexed() {
+    for put_away in [false, true] {
+        let mut watcher = Watcher::new(put_away).await;
+        watcher.poll(12).await;
+        watcher.check_unmet(&[SHOT]);
+
+        watcher.index_packs().await;
+        watcher.poll(6).await;
+        watcher.check_unmet(&[]);
+        let frame = watcher.world.path("A001/sh010/sh010.1001.png");
+        assert_eq!(frame.exists(), !put_away);
+    }
+}
+
+#[tokio::test]
+async fn a_card_stays_complete_after_a_restart_until_a_frame_is_added() {
+    let mut watcher = Watcher::new(false).await;
+    watcher.poll(12).await;
+    watcher.index_packs().await;
+    watcher.poll(2).await;
+
+    drop((watcher.node, watcher.sequences));
+    let mut watcher = Watcher::start(watcher.world, false);
+    watcher.poll(3).await;
+    watcher.check_unmet(&[]);
+
+    // An empty frame is never uploaded.
+    watcher.write_frame(1003, b"");
+    watcher.poll(12).await;
+    watcher.check_unmet(&[SHOT]);
+}
