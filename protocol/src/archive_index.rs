@@ -114,6 +114,19 @@ pub struct FileInfo {
     #[since(5)]
     #[serde(default)]
     pub is_replaced: bool,
+    /// For a pack or a part of a recording, the folder of its video.
+    #[since(5)]
+    #[serde(default)]
+    pub library_folder: Option<LibraryFolder>,
+}
+
+/// The folder of a project that a file is in.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+pub struct LibraryFolder {
+    /// Names, separated by `/`; empty for the top folder.
+    pub path: String,
+    /// The number of those names that lead to a camera card, if one of them is a card.
+    pub card_depth: Option<u8>,
 }
 
 impl FileInfo {

@@ -6,7 +6,9 @@ use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::snapshot::Record;
 use catalog::sorted_set::SortedSet;
+use catalog::upload::card::{Card, Slot};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::VideoCodec;
@@ -14,6 +16,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::time::Timestamp;
 use testkit::probe::{ProbeBuilder, stereo_track};
+use testkit::world::card_id;
 
 /// Records for `videos` videos, and the generations of the published ones.
 pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Item = Record> {
@@ -21,6 +24,38 @@ pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Ite
     let published = all_videos().filter(|video| video.published.is_some());
     let generations = published.map(|video| Record::Generation(generation(&video)));
     all_videos().map(Record::Video).chain(generations)
+}
+
+/// Records of the last format level without folders. Each 100 videos share a camera card or a source
+/// folder.
+pub(crate) fn records_without_folders(videos: u64) -> impl Iterator<Item = Record> {
+    let files = (0..videos).map(|number| {
+        let mut file = video(number, reel(number));
+        let group = number / 100;
+
+        if group.is_multiple_of(4) {
+            file.source_folders = vec![format!("/mnt/media/Coast/Day {group}/edit")];
+        } else {
+            file.slots.insert(Slot {
+                card: card_id(group),
+                path: format!("PRIVATE/M4ROOT/CLIP/C{:04}.MP4", number % 100),
+            });
+        }
+        Record::Video(file)
+    });
+    let cards = (0..videos.div_ceil(100))
+        .filter(|group| !group.is_multiple_of(4))
+        .map(|group| {
+            Record::Card(Card {
+                id: card_id(group),
+                name: format!("A{group:04}"),
+                ..Default::default()
+            })
+        });
+
+    std::iter::once(Record::FormatLevel(FormatLevel::FOURTH))
+        .chain(files)
+        .chain(cards)
 }
 
 /// One video of a realistic library: most are ready, and one in a hundred has failed.

@@ -5,7 +5,8 @@
 //! It fills a catalogue, then reads pages of 50 from random positions in every sort order, with and
 //! without a status filter, a tag and a name search. It prints the 50th and 99th percentiles in
 //! microseconds. It then repeats the name search on a catalogue whose names are words of varying
-//! length.
+//! length. Last, it times raising the format level to 5, which gives every video a folder;
+//! `list_bench --raise-level VIDEOS` does only that.
 //!
 //! `list_bench --data-folder FOLDER VIDEOS` only writes such a library into an empty data folder,
 //! for `bench/scripts/library.mjs`.
@@ -18,9 +19,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-use catalog::Catalog;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Status;
+use catalog::{Catalog, Stamp};
 use coordinator::raft::{Backup, Handle, Options};
 use protocol::id::NodeId;
 use protocol::media::FrameRate;
@@ -50,6 +51,13 @@ async fn main() -> anyhow::Result<()> {
     {
         return write_data_folder(Path::new(folder), videos.parse()?);
     }
+    if let [flag, videos] = &words_given[..]
+        && flag == "--raise-level"
+    {
+        raise_level(videos.parse()?);
+        return Ok(());
+    }
+
     let sizes = words_given.iter().map(|text| text.parse());
     let mut sizes: Vec<u64> = sizes.collect::<Result<_, _>>()?;
     if sizes.is_empty() {
@@ -75,8 +83,27 @@ async fn main() -> anyhow::Result<()> {
         for order in VideoOrder::ALL {
             search(&catalog, order, &OF_WORDS);
         }
+        drop(catalog);
+
+        raise_level(videos);
     }
     Ok(())
+}
+
+fn raise_level(videos: u64) {
+    let mut catalog = Catalog::from_records(library::records_without_folders(videos));
+    let command = testkit::commands::raise_level(catalog.level().next());
+    let stamp = Stamp::new(1, catalog.at());
+
+    let start = Instant::now();
+    catalog
+        .apply(stamp, command)
+        .reply
+        .expect("no node has to agree");
+    let elapsed_ms = start.elapsed().as_millis();
+
+    let folders = catalog.project_folders().count();
+    println!("{videos} videos: format level raised in {elapsed_ms} ms, with {folders} folders");
 }
 
 fn write_data_folder(folder: &Path, videos: u64) -> anyhow::Result<()> {

@@ -1,7 +1,7 @@
 //! Pure: the codes and parameters of rejections (format level 4), and the kinds of rejection.
 
 use protocol::Record;
-use protocol::id::{ClipId, CommentId, FolderId};
+use protocol::id::{ClipId, CommentId, FolderId, VideoId};
 use protocol::time::Timestamp;
 use protocol::transcript::{CORRECTION_MAX_CHARS, TRANSCRIPT_NAME_MAX_CHARS, TranscriptId};
 
@@ -202,6 +202,11 @@ pub enum Reason {
         FOLDER_DELETED_MAX
     )]
     FolderTooLarge = 53,
+    #[since(5)]
+    #[error(
+        "this is not possible because the project still has sidecar files that can be footage, such as P2 audio without its video; delete their folders or run `reelmesh rm {0}`, then empty its trash"
+    )]
+    ProjectHasSidecars(VideoId) = 54,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -218,7 +218,11 @@ pub fn set_member(project: ProjectId, user: UserId, level: Option<AccessLevel>) 
 
 pub fn move_video(video: VideoId, to: ProjectId) -> UserCommand {
     let videos = vec![video];
-    UserCommand::MoveVideos(MoveVideos { videos, to })
+    UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    })
 }
 
 /// Creates a pool token that never expires.

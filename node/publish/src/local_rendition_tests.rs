@@ -86,7 +86,11 @@ impl Site {
     async fn publish(&self) -> (VideoId, GenerationId) {
         let (video, generation) = fixture::probed(&self.catalog, 1, "a.mov", b"original").await;
         let (videos, to) = (vec![video], project());
-        let command = UserCommand::MoveVideos(MoveVideos { videos, to });
+        let command = UserCommand::MoveVideos(MoveVideos {
+            videos,
+            to,
+            into: None,
+        });
         self.change(command).await;
         fixture::render(&self.catalog, video, &self.data.path().join("outbox")).await;
         let mut publisher = self.publisher();

@@ -13,6 +13,7 @@ use protocol::sequence::set::{FrameSet, RANGES_MAX};
 use protocol::time::Timestamp;
 use protocol::upload::card::{CardLocation, PATH_BYTES_MAX, Rules, check_path};
 use protocol::upload::document::is_card_document;
+use protocol::upload::{Destination, Detect, Intake};
 
 use super::folder::storable;
 use super::index::name_hash;
@@ -34,7 +35,9 @@ use crate::sequence::{Origin, SequenceCommand};
 use crate::upload::card::{AddFile, CardCommand, Slot};
 
 /// Number of files in one command, which then fits into a transaction with the longest paths.
-pub const IMPORTED_AT_ONCE: usize = 50;
+pub const IMPORTED_AT_ONCE: usize = 40;
+/// Older nodes propose this many, because their entries are smaller.
+const IMPORTED_MAX: usize = 50;
 /// A file that has this many copies in archives gets no more, which bounds its record.
 const COPIES_PER_FILE: usize = 64;
 /// The project's name is cut to this length to make room for a suffix.
@@ -163,13 +166,13 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let is_cold = self.archive_or_refuse(&request.archive)?.details.is_cold;
         let given = count(request.files.len() + request.empty.len());
-        limits::at_most("the number of files", given, count(IMPORTED_AT_ONCE))?;
+        limits::at_most("the number of files", given, count(IMPORTED_MAX))?;
         let mut reply = Reply::Already;
         if self.check_import(context.by, request).contains(&Ok(())) {
             let project = self.import_project(context, request)?;
             let folder = self.import_folder(context, request, project);
             if let Some(sequence) = request.sequence() {
-                self.import_sequence(context, sequence, project);
+                self.import_sequence(context, sequence, project, &request.files);
             }
             let verified_at = Some(request.recorded_at.min(context.at));
             for file in &request.files {
@@ -406,12 +409,30 @@ impl Catalog {
         id
     }
 
-    fn import_sequence(&mut self, context: &mut Context, info: &SequenceInfo, project: ProjectId) {
+    fn import_sequence(
+        &mut self,
+        context: &mut Context,
+        info: &SequenceInfo,
+        project: ProjectId,
+        packs: &[FileInfo],
+    ) {
         let pattern = pattern(info);
         let same_name = self.find_sequence(project, &info.folder, &pattern);
         if self.original(info.id).or(same_name).is_some() {
             return;
         }
+
+        let folder = packs
+            .iter()
+            .find_map(|pack| self.folder_from_index(context, project, pack));
+        let intake = folder.map(|folder| Intake {
+            destination: Destination {
+                into: Some(folder),
+                path: String::new(),
+            },
+            detect: Detect::FILE,
+            ..Intake::default()
+        });
         let open = SequenceCommand::Open(Box::new(OpenSequence {
             video: info.id,
             pattern,
@@ -420,7 +441,7 @@ impl Catalog {
             expected: info.expected,
             expected_frames: expected_frames(info),
             settings: info.settings.clone(),
-            intake: None,
+            intake: intake.map(Box::new),
         }));
         let by = context.by;
         let who = by.map_or(Principal::CLUSTER, |by| by.who);
@@ -492,6 +513,8 @@ impl Catalog {
             (archival.local, archival.is_restoring) = (Local::Keep, true);
             video.is_stored_only = true;
         }
+        video.folder = self.folder_from_index(context, project, file);
+
         // As in an upload, the card decides what kind of file it is before it has an original.
         self.put_video(context, video);
         self.import_card_path(context, request, Some(id), card_path);

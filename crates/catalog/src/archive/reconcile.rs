@@ -176,7 +176,14 @@ impl Catalog {
         // The indexes have this move already. Updating them would undo the ones that follow.
         let outdated = self.archive.outdated.clone();
         // If it is refused, the import reports the file.
-        drop(self.change_users(context, UserCommand::MoveVideos(MoveVideos { videos, to })));
+        drop(self.change_users(
+            context,
+            UserCommand::MoveVideos(MoveVideos {
+                videos,
+                to,
+                into: None,
+            }),
+        ));
         self.archive.outdated = outdated;
     }
 

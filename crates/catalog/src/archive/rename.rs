@@ -221,7 +221,7 @@ impl Catalog {
     }
 
     /// Does nothing for a folder without copies.
-    pub(super) fn mark_outdated(&mut self, folder: FolderId, has_moves: bool) {
+    pub(crate) fn mark_outdated(&mut self, folder: FolderId, has_moves: bool) {
         if !self.level().reconciles_archives() || !self.archive_index().files.contains_key(&folder)
         {
             return;

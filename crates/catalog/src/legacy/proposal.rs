@@ -50,7 +50,7 @@ impl Catalog {
                 let rest = (!is_card_gone).then_some(Command::Card(change));
                 files.into_iter().map(put).chain(rest).collect()
             }
-            Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to })) => {
+            Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to, into })) => {
                 let plan = self.plan_move(&videos, to);
                 if plan.locked_until.is_some() {
                     return Err(Rejection::WrongState {
@@ -60,7 +60,7 @@ impl Catalog {
                     });
                 }
                 let videos = self.with_card_files(plan.videos).into_iter().collect();
-                let moved = UserCommand::MoveVideos(MoveVideos { videos, to });
+                let moved = UserCommand::MoveVideos(MoveVideos { videos, to, into });
                 vec![Command::Users(moved)]
             }
             Command::Review(ReviewCommand::DeleteMarker { marker })

@@ -353,7 +353,11 @@ fn a_video_in_another_project_is_repaired_without_being_revealed() {
     let create = UserCommand::CreateProject(CreateProject { project: to, name });
     studio.users(create).unwrap();
     let videos = vec![video_id(1)];
-    let moved = catalog::access::users::MoveVideos { videos, to };
+    let moved = catalog::access::users::MoveVideos {
+        videos,
+        to,
+        into: None,
+    };
     studio.users(UserCommand::MoveVideos(moved)).unwrap();
     studio.lose_first_node();
     add(&mut studio.0, 2, "a.mov", 0);

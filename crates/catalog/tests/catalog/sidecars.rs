@@ -1,11 +1,12 @@
 //! Sidecar files pair with their media by source folder, in any order of arrival.
 
 use catalog::Command;
-use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::editing::grade::SetGrade;
 use catalog::library::folder::FolderCommand;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
+use catalog::rejection::Reason;
 use catalog::sequence::Origin;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::sidecar::{
@@ -13,7 +14,7 @@ use catalog::upload::sidecar::{
 };
 use protocol::format_level::FormatLevel;
 use protocol::grade::Cdl;
-use protocol::id::NodeId;
+use protocol::id::{FolderId, NodeId, ProjectId};
 use protocol::sequence::name::Pattern;
 use protocol::upload::{Detect, Intake};
 use testkit::world::{World, at_ms, card_id, node, video_id};
@@ -30,7 +31,8 @@ pub(crate) fn open(number: u64, path: &str, detect: Detect) -> Command {
     upload.intake = Some(Box::new(Intake {
         source_folder: folder.to_owned(),
         detect,
-        is_sidecar: matches!(name.rsplit_once('.'), Some((_, "cc" | "cdl" | "mhl"))),
+        is_sidecar: matches!(name.rsplit_once('.'), Some((_, "cc" | "cdl" | "mhl")))
+            || folder.ends_with("/AUDIO"),
         ..Intake::default()
     }));
     Command::OpenUpload(upload)
@@ -311,4 +313,58 @@ fn sidecar_files_move_with_their_last_video_and_end_with_an_unlocked_project() {
         assert_eq!(library.0.catalog.videos().count(), files_left);
         library.0.assert_invariants();
     }
+}
+
+#[test]
+fn a_move_into_a_folder_of_another_project_creates_no_other_folder() {
+    let mut library = Library::new();
+    library.add(1, "Coast/a.mov");
+    library.add(2, "Coast/a.cdl");
+    let to = project(1);
+    library.apply(Command::Users(create(0, true)));
+    library.apply(Command::Users(commands::create_project(to, "Harbour")));
+    let move_into = |folder| {
+        Command::Users(UserCommand::MoveVideos(MoveVideos {
+            videos: vec![video_id(1)],
+            to,
+            into: Some(folder),
+        }))
+    };
+
+    let foreign = FolderId::top(ProjectId::LIBRARY);
+    let reply = library.0.apply(at_ms(1000), move_into(foreign)).reply;
+    assert_eq!(reply, Err(Reason::NoFolder(foreign).into()));
+
+    let top = FolderId::top(to);
+    library.apply(move_into(top));
+    assert_eq!(
+        [1, 2].map(|number| library.video(number).folder_id()),
+        [top; 2]
+    );
+    assert_eq!(library.0.catalog.subfolders(top).count(), 0);
+}
+
+#[test]
+fn unjoined_p2_audio_follows_its_video_and_is_never_purged_with_a_project() {
+    let mut library = Library::new();
+    for (number, path) in (1..).zip(["VIDEO/0001AB", "AUDIO/0001AB00", "AUDIO/0002CD00"]) {
+        library.add(number, &format!("/a/CONTENTS/{path}.MXF"));
+    }
+    let project = project(1);
+    library.apply(Command::Users(create(0, true)));
+    library.apply(Command::Users(commands::create_project(project, "Harbour")));
+
+    library.apply(Command::Users(commands::move_video(video_id(1), project)));
+    assert_eq!(
+        [2, 3].map(|number| library.video(number).project),
+        [project, ProjectId::LIBRARY]
+    );
+
+    library.apply(Command::Users(commands::move_video(video_id(3), project)));
+    library.apply(Command::DeleteVideo { video: video_id(1) });
+    assert!(library.0.catalog.trashed(video_id(2)).is_some());
+
+    let remove = Command::Users(UserCommand::RemoveProject { project });
+    let reply = library.0.apply(at_ms(1000), remove).reply;
+    assert_eq!(reply, Err(Reason::ProjectHasSidecars(video_id(3)).into()));
 }

@@ -583,6 +583,7 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
     world.users(UserCommand::MoveVideos(MoveVideos {
         videos: (3..6).map(video_id).collect(),
         to: project(2),
+        into: None,
     }));
     assert_eq!(of_project(&world, 8), [4, 4]);
     assert_eq!(of_project(&world, 100), [15, 4]);

@@ -327,8 +327,11 @@ pub(crate) async fn take_videos(
     access: Access,
     Id(to): Id<ProjectId>,
     Query(expected): Query<Expected>,
-    Json(Moved { videos }): Json<Moved>,
+    Json(Moved { videos, into }): Json<Moved>,
 ) -> Result<StatusCode, Error> {
+    if into.is_some() {
+        require_level(&api, FormatLevel::has_folders, "Moving into a folder")?;
+    }
     check_move(&api, &access, &videos, to)?;
     // Some videos may already have moved along with another version.
     let moving: Vec<Subject> = api.catalog.read(|catalog| {
@@ -336,7 +339,7 @@ pub(crate) async fn take_videos(
         let moving = videos.filter(|video| video.project != to);
         moving.map(|video| Subject::Project(video.id)).collect()
     });
-    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to, into }));
     let guarded = expected.guard(moving, [moved]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -354,7 +357,7 @@ pub(crate) async fn preview_move(
     clock: ClientClock,
     access: Access,
     Id(to): Id<ProjectId>,
-    Json(Moved { videos }): Json<Moved>,
+    Json(Moved { videos, .. }): Json<Moved>,
 ) -> Result<Json<MovePreview>, Error> {
     check_move(&api, &access, &videos, to)?;
     let now = api.catalog.now();

@@ -305,8 +305,12 @@ impl Import<'_> {
 
     pub(super) async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
         let reconciles = self.api.catalog.level().reconciles_archives();
+        let has_folders = self.api.catalog.level().has_folders();
         for file in &mut part.files {
             file.is_replaced &= reconciles;
+            if !has_folders {
+                file.library_folder = None;
+            }
             if file.xxh64.is_empty() {
                 UNKNOWN_XXH64.clone_into(&mut file.xxh64);
             }

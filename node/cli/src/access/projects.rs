@@ -441,7 +441,10 @@ async fn move_videos(
     is_dry_run: bool,
 ) -> Result<(), Error> {
     let project = find_project(client, project).await?;
-    let mut moved = Moved { videos: Vec::new() };
+    let mut moved = Moved {
+        videos: Vec::new(),
+        into: None,
+    };
     let mut has_sequence = false;
     for name in names {
         let video = client.video_named(name).await?;

@@ -110,7 +110,9 @@ async fn to_project(
         };
         let videos = vec![video.id];
         let preview = format!("{path}/preview");
-        let part = client.post_json(&preview, &Moved { videos }).await;
+        let part = client
+            .post_json(&preview, &Moved { videos, into: None })
+            .await;
         let Some(part) = outcomes.check::<MovePreview>(name, part)? else {
             continue;
         };
@@ -128,9 +130,16 @@ async fn to_project(
         return Ok(());
     }
     if !args.dry_run {
+        let into = match &args.into {
+            Some(folder) => Some(folders::create(client, project.id, folder).await?.id),
+            None => None,
+        };
+
         for (number, batch) in ids.chunks(BATCH_MAX).enumerate() {
             let videos = batch.to_vec();
-            let moved = client.change(Method::POST, &path, &Moved { videos }).await;
+            let moved = client
+                .change(Method::POST, &path, &Moved { videos, into })
+                .await;
             moved.map_err(|error| match number * BATCH_MAX {
                 0 => error,
                 done => error.hint(format!("the first {done} videos were moved")),

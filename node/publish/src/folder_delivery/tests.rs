@@ -530,7 +530,12 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     let a = world.cluster.video(None, "a.mov").await;
     let b = world.cluster.video(None, "b.mov").await;
     let (videos, to) = (vec![a, b], project);
-    users(UserCommand::MoveVideos(MoveVideos { videos, to })).await;
+    users(UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    }))
+    .await;
     let seal = |is_sealed| {
         UserCommand::ChangeProject(ChangeProject {
             project,

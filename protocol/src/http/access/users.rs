@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{GroupId, ProjectId, UserId, VideoId};
+use crate::id::{FolderId, GroupId, ProjectId, UserId, VideoId};
 use crate::role::{AccessLevel, MailChoice};
 use crate::time::Timestamp;
 
@@ -363,6 +363,10 @@ pub struct MemberLevel {
 pub struct Moved {
     /// At most 200.
     pub videos: Vec<VideoId>,
+    /// The folder for the videos that change their project. By default, each gets a folder with the
+    /// path that it has now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub into: Option<FolderId>,
 }
 
 /// A preview of the effects of moving videos to another project.

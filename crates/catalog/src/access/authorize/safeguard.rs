@@ -43,10 +43,15 @@ impl Catalog {
             Command::Users(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
                 // would no longer be protected by its deletion lock or by its being sealed.
-                if self
+                let obstacle = self
                     .videos()
-                    .any(|file| file.project == *project && !file.ends_with_project())
-                {
+                    .filter(|file| file.project == *project && !file.ends_with_project())
+                    .min_by_key(|file| file.is_planned_sidecar());
+                if let Some(file) = obstacle {
+                    // No list shows such a file, so the refusal has to identify it.
+                    if file.is_planned_sidecar() {
+                        return Err(Reason::ProjectHasSidecars(file.id).into());
+                    }
                     return Err(Rejection::WrongState {
                         what: "the project".to_owned(),
                         state: "not empty; move or delete its videos and forget its cards first"

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BlobHash, GroupId, ProjectId, UserId, VideoId};
+use protocol::id::{BlobHash, FolderId, GroupId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -160,6 +160,9 @@ pub struct SetMember {
 pub struct MoveVideos {
     pub videos: Vec<VideoId>,
     pub to: ProjectId,
+    /// Their folder in that project; by default, one with the path of their current folder.
+    #[since(5)]
+    pub into: Option<FolderId>,
 }
 
 impl Catalog {

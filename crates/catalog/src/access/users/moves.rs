@@ -17,6 +17,7 @@ use crate::library::tags::BINS_PER_VIDEO_MAX;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Maximum number of videos that one command can name.
 pub const MOVED_MAX: usize = 200;
@@ -91,8 +92,11 @@ impl Catalog {
         context: &mut Context,
         command: MoveVideos,
     ) -> Result<Reply, Rejection> {
-        let MoveVideos { videos, to } = command;
+        let MoveVideos { videos, to, into } = command;
         self.project_or_refuse(to)?;
+        if let Some(folder) = into.filter(|folder| self.project_of_folder(*folder) != Some(to)) {
+            return Err(Reason::NoFolder(folder).into());
+        }
         limits::at_most(
             "the list's number of videos",
             count(videos.len()),
@@ -129,6 +133,9 @@ impl Catalog {
             self.log_move(context, &video, to);
             self.queue_index_updates(&video);
             video.project = to;
+            if video.belongs_in_folder() || video.folder.is_some() {
+                video.folder = into.or(video.folder);
+            }
             video.labels.bins = bins.into_iter().collect();
             video.labels.tags = self.spelled(to, &video.labels.tags);
             if self.video(id).is_some() {

@@ -241,6 +241,20 @@ impl NameIndex {
         }
     }
 
+    /// Replaces one facet of the video with this creation time and id, if it is indexed.
+    pub(crate) fn replace_facet(
+        &mut self,
+        (created_at, id): (Timestamp, VideoId),
+        old: &Facet,
+        new: Facet,
+    ) {
+        let found = self.slot_at(Key::Created(created_at, id));
+        if let Some((slot, _)) = found.filter(|(_, named)| named.id == id) {
+            unlink(&mut self.by_facet, old, slot);
+            link(&mut self.by_facet, new, slot);
+        }
+    }
+
     /// Records the versions of a video, oldest first, each identified by its creation time and id.
     pub(crate) fn set_versions(&mut self, versions: &[(Timestamp, VideoId)]) {
         let mut next = None;

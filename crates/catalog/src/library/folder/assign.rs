@@ -3,6 +3,7 @@
 //! Nothing here can fail. At a limit, a file goes into the deepest folder that can exist.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use protocol::id::{FolderId, ProjectId, VideoId};
 use protocol::name::is_same;
@@ -11,6 +12,7 @@ use protocol::upload::card::camera_root;
 use super::{Creator, Folder, candidate_ids, origin};
 use crate::Catalog;
 use crate::context::Context;
+use crate::index::Facet;
 use crate::library::video::Video;
 
 impl Catalog {
@@ -67,6 +69,7 @@ impl Catalog {
                 ..(**file).clone()
             };
             self.put_video(context, file);
+            self.reindex_items([id].into());
         }
     }
 
@@ -81,16 +84,16 @@ impl Catalog {
         let mut remaining = Vec::new();
 
         for id in ids {
-            let Ok(mut file) = self.video_or_refuse(id) else {
+            let file = self
+                .video(id)
+                .filter(|file| self.project_of_folder(file.folder_id()).is_some());
+            let Some(file) = file.cloned() else {
                 continue;
             };
 
-            self.assign_folder(context, &mut file);
-            if file.folder.is_some() {
-                // Clients reload after `BinsChanged`, so no video needs an effect of its own.
-                self.load_video(file);
-            } else {
-                remaining.push(id);
+            match self.first_folder_of(context, &file) {
+                Some(folder) => self.set_first_folder(context, &file, folder),
+                None => remaining.push(id),
             }
         }
 
@@ -119,13 +122,29 @@ impl Catalog {
             let top = FolderId::top(project);
 
             for (id, names) in files {
-                if let Ok(mut file) = self.video_or_refuse(id) {
-                    file.folder = Some(self.ensure_folders(context, project, top, &names[start..]));
-                    self.label_camera_card(context, &file);
-                    self.load_video(file);
+                if let Some(file) = self.video(id).cloned() {
+                    let folder = self.ensure_folders(context, project, top, &names[start..]);
+                    self.set_first_folder(context, &file, folder);
                 }
             }
         }
+    }
+
+    /// Updates only the index of folders, because one command does this for the whole library.
+    /// Clients reload after `BinsChanged`, so no video needs an effect of its own.
+    fn set_first_folder(&mut self, context: &mut Context, old: &Video, folder: FolderId) {
+        let new = Video {
+            folder: Some(folder),
+            ..old.clone()
+        };
+
+        self.label_camera_card(context, &new);
+        self.index.videos.by_text.replace_facet(
+            (old.created_at, old.id),
+            &Facet::ProjectFolder(old.folder_id()),
+            Facet::ProjectFolder(folder),
+        );
+        self.videos.insert(old.id, Arc::new(new));
     }
 
     /// Whether an in-place file has moved on its storage, and no user has moved its item.
@@ -180,7 +199,7 @@ impl Catalog {
     }
 
     /// Finds or creates the folders `names` below `parent`, and returns the last.
-    fn ensure_folders(
+    pub(super) fn ensure_folders(
         &mut self,
         context: &mut Context,
         project: ProjectId,

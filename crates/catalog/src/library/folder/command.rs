@@ -119,6 +119,7 @@ impl Catalog {
         }
 
         self.folder_table.put(context, new);
+        self.reindex_folder(id);
         Ok(Reply::Done)
     }
 
@@ -218,6 +219,8 @@ impl Catalog {
     }
 
     fn put_into_folder(&mut self, context: &mut Context, folder: FolderId, files: Vec<VideoId>) {
+        self.reindex_items(files.iter().copied().collect());
+
         for id in files {
             if let Ok(mut file) = self.video_or_refuse(id) {
                 file.folder = Some(folder);

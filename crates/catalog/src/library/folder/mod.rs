@@ -3,6 +3,7 @@
 //! A folder only organises the library. Cards, relinking, deliveries and archives use an item's
 //! source path, which no change here affects.
 
+mod archive;
 mod assign;
 mod command;
 mod origin;

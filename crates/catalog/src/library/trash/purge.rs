@@ -47,9 +47,14 @@ impl Catalog {
                 self.restore_temporarily(context, id);
                 let video = self.video(id).cloned();
                 let subtitle_files = self.subtitle_files_to_purge(id);
+                let audio_files = self.unjoined_audio_of(&[id].into());
                 self.erase_video(context, id);
                 if let Some(video) = video {
                     self.purge_parts(context, by, &video);
+                }
+                for file in audio_files {
+                    // This can't fail for a sidecar file that is no part.
+                    drop(self.trash_video(context, file));
                 }
                 for file in subtitle_files {
                     // A file with a deletion lock of its own stays, unattached.

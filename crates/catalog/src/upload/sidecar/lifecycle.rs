@@ -1,7 +1,8 @@
-//! Pure: how grade files and checksum files without a card are moved and deleted.
+//! Pure: how sidecar files without a card are moved and deleted.
 //!
-//! They outlast a purged video, because later files can need them. They go to the trash with their
-//! folder, and are purged with their project.
+//! Grade files and checksum files outlast a purged video, because later files can need them. They go
+//! to the trash with their folder, and are purged with their project. P2 audio is footage, so it
+//! follows its video, and leaves only through the trash.
 
 use std::collections::BTreeSet;
 
@@ -25,8 +26,7 @@ impl Video {
 }
 
 impl Catalog {
-    /// The cardless grade files and checksum files that move with `videos`, because no other video
-    /// has them.
+    /// The cardless sidecar files that move with `videos`, because no other video has them.
     pub(crate) fn sidecar_files_of(&self, videos: &BTreeSet<VideoId>) -> BTreeSet<VideoId> {
         let mut files = BTreeSet::new();
         if !self.level().pairs_sidecars() {
@@ -44,6 +44,36 @@ impl Catalog {
             self.video(*id).is_some_and(|file| {
                 file.is_planned_sidecar() && self.items_of_sidecar(file).is_subset(videos)
             })
+        });
+        files.extend(self.unjoined_audio_of(videos));
+        files
+    }
+
+    /// The cardless P2 audio files that are named after `videos` and after no other video, but
+    /// haven't become their parts.
+    pub(crate) fn unjoined_audio_of(&self, videos: &BTreeSet<VideoId>) -> BTreeSet<VideoId> {
+        let places = videos
+            .iter()
+            .filter_map(|id| self.media_file(*id))
+            .flat_map(location::all)
+            .filter(|place| place.has_extension("mxf") && span::is_candidate(&place.path));
+        let mut files = BTreeSet::new();
+
+        for place in places {
+            let folder = span::recording_folder(&place.path);
+            let prefix = Location::new(place.root.clone(), folder, "");
+            let nearby = || self.index.sidecars.starting_with(&prefix);
+            if nearby().any(|(other, id)| *other == place && !videos.contains(id)) {
+                continue;
+            }
+
+            let audio = nearby().filter(|(other, _)| is_audio_of(other, &place));
+            files.extend(audio.map(|(_, id)| *id));
+        }
+
+        files.retain(|id| {
+            self.video(*id)
+                .is_some_and(|file| file.is_planned_sidecar() && file.blob.is_some())
         });
         files
     }
@@ -70,6 +100,15 @@ impl Catalog {
         }
         items
     }
+}
+
+/// Whether `file` is to `video` what `AUDIO/0001AB00.MXF` is to `VIDEO/0001AB.MXF`.
+fn is_audio_of(file: &Location, video: &Location) -> bool {
+    file.stem()
+        .get(..6)
+        .is_some_and(|name| name.eq_ignore_ascii_case(video.stem()))
+        && span::is_clip_audio(&file.path)
+        && span::recording_folder(&file.path) == span::recording_folder(&video.path)
 }
 
 fn describes_media(place: &Location) -> bool {

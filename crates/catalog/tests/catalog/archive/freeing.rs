@@ -178,7 +178,11 @@ fn exclude_lyon(cluster: &mut Cluster, other: ProjectId, is_moved: bool) {
         ..ChangeProject::default()
     })));
     let videos = vec![video_id(1)];
-    let move_video = UserCommand::MoveVideos(MoveVideos { videos, to });
+    let move_video = UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    });
     cluster.must(Command::Users(move_video));
 }
 

@@ -6,7 +6,9 @@ use catalog::archive::{ArchiveCommand, Details, Mount, Tier};
 use catalog::deletion::{DeletionCommand, Resume};
 use catalog::library::trash::TrashCommand;
 use catalog::{Command, Reply};
-use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, OwnerInfo, SequenceInfo};
+use protocol::archive_index::{
+    CardInfo, FileInfo, FolderInfo, LibraryFolder, OwnerInfo, SequenceInfo,
+};
 use protocol::format_level::FormatLevel;
 use protocol::grade::Cdl;
 use protocol::id::{NodeId, ProjectId, UserId};
@@ -377,6 +379,7 @@ fn no_project_gets_the_reserved_folder() {
         Command::Users(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video],
             to: project(),
+            into: None,
         })),
         crate::archive::request(video, "nas", false),
     ] {
@@ -436,4 +439,48 @@ fn an_import_warns_of_a_lost_lock_and_a_lost_restore_from_the_trash() {
     request.folder.locked_until = Some(at_ms(5000));
     let warning = all.import_warning(&request, folder, &request.files[1]);
     assert!(warning.unwrap().contains("locked in the project Spring"));
+}
+
+#[test]
+fn files_and_sequences_return_to_their_library_folders() {
+    let folder = |path: &str, card_depth| LibraryFolder {
+        path: path.to_owned(),
+        card_depth,
+    };
+
+    for (indexed, expected, folders) in [
+        (
+            folder("Shoot/Monday/CLIP", Some(2)),
+            folder("Shoot/Monday/CLIP", Some(2)),
+            3,
+        ),
+        (folder("", None), folder("", None), 0),
+        (folder("/../a\n", Some(9)), folder("a", None), 1),
+    ] {
+        for pack in [None, Some(1)] {
+            let mut world = cluster();
+            let mut request = card();
+            request.files = vec![FileInfo {
+                pack,
+                library_folder: Some(indexed.clone()),
+                ..file(1, "a.mov")
+            }];
+            if pack.is_some() {
+                request.folder.owner = OwnerInfo::Sequence(SequenceInfo {
+                    id: video_id(9),
+                    prefix: "sh010.".to_owned(),
+                    padding: 4,
+                    suffix: ".exr".to_owned(),
+                    folder: "renders".to_owned(),
+                    ..Default::default()
+                });
+            }
+            import(&mut world, &request);
+
+            let catalog = &world.catalog;
+            let found = catalog.folder_for_index(catalog.video(video_id(1)).unwrap());
+            assert_eq!(found.as_ref(), Some(&expected));
+            assert_eq!(catalog.project_folders().count(), folders);
+        }
+    }
 }

@@ -2,6 +2,7 @@
 
 use catalog::archive::rename::{Cause, Outdated, Rename};
 use catalog::archive::{ArchiveCommand, ArchiveRecord};
+use protocol::archive_index::LibraryFolder;
 
 use super::*;
 
@@ -33,6 +34,10 @@ pub(super) fn commands() -> [Command; 3] {
 pub(super) fn check(golden: &mut Golden) {
     let mut import = crate::archive_import::card();
     import.files[0].is_replaced = true;
+    import.files[0].library_folder = Some(LibraryFolder {
+        path: "Day 1/名".to_owned(),
+        card_depth: Some(2),
+    });
 
     golden.check(
         "command_archive_import_replaced",

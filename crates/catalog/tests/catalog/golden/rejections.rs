@@ -73,6 +73,7 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::FolderTooDeep,
         Reason::TooManyFolders,
         Reason::FolderTooLarge,
+        Reason::ProjectHasSidecars(testkit::world::video_id(1)),
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

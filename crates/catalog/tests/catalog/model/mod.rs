@@ -22,7 +22,7 @@ pub(crate) use studio::{Proposer, Studio, actor};
 const STEPS: usize = 400;
 
 /// The kinds of command that take effect only in a state that the model doesn't reach.
-const NEVER_ACCEPTED: [&str; 11] = [
+const NEVER_ACCEPTED: [&str; 8] = [
     "clip_metadata",
     "deletion_release",
     "delivery_reject_pieces",
@@ -31,9 +31,6 @@ const NEVER_ACCEPTED: [&str; 11] = [
     "mail_sent",
     "pool_accept_result",
     "raise_level",
-    "sidecar_graded",
-    "sidecar_verified",
-    "sidecar_verify",
 ];
 
 /// The known bugs of release `f5b1a520`, each with the kinds of command that lead to it.

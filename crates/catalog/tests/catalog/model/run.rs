@@ -39,11 +39,14 @@ pub(super) enum Situation {
     ProxyCreatedByRule,
     GuestCommented,
     TransactionUndone,
+    MergedIntoInPlace,
+    MergedBetweenAccounts,
+    GradedBySidecar,
 }
 
 impl Situation {
     /// Each situation, with the kind of command that leads to it.
-    pub(super) const ALL: [(Self, &'static str); 8] = [
+    pub(super) const ALL: [(Self, &'static str); 11] = [
         (Self::SharedSubclipChangeRefused, "change_clip"),
         (Self::ProjectWithStringoutsKept, "people_remove_project"),
         (Self::AudioMatched, "open_upload"),
@@ -52,6 +55,9 @@ impl Situation {
         (Self::ProxyCreatedByRule, "rule_put"),
         (Self::GuestCommented, "review_create_marker"),
         (Self::TransactionUndone, "transaction_commit"),
+        (Self::MergedIntoInPlace, "open_upload"),
+        (Self::MergedBetweenAccounts, "open_upload"),
+        (Self::GradedBySidecar, "sidecar_graded"),
     ];
 }
 
@@ -277,6 +283,7 @@ impl<'a> Run<'a> {
         };
         let broken = step.broken();
         self.report.reached.extend(situations(&step));
+        self.report.reached.extend(merge_situations(&step));
         if reply.is_ok() {
             self.ledger.record(before, after, step.author());
         }
@@ -308,6 +315,7 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
         (Some(Command::Review(ReviewCommand::CreateMarker(_))), Ok(_)) if is_by_guest => {
             Situation::GuestCommented
         }
+        (Some(Command::Sidecar(_)), _) if grew(count_grades) => Situation::GradedBySidecar,
         (Some(_), _) => return Vec::new(),
         (None, _) => {
             let automatic = [
@@ -327,6 +335,31 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
         }
     };
     vec![situation]
+}
+
+fn merge_situations(step: &Step<'_>) -> Vec<Situation> {
+    let mut found = Vec::new();
+
+    for (_, file, item) in step.merges() {
+        let uploader = step.before.video(item.id).and_then(|old| old.added_by);
+        if item.in_place.is_some() {
+            found.push(Situation::MergedIntoInPlace);
+        }
+        if uploader
+            .zip(file.added_by)
+            .is_some_and(|(first, second)| first != second)
+        {
+            found.push(Situation::MergedBetweenAccounts);
+        }
+    }
+    found
+}
+
+fn count_grades(catalog: &Catalog) -> usize {
+    catalog
+        .videos()
+        .filter(|video| video.grade.is_some())
+        .count()
 }
 
 fn is_held(pair: &SyncedAudio) -> bool {

@@ -10,6 +10,7 @@ use catalog::archive::{ArchiveCommand, Finding};
 use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::in_place::{FoundFile, FoundFiles, HashedFile, InPlaceCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::State;
 use catalog::review::ReviewCommand;
@@ -24,11 +25,14 @@ use protocol::media::FrameRange;
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
+use protocol::upload::FileState;
 use protocol::upload::card::CardLocation;
-use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
+use testkit::world::{at_ms, bin_id, card_id, clip_id, node, video_id};
 use testkit::{commands, samples};
 
-use super::generate::{Generator, days, new_marker, new_share};
+use super::generate::{
+    COMMON_FILES, Generator, content_of, days, intake_of, new_marker, new_share,
+};
 use super::pipeline::{NODE, new_shot};
 use super::rng::Rng;
 use crate::archive::{details, mount, report, request};
@@ -197,7 +201,49 @@ impl Studio {
         if self.catalog.level().manages_storage() {
             self.fill_archives();
         }
+        if self.catalog.level().has_intake() {
+            self.add_common_files();
+        }
         self.accepted.clear();
+    }
+
+    /// Adds the items that later uploads merge into. Their sidecar files have yet to be read.
+    fn add_common_files(&mut self) {
+        let [in_place, uploaded @ ..] = COMMON_FILES;
+        let video = video_id(self.rng.fresh());
+        let state = FileState {
+            size_bytes: 1,
+            modified_ns: 1,
+        };
+        let found = FoundFiles {
+            folder: "shoot".to_owned(),
+            files: vec![FoundFile {
+                video,
+                path: format!("day/{in_place}"),
+                state,
+            }],
+        };
+        let files = vec![HashedFile {
+            video,
+            state,
+            hash: content_of(in_place, 0),
+            essence: None,
+        }];
+
+        for command in [
+            commands::mount("shoot", NODE),
+            InPlaceCommand::Found(found),
+            InPlaceCommand::Hashed { files },
+        ] {
+            self.must(Some(machine(1)), Command::InPlace(command));
+        }
+
+        for name in uploaded {
+            let mut open = commands::upload(self.rng.fresh(), name, 1, NODE);
+            open.intake = Some(Box::new(intake_of(name)));
+            self.must(Some(actor(MANAGER, 1)), Command::OpenUpload(open));
+        }
+        self.ingest();
     }
 
     /// Creates the objects that rare commands need, and that nothing else creates.

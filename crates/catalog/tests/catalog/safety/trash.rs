@@ -229,6 +229,7 @@ fn the_audit_log_of_a_video_has_its_upload_its_moves_and_an_automatic_deletion()
     let moved = UserCommand::MoveVideos(MoveVideos {
         videos: videos.into(),
         to: project(LOCKED),
+        into: None,
     });
     studio.by(MANAGER, users(moved)).unwrap();
     for video in videos {

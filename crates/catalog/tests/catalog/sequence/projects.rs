@@ -83,7 +83,11 @@ fn packs_move_with_their_sequence_and_never_alone() {
     }
     let move_video = |number| {
         let (videos, to) = (vec![video_id(number)], project(2));
-        Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }))
+        Command::Users(UserCommand::MoveVideos(MoveVideos {
+            videos,
+            to,
+            into: None,
+        }))
     };
     assert_eq!(world.apply(None, move_video(10)), Ok(Reply::Already));
     assert_eq!(world.apply(None, move_video(SHOT)), Ok(Reply::Done));
@@ -102,7 +106,11 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     assert_eq!(target(&world, Caller::Node), ProjectId::LIBRARY);
 
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     assert_eq!(target(&world, Caller::Node), project(1));
     assert_eq!(target(&world, caller(EDITOR)), project(1));
@@ -120,7 +128,11 @@ fn a_new_version_follows_a_moved_shot_of_the_same_storage() {
     );
     world.apply(None, first.into()).unwrap();
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     let target = |storage: Option<&str>, name: &str| {
         world

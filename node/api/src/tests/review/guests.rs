@@ -463,8 +463,12 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     let probe = fixture::long_probe();
     let (video, _) = fixture::probed_as(&node.catalog, 99, "long.mov", b"long", probe).await;
     let (videos, to) = (vec![video], access::users::test_project());
-    node.users(UserCommand::MoveVideos(MoveVideos { videos, to }))
-        .await;
+    node.users(UserCommand::MoveVideos(MoveVideos {
+        videos,
+        to,
+        into: None,
+    }))
+    .await;
     let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
     fixture::render_some(&node.catalog, video, &node.outbox(), start).await;
     node.publish_until(|c| crate::view::stored(c, c.video(video).unwrap()).is_some())

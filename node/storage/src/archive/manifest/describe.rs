@@ -187,6 +187,7 @@ impl File {
             grade: video.grade(),
             source_folders: newest_folders(video),
             is_replaced: has_lost_path && copy.number > 1 && catalog.renames_in(&copy.archive),
+            library_folder: catalog.folder_for_index(video),
         };
 
         let project = catalog.project(video.project);

@@ -102,6 +102,10 @@ impl Update {
         if !self.has_moves && !new.project.is_sealed {
             new.project = project.clone();
         }
+        // The catalogue may have no folders yet, or may have missed a move to another project.
+        if new.info.library_folder.is_none() || new.project.id != file.project.id {
+            new.info.library_folder.clone_from(&old.library_folder);
+        }
         if !is_verified {
             new.info.xxh64.clone_from(&old.xxh64);
         }
@@ -116,7 +120,8 @@ impl Update {
             )
         };
         let differs = essence(old, &project) != essence(&new.info, &new.project)
-            || old.xxh64 != new.info.xxh64;
+            || old.xxh64 != new.info.xxh64
+            || old.library_folder != new.info.library_folder;
         differs.then_some(new)
     }
 }

@@ -1,13 +1,13 @@
 //! Verifies the indexes and checksum files of a folder, and rewrites the wrong ones.
 //!
 //! ASC MHL compares a file with the first hash that the history has for its path. So the checksum
-//! files list only the newest entry for each name, and leave out deleted files.
+//! files list only the newest hash for each name, and leave out deleted files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use media::checksum::{Algorithm, mhl};
-use protocol::archive_index::Index;
+use protocol::archive_index::{FileInfo, Index};
 
 use super::describe::{generation, is_generated};
 use super::{File, Folder, Indexes, ROUNDS, Update, append, c4, not_kept, read};
@@ -136,9 +136,9 @@ async fn rewrite_history(
             let belongs =
                 expected.contains(&name) || stored.contains_key(&format!("{}/{name}", folder.path));
             belongs
-                && indexes
-                    .get(&name)
-                    .is_some_and(|newest| newest.number == number)
+                && indexes.get(&name).is_some_and(|newest| {
+                    newest.number == number || has_only_moved(file, newest.file)
+                })
         });
         index.empty.retain(|path, added| {
             if number == indexes.last && !indexes.valid.contains_key(added) {
@@ -178,4 +178,11 @@ async fn rewrite_history(
         remove_checksum_file(store, &key, bytes).await?;
     }
     Ok(was_wrong)
+}
+
+/// Whether `new` is the same file in another folder of the library, which needs no change to the
+/// earlier checksum files.
+fn has_only_moved(old: &FileInfo, new: &FileInfo) -> bool {
+    old.library_folder != new.library_folder
+        && (old.video, old.size_bytes, &old.xxh64) == (new.video, new.size_bytes, &new.xxh64)
 }

@@ -1,8 +1,9 @@
 //! The names, indexes and checksum files of a card.
 
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
+use catalog::library::folder::FolderCommand;
 use media::checksum::{Algorithm, Hasher, mhl};
-use protocol::id::{ProjectId, UserId};
+use protocol::id::{FolderId, ProjectId, UserId};
 
 use super::*;
 use crate::archive::manifest::Indexes;
@@ -198,6 +199,7 @@ async fn the_indexes_record_a_move_to_a_restricted_project() {
         UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(1)],
             to: project,
+            into: None,
         }),
     ] {
         studio.apply(Command::Users(command));
@@ -211,4 +213,34 @@ async fn the_indexes_record_a_move_to_a_restricted_project() {
         listed.map(|info| (info.project, info.is_sealed)),
         [(project, true), (ProjectId::LIBRARY, false)]
     );
+}
+
+#[tokio::test]
+async fn the_indexes_follow_library_folders_and_the_first_checksum_file_stays() {
+    let studio = Studio::with_file(CLIP).await;
+    let first = studio.keys(&format!("{CARD}/ascmhl")).await.remove(0);
+    let checksums = studio.store().get(&first, 1 << 20).await.unwrap();
+
+    let rename = FolderCommand::Change {
+        folder: studio.catalog().video(video_id(1)).unwrap().folder_id(),
+        name: Some("Monday".to_owned()),
+        parent: None,
+    };
+    let move_out = FolderCommand::MoveVideos {
+        folder: FolderId::top(ProjectId::LIBRARY),
+        videos: vec![video_id(1)],
+    };
+
+    for (command, expected) in [(rename, "Monday"), (move_out, "")] {
+        studio.apply(command.into());
+        studio.work().await.unwrap();
+
+        let indexes = Indexes::read(studio.store(), CARD).await.unwrap();
+        let file = indexes.current(CLIP).unwrap();
+        assert_eq!(file.library_folder.as_ref().unwrap().path, expected);
+        assert_eq!(
+            studio.store().get(&first, 1 << 20).await.unwrap(),
+            checksums
+        );
+    }
 }

@@ -1,6 +1,7 @@
 //! Samples for format level 5: the folders of projects.
 
 use catalog::Command;
+use catalog::access::users::MoveVideos;
 use catalog::library::folder::{Folder, FolderCommand};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
@@ -58,6 +59,13 @@ pub(crate) fn check_records(golden: &mut Golden) {
         ..Default::default()
     };
 
+    let moved = MoveVideos {
+        videos: vec![video_id(1)],
+        to: ProjectId::LIBRARY,
+        into: Some(folder_id(1)),
+    };
+
+    golden.check("move_videos_into_folder", &moved);
     golden.check("record_project_folder", &Record::Folder(folder));
     golden.check("record_video_in_folder", &Record::Video(video));
 }

@@ -16,6 +16,7 @@ use catalog::upload::resume::IngestCommand;
 use protocol::format_level::FormatLevel;
 
 use super::*;
+use crate::model::generate::COMMON_FILES;
 
 impl Step<'_> {
     pub(super) fn check_access(&self, rules: &mut Rules) {
@@ -321,9 +322,11 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
         .shares()
         .filter(|share| share.project == project)
         .map(|share| share.title.clone());
-    // WAV files in different projects can have the same name.
+    // WAV files and common files in different projects can have the same name.
     let names = videos.chain(bins).chain(links);
-    names.filter(|name| !name.contains(".wav")).collect()
+    names
+        .filter(|name| !name.contains(".wav") && !COMMON_FILES.contains(&name.as_str()))
+        .collect()
 }
 
 /// Everything in a project, in a form that can be compared.

@@ -6,6 +6,7 @@
 mod access;
 mod archive;
 mod guests;
+mod ingest;
 mod trash;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +43,11 @@ pub(super) enum Broken {
     DeletedWithoutTombstone,
     OriginalWithoutProject,
     FreedWithoutArchives,
+    // Folders and duplicates.
+    ItemWithoutFolder,
+    MergedWithoutPermission,
+    MergedUploadLost,
+    ItemTakenByDuplicate,
     // A request takes effect completely and once, or not at all.
     RefusalChangedSomething,
     TransactionDiffersFromParts,
@@ -116,6 +122,7 @@ impl Step<'_> {
                 self.check_trash(&mut rules);
                 self.check_tombstones(&mut rules);
                 self.check_archives(&mut rules);
+                self.check_ingest(&mut rules);
                 self.check_access(&mut rules);
             }
         }

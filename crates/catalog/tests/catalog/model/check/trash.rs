@@ -1,6 +1,7 @@
 //! Data leaves only through the trash: when it expires or a manager deletes it, never under a lock,
 //! and always with an audit log entry.
 
+use catalog::access::users::UserCommand;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::review::comment::WITHDRAWN_TEXT;
@@ -63,8 +64,16 @@ impl Step<'_> {
             }
             let is_by_manager =
                 self.by.is_some() && self.role(old.project) == Some(AccessLevel::Manager);
-            // A manager can also delete a video permanently in one step.
-            let is_direct = matches!(self.command, Some(Command::DeleteVideo { video }) if old.video == Some(*video));
+            // A manager can also delete a video permanently in one step, and cardless sidecar files
+            // with their project.
+            let is_direct = match self.command {
+                Some(Command::DeleteVideo { video }) => old.video == Some(*video),
+                Some(Command::Users(UserCommand::RemoveProject { .. })) => old
+                    .video
+                    .and_then(|id| self.before.video(id))
+                    .is_some_and(|file| file.is_sidecar() && file.slots.is_empty()),
+                _ => false,
+            };
             let project = self.before.project(old.project);
             let locks = old.video.and_then(|id| self.ledger.locks.get(&id).copied());
             let lock = locks.max(project.and_then(|it| it.locked_until));

@@ -129,6 +129,11 @@ impl Generator<'_> {
             UserCommand::MoveVideos(_) => UserCommand::MoveVideos(MoveVideos {
                 videos: self.videos()?,
                 to: project,
+                into: if self.catalog.level().has_folders() && self.rng.one_in(3) {
+                    self.project_folder()
+                } else {
+                    None
+                },
             }),
             UserCommand::SsoSignIn(it) => UserCommand::SsoSignIn(SsoSignIn {
                 join: None,

@@ -55,7 +55,7 @@ impl Generator<'_> {
         Some(())
     }
 
-    fn project_folder(&mut self) -> Option<FolderId> {
+    pub(super) fn project_folder(&mut self) -> Option<FolderId> {
         let catalog = self.catalog;
         let top = (self.by.project, FolderId::top(self.by.project));
         let folders = catalog

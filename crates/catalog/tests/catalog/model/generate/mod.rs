@@ -5,6 +5,7 @@
 mod accounts;
 mod archive;
 mod deletions;
+mod intake;
 mod library;
 mod nodes;
 mod policies;
@@ -38,6 +39,7 @@ use testkit::world::{at_ms, blob, clip_id, marker_id, upload_id, video_id};
 
 use super::pipeline::{NODE, result_for};
 use super::rng::Rng;
+pub(super) use intake::{COMMON_FILES, content_of, intake_of};
 pub(super) use nodes::Source;
 
 /// Generates the commands of one caller.
@@ -78,7 +80,8 @@ impl<'a> Generator<'a> {
             Command::OpenUpload(open) => *open = self.any_upload(),
             Command::CompleteUpload(it) => {
                 (it.upload, it.node) = self.open_upload()?;
-                it.blob = blob(self.rng.fresh());
+                let file = self.catalog.video_of_upload(it.upload)?;
+                it.blob = content_of(&file.filename, self.rng.fresh());
             }
             Command::AbortUpload { upload } => *upload = self.open_upload()?.0,
             Command::AssignJob(it) => {
@@ -180,6 +183,7 @@ impl<'a> Generator<'a> {
             Command::Policy(it) => *command = self.storage_policy(it)?,
             Command::Sequence(it) => self.sequence(it)?,
             Command::Share(it) => self.share(it)?,
+            Command::Sidecar(it) => self.sidecar(it)?,
             Command::Stringout(it) => self.stringout(it)?,
             Command::SyncedAudio(it) => self.audio_sync(it)?,
             Command::Transcript(it) => *command = self.transcript(it)?,
@@ -193,7 +197,6 @@ impl<'a> Generator<'a> {
             )
             | Command::AuditCommand(AuditCommand::Backup | AuditCommand::Keys)
             | Command::RecordUsage(_)
-            | Command::Sidecar(_)
             | Command::RaiseLevel(_) => {}
         }
         Some(())
@@ -211,8 +214,15 @@ impl<'a> Generator<'a> {
         }
     }
 
-    /// An upload of a video, of a shot's frames, or of a WAV file that matches a shot by name.
+    /// An upload of a video, a common file, a shot's frames, or a WAV file that matches a shot by name.
     fn any_upload(&mut self) -> OpenUpload {
+        if self.catalog.level().has_intake()
+            && self.rng.one_in(3)
+            && let Some(open) = self.common_upload()
+        {
+            return open;
+        }
+
         let mut open = self.upload();
         match (self.rng.below(4), self.shot()) {
             (0, Some((shot, _))) => open.sequence = Some(shot),

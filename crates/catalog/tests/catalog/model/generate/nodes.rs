@@ -239,6 +239,10 @@ impl Generator<'_> {
                 let known = self.file(|it| it.blob.is_some())?;
                 (it.video, it.filename) = (video_id(self.rng.fresh()), self.rng.name());
                 (it.size_bytes, it.blob) = (known.size_bytes, known.blob?);
+                if COMMON_FILES.contains(&known.filename.as_str()) {
+                    it.filename.clone_from(&known.filename);
+                    it.intake = Some(Box::new(intake_of(&known.filename)));
+                }
             }
             IngestCommand::Move(it) => {
                 (it.upload, it.from) = self.open_upload()?;
@@ -265,12 +269,17 @@ impl Generator<'_> {
         let Principal::Account(account) = self.by.who else {
             return None;
         };
+        let open = self.any_upload();
+        let number = self.rng.fresh();
         let file = File {
-            filename: self.any_upload().filename,
+            blob: Some(content_of(&open.filename, number)),
+            size_bytes: open.size_bytes,
+            filename: open.filename,
+            intake: open.intake,
             by: Some(self.by),
             token: Some(account),
             at: self.catalog.at(),
-            ..offline_file(self.rng.fresh())
+            ..offline_file(number)
         };
         Item::File(file).commands(NODE, true, false).pop()
     }
