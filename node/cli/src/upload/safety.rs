@@ -5,12 +5,14 @@ use std::time::{Duration, Instant};
 
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::http::upload::card::Card;
-use protocol::id::{CardId, VideoId};
+use protocol::id::VideoId;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
 use super::RetryTimer;
+use super::choices::Choices;
+use super::folder::Folder;
 use crate::client::Client;
 use crate::cluster::findings;
 use crate::progress::Bars;
@@ -21,6 +23,9 @@ const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(50), Duration::f
 
 /// How long a file can be unknown or only in place on the polled node, which may lag behind.
 const UNKNOWN_MAX: Duration = Duration::from_secs(30);
+
+/// How long the polled node can lag behind the one that has reported all files as safe.
+const LAG_MAX: Duration = Duration::from_secs(10);
 
 /// A backup is not a required copy, and its archive may be failing. The wait for it ends after this
 /// time, plus the time to copy the files at the rate below.
@@ -91,20 +96,85 @@ impl Polled {
     }
 }
 
-/// Waits while only its verification with checksum files keeps a card from being safe to erase. A
-/// file may be unreadable, so this waits no longer than for a backup of `files`.
-pub(super) async fn wait_for_checksums(client: &Client, card: CardId, files: &[(&Path, VideoId)]) {
-    let path = format!("/cards/{card}");
+/// What an uploaded folder must be for the command to succeed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Requirement {
+    /// Nothing more than uploaded, as scripts without `--detect` expect.
+    Uploaded,
+    /// It doesn't fail or await its verification with checksum files.
+    Verified,
+    SafeToErase,
+}
+
+impl Requirement {
+    pub(super) const fn of(choices: &Choices<'_>) -> Self {
+        match (choices.args.wait_safe, choices.args.detect, choices.detect) {
+            (true, Some(_), _) => Self::SafeToErase,
+            (true, None, Some(_)) => Self::Verified,
+            _ => Self::Uploaded,
+        }
+    }
+
+    /// `card` is `None` if the folder has none, or it can't be fetched.
+    pub(super) fn check(self, folder: &Folder, card: Option<&Card>) -> Result<(), Error> {
+        let (kind, detail) = match card {
+            _ if self == Self::Uploaded => return Ok(()),
+            Some(card) if card.mismatched_files > 0 => (Kind::Refused, card.safety_detail.as_str()),
+            Some(card)
+                if card.verifying_files > 0
+                    || (self == Self::SafeToErase && !card.safe_to_erase) =>
+            {
+                (Kind::Failed, card.safety_detail.as_str())
+            }
+            _ if self == Self::Verified => return Ok(()),
+            None if folder.card.is_some() => (Kind::Failed, "The node didn't report its status."),
+            None if folder.skipped.values().any(|skipped| skipped.may_hold_data) => {
+                (Kind::Failed, "Some of its files were skipped.")
+            }
+            _ => return Ok(()),
+        };
+
+        let message = format!(
+            "{} was uploaded, but is not safe to erase. {detail}",
+            folder.name
+        );
+        Err(Error::new(kind, message).hint("keep the files; run the command again to check them"))
+    }
+}
+
+/// Fetches the card of a folder. With `--wait` or `--wait-safe`, this waits for its verification with
+/// checksum files, but no longer than for a backup of `files`, because a file may be unreadable.
+pub(super) async fn final_card(
+    client: &Client,
+    choices: &Choices<'_>,
+    folder: &Folder,
+    files: &[(&Path, VideoId)],
+) -> Option<Card> {
+    let path = format!("/cards/{}", folder.card?);
+    let waits = choices.args.wait || choices.args.wait_safe;
     let began = Instant::now();
     let mut limit = None;
+    let mut card: Option<Card> = None;
 
     loop {
-        // The upload has succeeded even if the card can't be fetched.
-        let card = client.fetch::<Card>(&path, &[]).await.ok();
-        if card.is_none_or(|card| card.verifying_files == 0)
-            || began.elapsed() > *limit.get_or_insert_with(|| backup_time(files))
+        // A failed poll keeps the last status, so that it can't pass for a finished verification.
+        let polled = client.fetch::<Card>(&path, &[]).await.ok();
+        card = polled
+            .filter(|card| !card.safety_detail.is_empty())
+            .or(card);
+
+        let wait = if waits && card.as_ref().is_some_and(|card| card.verifying_files > 0) {
+            *limit.get_or_insert_with(|| backup_time(files))
+        } else if Requirement::of(choices)
+            .check(folder, card.as_ref())
+            .is_err()
         {
-            return;
+            LAG_MAX
+        } else {
+            return card;
+        };
+        if began.elapsed() > wait {
+            return card;
         }
         tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
     }
@@ -270,6 +340,45 @@ mod tests {
         missing["in_place"] = json!({ "state": "missing" });
         missing["sequence"] = json!({ "is_updating": true });
         assert!(waiting_for(missing).unwrap().is_some());
+    }
+
+    #[test]
+    fn an_unverified_card_fails_except_in_a_script_without_detect() {
+        let folder = Folder {
+            card: Some(protocol::id::CardId::of_key("A001")),
+            ..Folder::default()
+        };
+        let kinds = |card: Option<&Card>| {
+            [
+                Requirement::Uploaded,
+                Requirement::Verified,
+                Requirement::SafeToErase,
+            ]
+            .map(|required| {
+                required
+                    .check(&folder, card)
+                    .err()
+                    .map(|error| error.kind())
+            })
+        };
+        let failed = Some(Kind::Failed);
+        let refused = Some(Kind::Refused);
+
+        for (field, value, expected) in [
+            ("safe_to_erase", json!(true), [None, None, None]),
+            ("safe_to_erase", json!(false), [None, None, failed]),
+            ("verifying_files", json!(1), [None, failed, failed]),
+            ("mismatched_files", json!(1), [None, refused, refused]),
+        ] {
+            let mut card = json!({
+                "id": folder.card, "name": "A001", "created_at": protocol::time::Timestamp::default(),
+                "videos": 1, "other_files": 1, "size_bytes": 2,
+            });
+            card[field] = value;
+            let card: Card = serde_json::from_value(card).unwrap();
+            assert_eq!(kinds(Some(&card)), expected, "{field}");
+        }
+        assert_eq!(kinds(None), [None, None, failed]);
     }
 
     #[test]

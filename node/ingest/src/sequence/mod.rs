@@ -6,6 +6,7 @@
 mod index;
 mod merge;
 mod packs;
+mod stored;
 #[cfg(test)]
 mod tests;
 
@@ -27,6 +28,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
+
+pub use self::stored::stored_sequence;
 
 /// Number of sequences that are indexed at once.
 const AT_ONCE: usize = 8;

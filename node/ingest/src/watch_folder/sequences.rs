@@ -3,7 +3,6 @@
 //! This runs beside the import of ordinary files, so that a large file doesn't delay new frames.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -13,10 +12,11 @@ use catalog::library::video::Video;
 use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use catalog::upload::duplicate::Incoming;
+use node_base::file_hash::hash_file;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
 use node_storage::sequence::Reader;
-use protocol::id::{BlobHash, VideoId};
+use protocol::id::VideoId;
 use protocol::sequence::list::FrameList;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;
@@ -25,6 +25,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
+use super::confirmations::Confirmations;
 use super::frame_checksums::FrameChecksums;
 use super::sent_frames::{self, HashedFrame, Sent};
 use super::{Options, Status, folder, import, pack};
@@ -51,6 +52,8 @@ pub(super) struct Sequences {
     status: watch::Sender<Status>,
     folder: RenderFolder,
     checksums: FrameChecksums,
+    /// `None` unless the folder imports cards.
+    pub(super) confirmations: Option<Confirmations>,
     /// `None` until the records have been read.
     sent: Option<BTreeMap<Key, Sent>>,
     /// The sequences whose frames are being moved away, which changes their folders.
@@ -73,6 +76,7 @@ impl Sequences {
             handle: handle.clone(),
             status: status.clone(),
             checksums: FrameChecksums::default(),
+            confirmations: None,
             sent: None,
             moving: BTreeSet::new(),
             problems: Vec::new(),
@@ -93,6 +97,12 @@ impl Sequences {
             Ok(()) => [self.folder.problems(), self.checksums.problems()].concat(),
             Err(sentence) => vec![sentence],
         };
+
+        // The trackers still list the frames that this poll has moved away.
+        if let (Some(confirmations), Some(sent)) = (&self.confirmations, &self.sent) {
+            Box::pin(confirmations.update(&self.handle, &self.folder.shots, sent, now)).await;
+        }
+
         if problems == self.problems {
             return;
         }
@@ -562,15 +572,10 @@ fn move_verified(
     Ok(Progress::Done)
 }
 
-fn hash_file(path: &Path) -> io::Result<BlobHash> {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(File::open(path)?)?;
-    Ok(hasher.finalize().into())
-}
-
 #[cfg(test)]
 mod tests {
     use node_storage::blob::in_place::state;
+    use protocol::id::BlobHash;
     use protocol::sequence::list::{Frame, Location};
 
     use super::*;

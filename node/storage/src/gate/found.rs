@@ -8,6 +8,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use node_base::file_hash::hash_file;
 use protocol::id::BlobHash;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -72,11 +73,11 @@ impl Original {
     /// It can't be read, or has changed since it was stored.
     pub fn verify(&self) -> io::Result<BlobHash> {
         let Some(hash) = self.hash else {
-            return hash_of(&self.path());
+            return hash_file(&self.path());
         };
 
         for name in &self.names {
-            if hash_of(&self.root.join(name))? != hash {
+            if hash_file(&self.root.join(name))? != hash {
                 let problem = "it is damaged: it does not match its hash";
                 return Err(io::Error::new(ErrorKind::InvalidData, problem));
             }
@@ -297,12 +298,6 @@ fn files_in(root: &Path) -> io::Result<BTreeSet<PathBuf>> {
     }
 
     Ok(files)
-}
-
-fn hash_of(path: &Path) -> io::Result<BlobHash> {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(fs::File::open(path)?)?;
-    Ok(hasher.finalize().into())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ import type { Body, Video } from "../../api/types";
 import { quoteCommands } from "../../lib/format";
 import { ArchiveChip, Chip } from "../../ui/StateChip";
 import { useHasPendingDrop } from "../../upload/ingest/store";
-import { cardQuery } from "./api";
+import { cardQuery, useChecksumWarnings } from "./api";
 import { COPIES } from "./copyStrings";
 
 /** Cards have no event, and a safe card becomes unsafe when a node fails. */
@@ -18,18 +18,19 @@ export function CardSafety({ id }: { id: string }) {
     staleTime: 0,
     refetchInterval: ({ state }) => (state.data?.safe_to_erase ? SAFE_POLL_MS : UNSAFE_POLL_MS),
   });
+  const warnings = useChecksumWarnings(id, data);
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  return <EraseStatus card={data} />;
+  return <EraseStatus card={data} warnings={warnings} />;
 }
 
-export function EraseStatus({ card }: { card: Body<"Card"> }) {
+export function EraseStatus({ card, warnings = [] }: { card: Body<"Card">; warnings?: string[] }) {
   const isPending = useHasPendingDrop(card.name);
   if (isPending) return <CardStatus isSafe={false} detail={COPIES.cardIncomplete} />;
 
   const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = card;
-  const shared = { detail: safety_detail, archive };
+  const shared = { detail: [...warnings, safety_detail].join(" "), archive };
   const only = is_single_copy ? 1 : shortfall?.copies;
   if (only) return <CardStatus isSafe={false} label={COPIES.onlyCopies(only)} {...shared} />;
   return <CardStatus isSafe={safe_to_erase} {...shared} />;

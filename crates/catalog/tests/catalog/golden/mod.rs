@@ -507,6 +507,7 @@ fn user_commands() -> [UserCommand; 16] {
         UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(3)],
             to: project,
+            into: None,
         }),
         UserCommand::SsoSignIn(SsoSignIn {
             identity: identity(),

@@ -15,6 +15,7 @@ use testkit::commands;
 use testkit::world::{blob, probe, result_of, video_id};
 
 use super::Studio;
+use super::generate::content_of;
 use crate::sequence::{header_probe, pattern, range};
 
 /// The node that does all the work.
@@ -60,8 +61,9 @@ impl Studio {
     fn complete_uploads(&mut self) {
         let (before, node) = (self.catalog.clone(), NODE);
         for upload in before.uploads().filter(|it| it.donor.is_none()) {
-            let (upload, blob) = (upload.id, blob(self.rng.fresh()));
-            self.attempt(commands::complete_upload(upload, blob, node));
+            let file = before.video(upload.video).expect("an upload has a video");
+            let blob = content_of(&file.filename, self.rng.fresh());
+            self.attempt(commands::complete_upload(upload.id, blob, node));
         }
     }
 

@@ -4,13 +4,13 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
+use node_ingest::sequence::stored_sequence;
 use node_ingest::upload::card_identity::stored_id;
 use node_ingest::upload::offline::add_to_manifest;
 use protocol::format_level::FormatLevel;
 use protocol::http::problem::Problem;
 use protocol::http::upload::ingest::ConfirmShot;
 
-use super::library::stored_sequence;
 use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
@@ -48,7 +48,7 @@ pub(crate) async fn confirm_shot(
     api.catalog.linearize().await?;
     api.catalog
         .read(|all| access.check(all, Permission::Edit, video))?;
-    let stored = Box::pin(stored_sequence(&api, video, true)).await;
+    let stored = Box::pin(stored_sequence(&api.originals, video, true)).await;
     let stored = stored.ok_or_else(|| Error::video_not_found(video))?;
     if stored.is_pending {
         let detail = "The frames are still being indexed. Try again in a moment.";

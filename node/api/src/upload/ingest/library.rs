@@ -3,7 +3,6 @@
 //! Each question locks the catalogue by itself, so that a large plan delays no commit.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -14,15 +13,13 @@ use ingest_plan::{
     is_recording,
 };
 use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_ingest::sequence::stored_sequence;
 use node_ingest::upload::card_identity::{CardHistory, offline_nodes};
-use node_storage::sequence::Reader;
 use protocol::format_level::FormatLevel;
 use protocol::http::upload::ingest::{IngestFile, IngestListing, IngestRequest};
-use protocol::id::{BlobHash, FolderId, NodeId, ProjectId, VideoId};
-use protocol::sequence::list::FrameList;
+use protocol::id::{FolderId, NodeId, ProjectId, VideoId};
 use protocol::upload::{Detect, Intake};
 use tokio::time::Instant;
-use tracing::debug;
 
 use crate::access::permissions::Access;
 use crate::state::Api;
@@ -92,7 +89,7 @@ impl ProjectLibrary {
                 while !is_exact && is_pending(&self.api, video) && Instant::now() < deadline {
                     tokio::time::sleep(POLL_EVERY).await;
                 }
-                let stored = Box::pin(stored_sequence(&self.api, video, is_exact)).await;
+                let stored = Box::pin(stored_sequence(&self.api.originals, video, is_exact)).await;
                 found.extend(stored);
             }
             self.sequences.push(found);
@@ -280,45 +277,4 @@ fn samples(listing: &IngestListing, draft: &Draft) -> Option<CardManifest> {
 fn is_pending(api: &Api, video: VideoId) -> bool {
     api.catalog
         .read(|all| all.pending_packs_of(video).next().is_some())
-}
-
-/// Reads a sequence; `None` if it is gone. If its list can't be read, it has no frames, so all
-/// are sent.
-pub(super) async fn stored_sequence(
-    api: &Api,
-    video: VideoId,
-    is_exact: bool,
-) -> Option<StoredSequence> {
-    // Check this first, because a pack can be indexed while the list is being read.
-    let is_pending = is_pending(api, video);
-    let list = Reader::new(api.originals.clone()).list(video).await;
-    let offline = offline_nodes(&api.catalog);
-
-    api.catalog.read(|all| {
-        let record = all.video(video)?;
-        let sequence = record.sequence()?;
-        let list = list.unwrap_or_else(|error| {
-            debug!(%video, %error, "cannot read a frame list to plan an upload");
-            Arc::new(FrameList::new(sequence.pattern.clone()))
-        });
-        let available: BTreeSet<BlobHash> = all
-            .packs_of(video)
-            .filter(|pack| pack.is_only_in_archives() || !all.needs_bytes(pack.id, &offline))
-            .filter_map(|pack| pack.blob)
-            .collect();
-
-        Some(StoredSequence {
-            video,
-            project: record.project,
-            is_exact,
-            is_in_place: sequence.storage().is_some(),
-            is_pending,
-            available_packs: list
-                .packs
-                .iter()
-                .map(|pack| available.contains(pack))
-                .collect(),
-            list,
-        })
-    })
 }
