@@ -204,7 +204,7 @@ impl Draft {
             && !stored.is_pending
         {
             planned.needs_confirmation = false;
-            shot.stored_as = Some(stored.video);
+            shot.stored_as = Some((stored.video, stored.revision));
         }
     }
 }

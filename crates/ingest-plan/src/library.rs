@@ -79,6 +79,8 @@ pub struct StoredSequence {
     pub is_in_place: bool,
     /// Whether it has packs that aren't in `list` yet.
     pub is_pending: bool,
+    /// The sequence's revision before `list` was read.
+    pub revision: i64,
     pub list: Arc<FrameList>,
     /// For each pack of `list`, false if it is lost or unreachable.
     pub available_packs: Vec<bool>,

@@ -22,8 +22,8 @@ pub struct Shot {
     pub frames: Vec<(FrameNumber, usize)>,
     /// Total size of its files.
     pub size_bytes: u64,
-    /// The sequence that already has all its frames in packs.
-    pub stored_as: Option<VideoId>,
+    /// The sequence that already has all its frames in packs, and its revision.
+    pub stored_as: Option<(VideoId, i64)>,
     pub(crate) has_skipped_frames: bool,
 }
 

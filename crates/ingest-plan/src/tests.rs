@@ -48,6 +48,7 @@ impl Project {
             is_exact: true,
             is_in_place: false,
             is_pending: false,
+            revision: 7,
             list: Arc::new(list),
             available_packs: vec![true; 2],
         };
@@ -334,7 +335,7 @@ fn a_shot_is_stored_only_if_all_its_frames_are_in_indexed_packs() {
         draft.shots[0].stored_as
     };
 
-    assert_eq!(stored_as("a.1.exr=x", |_| {}), Some(VIDEO));
+    assert_eq!(stored_as("a.1.exr=x", |_| {}), Some((VIDEO, 7)));
     assert_eq!(stored_as("a.1.exr=x a.3.exr=", |_| {}), None);
     assert_eq!(
         stored_as("a.1.exr=x", |stored| stored.is_pending = true),

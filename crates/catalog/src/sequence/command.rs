@@ -114,6 +114,9 @@ pub struct SetFrames {
     /// Whether the list of an in-place sequence now has all its files in packs.
     #[since(5)]
     pub leaves_storage: bool,
+    /// Whether this is the first list, or may lack the content of a frame in `previous`.
+    #[since(5)]
+    pub starts_revision: bool,
 }
 
 /// Adds a pack with all members of `sources`. It is replicated like any other, and replaces them

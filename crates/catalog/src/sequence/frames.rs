@@ -85,6 +85,13 @@ impl Catalog {
             video.copies.clear();
             video.damaged_copies.clear();
         }
+        if set.starts_revision {
+            // A plain counter would repeat after the sequence is deleted and imported from an archive.
+            sequence.revision = context
+                .at
+                .as_millis()
+                .max(sequence.revision.saturating_add(1));
+        }
         if set.leaves_storage {
             self.leave_storage(&mut sequence);
         }

@@ -87,6 +87,9 @@ pub struct Sequence {
     /// The real folder of the first upload that named one, and the frames of all such uploads.
     #[since(4)]
     source: Option<Box<SourceFolder>>,
+    /// Increases when frames are replaced or lost, but not when frames are added.
+    #[since(5)]
+    pub revision: i64,
 }
 
 /// Where the frames of a sequence come from. Append only.

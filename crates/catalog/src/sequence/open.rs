@@ -122,6 +122,7 @@ impl Catalog {
             renders_all: false,
             earlier_lists: Vec::new(),
             source: None,
+            revision: 0,
         };
         let mut video = Video::new(open.video, filename, project, context.at);
         if let Some(intake) = &open.intake {

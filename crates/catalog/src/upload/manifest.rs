@@ -45,6 +45,9 @@ pub struct ManifestEntry {
     /// For a shot, the sequence in which a node has found all its frames.
     #[since(5)]
     pub sequence: Option<VideoId>,
+    /// The sequence's revision at that comparison. The entry is unmet at any other revision.
+    #[since(5)]
+    pub revision: Option<i64>,
 }
 
 /// Entries to add to a card's manifest, or to replace in it.
@@ -121,8 +124,13 @@ impl Catalog {
     /// The sequences in the library that have the frames of a card's folder.
     pub fn shots_of_card(&self, card: CardId) -> impl Iterator<Item = &Video> {
         self.manifest(card)
-            .filter_map(|record| self.video(record.entry.sequence?))
-            .map(AsRef::as_ref)
+            .filter_map(|record| self.confirmed_sequence(&record.entry))
+    }
+
+    /// The sequence of a shot, unless it was deleted or frames were replaced after the comparison.
+    pub fn confirmed_sequence(&self, entry: &ManifestEntry) -> Option<&Video> {
+        let video: &Video = self.video(entry.sequence?)?;
+        (video.sequence()?.revision == entry.revision.unwrap_or(0)).then_some(video)
     }
 
     /// Whether the file at `slot` is a WAV file with the name of a shot in its folder. It is an item
@@ -283,8 +291,8 @@ impl Catalog {
     }
 
     fn is_met(&self, card: CardId, entry: &ManifestEntry) -> bool {
-        if let Some(sequence) = entry.sequence {
-            return self.video(sequence).is_some();
+        if entry.sequence.is_some() {
+            return self.confirmed_sequence(entry).is_some();
         }
         if entry.size_bytes == 0 {
             // A card keeps a recording whose file has become empty.

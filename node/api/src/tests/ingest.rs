@@ -1,6 +1,8 @@
 //! Tests of `/api/v1/ingest`: plans, and the safety of the cards that they prepare.
 
 use catalog::access::caller::Caller;
+use catalog::upload::card::CardCommand;
+use catalog::upload::manifest::ManifestPart;
 use protocol::http::upload::card::CardContents;
 use protocol::http::upload::ingest::{IngestAction, IngestPlan};
 use protocol::id::{BlobHash, ProjectId};
@@ -154,6 +156,31 @@ async fn a_card_is_safe_only_while_its_confirmed_shot_is_in_the_library() {
     let shown = card(&node, &again).await;
     assert!(shown.card.safe_to_erase && !again.shots[0].needs_confirmation);
     assert_eq!(shown.missing_files, 1);
+
+    node.add_frames(video, 1003..=1003, 2).await;
+    assert!(card(&node, &plan).await.card.safe_to_erase);
+
+    let id = shown.card.id;
+    let confirmed = node
+        .catalog
+        .read(|all| all.manifest_entry(id, &plan.shots[0].path).cloned());
+    node.add_frames(video, 1002..=1002, 3).await;
+    assert!(!card(&node, &plan).await.card.safe_to_erase);
+
+    // A confirmation that was compared before the replacement commits after it.
+    let late = CardCommand::Manifest(ManifestPart {
+        card: id,
+        entries: vec![confirmed.unwrap()],
+    });
+    node.catalog
+        .propose(Caller::Node, catalog::Command::Card(late))
+        .await
+        .unwrap();
+    assert!(!card(&node, &plan).await.card.safe_to_erase);
+
+    node.add_frames(video, 1002..=1002, 1).await;
+    confirm([1001, 1002], 1).await;
+    assert!(card(&node, &plan).await.card.safe_to_erase);
 
     node.call(Method::DELETE, &format!("/api/v1/videos/{video}"), &[], "")
         .await;

@@ -133,7 +133,7 @@ impl Paths {
             entry.path = composed(&entry.path).into_owned();
             if let Some(pattern) = entry.pattern() {
                 let visible = api.catalog.read(|all| {
-                    let video = all.video(entry.sequence?)?;
+                    let video = all.confirmed_sequence(&entry)?;
                     access.0.sees(video.project).then_some(video.id)
                 });
                 let frames = match visible {

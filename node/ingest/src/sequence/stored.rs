@@ -21,8 +21,9 @@ pub async fn stored_sequence(
 ) -> Option<StoredSequence> {
     let catalog = originals.catalog();
 
-    // Check this first, because a pack can be indexed while the list is being read.
+    // Read these first, because a pack can be indexed while the list is being read.
     let is_pending = catalog.read(|all| all.pending_packs_of(video).next().is_some());
+    let revision = catalog.read(|all| Some(all.video(video)?.sequence()?.revision))?;
     let list = Reader::new(originals.clone()).list(video).await;
     let offline = offline_nodes(catalog);
 
@@ -45,6 +46,7 @@ pub async fn stored_sequence(
             is_exact,
             is_in_place: sequence.storage().is_some(),
             is_pending,
+            revision,
             available_packs: list
                 .packs
                 .iter()

@@ -13,7 +13,7 @@ use protocol::id::CardId;
 use protocol::upload::card::check_path;
 
 use super::Service;
-use super::confirmations::{Confirmation, State};
+use super::confirmations::{Confirmation, Listing, State};
 use super::imported_files::ImportedFiles;
 use crate::render_folder::Key;
 use crate::render_folder::tracker::{Frames, Stamp};
@@ -21,6 +21,17 @@ use crate::upload::card_identity::stored_id;
 
 /// Shots by their paths in the watched folder; `None` until their import has seen them.
 pub(super) type Shots = BTreeMap<PathBuf, Option<(Key, Confirmation)>>;
+
+/// No sequence has this revision, so the shot stays unmet until its card is copied again.
+const LOST_REVISION: i64 = -1;
+
+/// How the card of a folder was determined.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum CardSource {
+    NewFiles,
+    /// It is the folder's last card, so new frames may belong to the next one.
+    Journal,
+}
 
 impl Service {
     /// The shots of the last listing, and those that were moved away before a card listed them.
@@ -56,18 +67,36 @@ impl Service {
             return;
         }
 
-        for (folder, card) in imported_cards(known, all) {
-            self.list_shots(shots, folder, card).await;
+        let imported = imported_cards(known, all);
+        for (&folder, &card) in &imported {
+            self.list_shots(shots, folder, card, CardSource::Journal)
+                .await;
+        }
+
+        let is_card =
+            |folder: &Path| imported.contains_key(folder) || self.cards.contains_key(folder);
+        for (key, found) in self.confirmations.all() {
+            let path = PathBuf::from(join(&key.folder, &key.pattern.to_string()));
+            if !stable_files::card(&path).is_some_and(is_card) {
+                self.confirmations.mark_listed(&key, &found);
+            }
         }
     }
 
     /// Lists the shots in `folder` on `card`. Returns whether its manifest has them all.
-    pub(super) async fn list_shots(&self, shots: &Shots, folder: &Path, card: CardId) -> bool {
+    pub(super) async fn list_shots(
+        &self,
+        shots: &Shots,
+        folder: &Path,
+        card: CardId,
+        source: CardSource,
+    ) -> bool {
         let catalogue = self.handle.catalogue();
         let card = catalogue.read(|all| stored_id(all, card, self.caller.project()));
         let mut is_complete = !shots.is_empty();
         let mut entries = Vec::new();
         let mut confirmed = Vec::new();
+        let mut listed: Vec<&(Key, Confirmation)> = Vec::new();
 
         for (path, result) in shots.range(folder.to_owned()..) {
             let Ok(inside) = path.strip_prefix(folder) else {
@@ -79,36 +108,49 @@ impl Service {
             };
 
             let before = catalogue.read(|all| all.manifest_entry(card, inside).cloned());
+            let found = result.as_ref().map(|(_, found)| found);
+            let required = required_revision(before.as_ref(), found, source);
+            listed.extend(result.as_ref());
+
             // The size is unknown while frames arrive, but 0 would stand for an empty file.
             let mut entry = ManifestEntry {
                 path: inside.to_owned(),
                 size_bytes: 1,
+                revision: required,
                 ..Default::default()
             };
-            match result {
-                Some((key, found)) if found.sequence().is_some() => {
+            match result.as_ref().zip(found.map(|found| found.state)) {
+                Some(((key, found), State::Stored(video, revision))) => {
                     if found.is_recorded && before.is_some() {
                         // A later upload of this card may have listed other frames.
                         continue;
                     }
-                    if self.is_current(key, found).await {
+                    if required.is_none_or(|required| required == revision)
+                        && self.is_current(key, found).await
+                    {
                         entry.size_bytes = found.size_bytes();
-                        entry.sequence = found.sequence();
+                        entry.sequence = Some(video);
+                        entry.revision = Some(revision);
                         confirmed.push((key, found));
                     }
                 }
-                Some((_, found)) if found.state == State::Incomplete => {}
+                Some((_, State::Incomplete)) => {}
                 _ if before.is_some() => continue,
                 _ => {}
             }
 
-            if before.is_none_or(|before| before.sequence.or(entry.sequence).is_some()) {
+            if before.is_none_or(|before| {
+                before.sequence.or(entry.sequence).is_some() || before.revision != entry.revision
+            }) {
                 entries.push(entry);
             }
         }
 
         if !entries.is_empty() && !Box::pin(self.extend_manifest(card, entries)).await {
             return false;
+        }
+        for (key, found) in listed {
+            self.confirmations.mark_listed(key, found);
         }
         for (key, found) in confirmed {
             self.confirmations.mark_recorded(key, found);
@@ -135,12 +177,26 @@ impl Service {
     }
 }
 
+/// The only revision at which a shot can be confirmed, if there is such a limit. Frames that arrive
+/// without other files can add to a card's shot, but can't take the place of its frames.
+fn required_revision(
+    before: Option<&ManifestEntry>,
+    found: Option<&Confirmation>,
+    source: CardSource,
+) -> Option<i64> {
+    let before = before.filter(|_| source == CardSource::Journal)?;
+    if found.is_some_and(|found| found.listing == Listing::Overwritten) {
+        return Some(LOST_REVISION);
+    }
+    before.revision
+}
+
 /// The card of each top-level folder, according to the journal. A folder with a new file is left out,
 /// because it may contain another card now.
 fn imported_cards<'a>(
     known: &'a ImportedFiles,
     all: &BTreeMap<PathBuf, FileStamp>,
-) -> Vec<(&'a Path, CardId)> {
+) -> BTreeMap<&'a Path, CardId> {
     // A file that is still there decides, or else the last one that was moved away.
     let mut cards: BTreeMap<&Path, _> = BTreeMap::new();
     for (path, file) in known.files() {

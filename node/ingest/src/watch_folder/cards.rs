@@ -13,7 +13,7 @@ use protocol::id::{CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
-use super::card_shots::Shots;
+use super::card_shots::{CardSource, Shots};
 use super::imported_files::ImportedFiles;
 use super::{Service, folder};
 use crate::upload::card_identity::{CardHistory, stored_id};
@@ -112,7 +112,10 @@ impl Service {
         shots: &Shots,
     ) {
         let lists_shots = match self.cards.get(folder) {
-            Some(Some(identified)) => self.list_shots(shots, folder, identified.card).await,
+            Some(Some(identified)) => {
+                self.list_shots(shots, folder, identified.card, CardSource::NewFiles)
+                    .await
+            }
             _ => false,
         };
 

@@ -29,6 +29,9 @@ pub(super) struct Confirmation {
     pub(super) frames: Arc<Frames>,
     /// Whether a card's manifest has this result.
     pub(super) is_recorded: bool,
+    pub(super) listing: Listing,
+    /// Whether the frames had stopped changing.
+    was_quiet: bool,
     changed_at: Timestamp,
     compare_at: Timestamp,
 }
@@ -38,8 +41,19 @@ pub(super) enum State {
     /// All frames were uploaded before the node started, so the manifest is still valid.
     Unchanged,
     Incomplete,
-    /// This sequence has all frames.
-    Stored(VideoId),
+    /// This sequence has all frames at this revision.
+    Stored(VideoId, i64),
+}
+
+/// Whether the import of ordinary files has handled a shot. Its frames aren't moved away before
+/// that, because a restart would then leave the shot off its card.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing {
+    Due,
+    /// Due, and frames that were never confirmed have been overwritten or removed.
+    Overwritten,
+    /// A manifest lists the shot, or its folder isn't a card.
+    Done,
 }
 
 impl Confirmations {
@@ -52,6 +66,21 @@ impl Confirmations {
         if let Some(current) = self.lock().get_mut(key) {
             current.is_recorded |= Arc::ptr_eq(&current.frames, &recorded.frames);
         }
+    }
+
+    /// Does nothing if the shot has changed since `listed` was read.
+    pub(super) fn mark_listed(&self, key: &Key, listed: &Confirmation) {
+        if let Some(current) = self.lock().get_mut(key)
+            && Arc::ptr_eq(&current.frames, &listed.frames)
+        {
+            current.listing = Listing::Done;
+        }
+    }
+
+    pub(super) fn awaits_listing(&self, key: &Key) -> bool {
+        self.lock()
+            .get(key)
+            .is_some_and(|found| found.listing != Listing::Done)
     }
 
     pub(super) async fn update(
@@ -75,15 +104,11 @@ impl Confirmations {
                 continue;
             };
 
-            if let Some(state) = found.compare(handle, sent).await {
-                self.lock().insert(
-                    key.clone(),
-                    Confirmation {
-                        state,
-                        compare_at: now + RETRY_AFTER,
-                        ..found
-                    },
-                );
+            if let Some(state) = found.compare(handle, sent).await
+                && let Some(current) = self.lock().get_mut(key)
+            {
+                current.state = state;
+                current.compare_at = now + RETRY_AFTER;
             }
         }
     }
@@ -92,7 +117,11 @@ impl Confirmations {
     fn observe(&self, key: &Key, tracker: &Tracker, sent: Option<&Sent>) -> Option<Confirmation> {
         let mut all = self.lock();
         let changed_at = tracker.changed_at();
-        if let Some(known) = all.get(key).filter(|known| known.changed_at == changed_at) {
+        if let Some(known) = all
+            .get_mut(key)
+            .filter(|known| known.changed_at == changed_at)
+        {
+            known.was_quiet |= tracker.is_quiet();
             return known.sequence().is_none().then(|| known.clone());
         }
 
@@ -110,10 +139,16 @@ impl Confirmations {
             _ => State::Incomplete,
         };
 
+        let listing = match all.get(key) {
+            Some(known) if known.is_overwritten_by(&frames) => Listing::Overwritten,
+            _ => Listing::Due,
+        };
         let found = Confirmation {
             state,
             frames: Arc::new(frames),
             is_recorded: false,
+            listing,
+            was_quiet: tracker.is_quiet(),
             changed_at,
             compare_at: changed_at,
         };
@@ -129,7 +164,7 @@ impl Confirmations {
 impl Confirmation {
     pub(super) const fn sequence(&self) -> Option<VideoId> {
         match self.state {
-            State::Stored(video) => Some(video),
+            State::Stored(video, _) => Some(video),
             State::Unchanged | State::Incomplete => None,
         }
     }
@@ -148,6 +183,15 @@ impl Confirmation {
             .all(|(number, stamp)| self.frames.get(number) == Some(stamp))
     }
 
+    fn is_overwritten_by(&self, frames: &Frames) -> bool {
+        let is_kept = self
+            .frames
+            .iter()
+            .all(|(number, stamp)| frames.get(number) == Some(stamp));
+        self.listing == Listing::Overwritten
+            || (self.was_quiet && self.sequence().is_none() && !is_kept)
+    }
+
     /// `None` while the frames are being uploaded or indexed, or their sequence is deleted.
     async fn compare(&self, handle: &Handle, sent: Option<&Sent>) -> Option<State> {
         let sent = sent?;
@@ -158,7 +202,7 @@ impl Confirmation {
         if stored.is_pending {
             None
         } else if stored.packed_bytes(&frames) == Some(self.size_bytes()) {
-            Some(State::Stored(sent.video))
+            Some(State::Stored(sent.video, stored.revision))
         } else {
             Some(State::Incomplete)
         }

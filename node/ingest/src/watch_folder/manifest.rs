@@ -64,6 +64,7 @@ impl Service {
             modified_at: modified_ms.map(Timestamp::from_millis),
             is_folder: false,
             sequence: None,
+            revision: None,
         };
         Some((card, entry))
     }

@@ -473,6 +473,15 @@ impl Sequences {
             return Ok(Progress::Done);
         }
 
+        if self.handle.catalogue().level().lists_shots_on_cards()
+            && self
+                .confirmations
+                .as_ref()
+                .is_some_and(|all| all.awaits_listing(key))
+        {
+            return Ok(Progress::Later);
+        }
+
         let progress = self.put_away(key, video, files).await?;
         if progress == Progress::More {
             self.moving.insert(key.clone());

@@ -119,6 +119,7 @@ impl Reader {
     pub async fn propose_list(&self, change: ListChange) -> Result<BlobHash, ProposeError> {
         let (video, list) = (change.video, Arc::clone(&change.list));
         let is_packed = is_packed(&list);
+        let may_replace = self.may_replace_frames(&change).await;
         let (bytes, contents) = blocking(move || (list.to_bytes(), Contents::of(&list))).await;
         let (list_bytes, contents) = (bytes.len() as u64, contents.ok_or(ProposeError::Empty)?);
         self.originals.check_space(list_bytes)?;
@@ -145,6 +146,7 @@ impl Reader {
             dirty: if is_same { Vec::new() } else { change.dirty },
             packs: change.packs,
             leaves_storage: is_packed && catalog.read(|all| all.is_sequence_in_place(video)),
+            starts_revision: may_replace && !is_same && catalog.level().lists_shots_on_cards(),
         }));
         catalog.propose(Caller::Node, set.into()).await?;
         if let Some(node) = copy {
@@ -154,6 +156,27 @@ impl Reader {
             }
         }
         Ok(blob)
+    }
+
+    /// True unless the previous list is on this node, and the new one keeps all its hashed frames.
+    async fn may_replace_frames(&self, change: &ListChange) -> bool {
+        let Some(previous) = change.previous else {
+            return true;
+        };
+        let store = self.originals.store().clone();
+        let new = Arc::clone(&change.list);
+
+        blocking(move || {
+            let old = store.frame_lists().get(&previous);
+            let old = old.or_else(|| load(&store, previous));
+            old.is_none_or(|old| {
+                old.frames.iter().any(|frame| {
+                    let kept = new.get(frame.number).and_then(|kept| kept.hash);
+                    frame.hash.is_some() && frame.hash != kept
+                })
+            })
+        })
+        .await
     }
 }
 

@@ -26,6 +26,7 @@ pub(super) fn record() -> Record {
         card: card_id(1),
         entry: ManifestEntry {
             sequence: Some(video_id(1)),
+            revision: Some(4),
             ..entry()
         },
         reported_at: at_ms(3),
@@ -47,5 +48,6 @@ fn entry() -> ManifestEntry {
         modified_at: Some(at_ms(2)),
         is_folder: false,
         sequence: None,
+        revision: None,
     }
 }

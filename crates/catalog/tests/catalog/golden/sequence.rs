@@ -76,6 +76,7 @@ pub(super) fn commands() -> [Command; 12] {
             dirty: vec![range(3, 4)],
             packs: Vec::new(),
             leaves_storage: false,
+            starts_revision: false,
         })),
         SequenceCommand::RefusePack {
             pack,
@@ -123,6 +124,7 @@ pub(super) fn leaving_storage() -> Command {
     let [_, mut command, ..] = commands();
     if let Command::Sequence(SequenceCommand::SetFrames(set)) = &mut command {
         set.leaves_storage = true;
+        set.starts_revision = true;
     }
     command
 }

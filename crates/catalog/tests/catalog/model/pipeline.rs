@@ -151,5 +151,6 @@ pub(crate) fn frame_list(catalog: &Catalog, shot: VideoId, number: u64) -> Optio
         dirty: vec![range(1040, 1048)],
         packs: packs.map(|it| it.id).collect(),
         leaves_storage: false,
+        starts_revision: false,
     })
 }

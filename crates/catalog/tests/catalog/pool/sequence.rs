@@ -45,6 +45,7 @@ impl Farm {
             dirty: vec![range(1, 2)],
             packs,
             leaves_storage: false,
+            starts_revision: false,
         };
         self.must(SequenceCommand::SetFrames(Box::new(set)).into());
         let job = self.queued(1, Work::Probe);

@@ -157,6 +157,7 @@ impl World {
             dirty: changed_ranges(None, &list),
             packs: Vec::new(),
             leaves_storage: false,
+            starts_revision: false,
         };
         self.must(None, SequenceCommand::SetFrames(Box::new(set)).into());
         self.settle(&header_probe(1001));

@@ -185,6 +185,7 @@ impl Shot {
             dirty: changed_ranges(Some(&self.list), &new),
             packs,
             leaves_storage: false,
+            starts_revision: false,
         };
         self.list = new;
         SequenceCommand::SetFrames(Box::new(set))

@@ -92,7 +92,8 @@ impl Node {
         let (blob, spool) = (BlobHash::of(&bytes), self.data.path().join("pack"));
         std::fs::write(&spool, &bytes).expect("written");
         self.api.blobs.adopt(&spool, &blob).expect("stored");
-        let id = Uuid::from_u128(0x7000_0000_0000_0000_0100 | u128::from(take));
+        let earlier = self.catalog.read(|all| all.packs_of(video).count()) as u128;
+        let id = Uuid::from_u128(0x7000_0000_0000_0000_0100 | (earlier << 16) | u128::from(take));
         let (upload, file, node) = (
             UploadId::from_uuid(id),
             VideoId::from_uuid(id),

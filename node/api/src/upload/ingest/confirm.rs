@@ -70,6 +70,7 @@ pub(crate) async fn confirm_shot(
         })?;
 
     entry.sequence = Some(video);
+    entry.revision = Some(stored.revision);
     let caller = caller.in_project(api.catalog.node(), project);
     let added = add_to_manifest(&api.catalog, caller, card, vec![entry]).await;
     added.map_err(from_upload_error)?;

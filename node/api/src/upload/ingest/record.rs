@@ -114,7 +114,8 @@ impl Planned {
             entries.push(ManifestEntry {
                 path: planned.path.clone(),
                 size_bytes: shot.size_bytes,
-                sequence: shot.stored_as,
+                sequence: shot.stored_as.map(|(video, _)| video),
+                revision: shot.stored_as.map(|(_, revision)| revision),
                 ..Default::default()
             });
         }

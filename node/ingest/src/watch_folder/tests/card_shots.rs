@@ -133,3 +133,39 @@ async fn a_card_stays_complete_after_a_restart_until_a_frame_is_added() {
     watcher.poll(12).await;
     watcher.check_unmet(&[SHOT]);
 }
+
+#[tokio::test]
+async fn the_frames_of_the_next_card_do_not_complete_the_previous_one() {
+    for (put_away, was_complete) in [(false, true), (true, true), (true, false)] {
+        let mut watcher = Watcher::new(put_away).await;
+        if !was_complete {
+            watcher.write_frame(1002, b"");
+        }
+        watcher.poll(12).await;
+        watcher.index_packs().await;
+        watcher.poll(6).await;
+
+        watcher.write_frame(1001, &sample_png(10));
+        watcher.write_frame(1002, &sample_png(10));
+        watcher.poll(12).await;
+        watcher.index_packs().await;
+        watcher.poll(12).await;
+        watcher.check_unmet(&[SHOT]);
+    }
+}
+
+#[tokio::test]
+async fn frames_are_not_moved_before_their_card_lists_them() {
+    let mut watcher = Watcher::new(true).await;
+    for length in 1..20 {
+        std::fs::write(watcher.world.path("A001/a.mov"), "v".repeat(length)).unwrap();
+        watcher.poll(1).await;
+        watcher.index_packs().await;
+    }
+    assert!(watcher.world.path("A001/sh010/sh010.1001.png").exists());
+
+    drop((watcher.node, watcher.sequences));
+    let mut watcher = Watcher::start(watcher.world, true);
+    watcher.poll(18).await;
+    watcher.check_unmet(&[]);
+}
