@@ -77,8 +77,16 @@ impl Catalog {
         })
     }
 
-    /// Below format level 4, `apply` doesn't protect review links, so try the command on a copy.
+    /// Checks the rules for guests that `apply` lacks at older format levels. Below level 4, it
+    /// doesn't protect review links, so the command is tried on a copy.
     fn check_guest_rules(&self, caller: Caller, command: &Command) -> Result<(), Rejection> {
+        if let Command::Review(ReviewCommand::SetApproval(approval)) = command
+            && approval.revision.is_none()
+            && !self.level.limits_guest_approvals()
+        {
+            self.check_guest_approval(self.at, caller.by(), approval.video)?;
+        }
+
         let by = caller.by().filter(|_| self.level < FormatLevel::FOURTH);
         self.check_guest_frames(by, command)?;
         let Some(links) = self.guard_links(by) else {

@@ -18,7 +18,7 @@ use super::review_link::{ShareItem, link_denies};
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
-use crate::access::caller::{AuthorId, Principal};
+use crate::access::caller::{Actor, AuthorId, Principal};
 use crate::access::users::Permission;
 use crate::context::Context;
 use crate::editing::stringout::timeline::{self, Timeline, TimelineId};
@@ -119,7 +119,9 @@ impl Catalog {
         } else {
             self.video_or_refuse(video)?;
             self.check_not_document(video)?;
-            self.check_guest_approval(context, video)?;
+            if self.level.limits_guest_approvals() {
+                self.check_guest_approval(context.at, context.by, video)?;
+            }
             None
         };
         let changed = match timeline {
@@ -174,15 +176,17 @@ impl Catalog {
     }
 
     /// Refuses a guest who sees `video` only as a source of a string-out.
-    fn check_guest_approval(&self, context: &Context, video: VideoId) -> Result<(), Rejection> {
-        let Some(Principal::Guest { share, .. }) = context.by.map(|by| by.who) else {
+    pub(crate) fn check_guest_approval(
+        &self,
+        at: Timestamp,
+        by: Option<Actor>,
+        video: VideoId,
+    ) -> Result<(), Rejection> {
+        let Some(Principal::Guest { share, .. }) = by.map(|by| by.who) else {
             return Ok(());
         };
-        if !self.level.limits_guest_approvals() {
-            return Ok(());
-        }
 
-        self.check_guest(context.at, share, Some(video), |link| {
+        self.check_guest(at, share, Some(video), |link| {
             self.shares_video(link, video)
                 || self
                     .clips_of_video(video)
