@@ -30,7 +30,8 @@ export function SavedSearches({ view, here, searches }: SavedSearchesProps) {
   const mayEdit = (project?: string) => hasRole(me, "editor", project);
   const urlOfSearch = ({ query }: SavedSearch) => urlOf({ ...parseView(query), layout: view.layout });
   const shown = searches.filter(({ id }) => !hidden.has(id));
-  const isSearch = view.q !== "" || countFilters(view) > 0;
+  // An open folder is not a search. Offering to save it would move the folder tree under the pointer.
+  const isSearch = view.q !== "" || countFilters({ ...view, project: null, in_folder: null }) > 0;
   const isKnown = shown.some((search) => urlOfSearch(search) === here);
   const maySave = isSearch && !isKnown && mayEdit();
   const save = async (name: string) => {

@@ -64,7 +64,8 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
     try {
       report(UPLOAD.planning);
       const projects = project ? [] : uploadProjects(await fetchMe());
-      if (projects.length > 1) return changeIngest(key, { phase: "asking", projects, status: "" });
+      if (projects.length > 1)
+        return changeIngest(key, { phase: "asking", projects, status: UPLOAD.chooseProject });
 
       await waitForTurn(() => report(UPLOAD.waitingForEarlier));
       report(UPLOAD.planning);
