@@ -176,6 +176,22 @@ impl Source {
         Ok(self)
     }
 
+    /// Opens the file again with a resume key of its own, which is derived from `nonce`. Blocks on
+    /// the disk.
+    ///
+    /// # Errors
+    /// The file cannot be read, or has changed.
+    pub fn fork(&self, nonce: &str) -> Result<Self, Error> {
+        let mut source = Self::open_of_card(&self.path, self.location.clone())?
+            .filter(|source| source.key == self.key)
+            .ok_or_else(|| Error::Changed(self.path.clone()))?;
+        source.key = source.key_for(nonce)?;
+        (source.secret, source.project) = (self.secret, self.project);
+        source.hash = self.hash;
+        source.intake.clone_from(&self.intake);
+        Ok(source)
+    }
+
     /// Creates a source whose key has yet to be set.
     fn new(
         path: &Path,

@@ -446,9 +446,10 @@ async fn one(
     let source = open(item, login::token(shared), project).await?;
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
+    let can_fork = item.is_shot_audio && item.uses_intake;
     let result = match item.finished() {
         Some(finished) => send::nothing(statuses, finished).await,
-        None => send::send(statuses, &source, &progress).await,
+        None => send::send_or_fork(statuses, Arc::clone(&source), &progress, can_fork).await,
     };
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);

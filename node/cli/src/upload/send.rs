@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 
 use node_base::checksum_files::ChecksumEntry;
+use node_base::runtime::blocking;
 use node_base::upload_client::{self, Begin, Event, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
@@ -45,12 +46,23 @@ pub(super) async fn send(
     source: &Arc<Source>,
     progress: &Progress,
 ) -> Result<Sent, Error> {
+    send_or_fork(statuses, Arc::clone(source), progress, false).await
+}
+
+/// Like [`send`]. Farm tasks send a shot's audio at the same time, and take over each other's
+/// upload. With `can_fork`, the displaced task starts its own, which the node merges as a duplicate.
+pub(super) async fn send_or_fork(
+    statuses: &KnownNodes,
+    mut source: Arc<Source>,
+    progress: &Progress,
+    mut can_fork: bool,
+) -> Result<Sent, Error> {
     let mut retry = RetryState::default();
     loop {
-        let error = match reach(statuses, source, progress, &mut retry).await {
+        let error = match reach(statuses, &source, progress, &mut retry).await {
             Ok(node) => {
                 let alive = Arc::new(AtomicBool::new(false));
-                let result = attempt(&node, source, progress, &mut retry, &alive).await;
+                let result = attempt(&node, &source, progress, &mut retry, &alive).await;
                 if alive.load(Ordering::Relaxed) {
                     retry.begin = Begin::default();
                     retry.backoff = None;
@@ -63,6 +75,15 @@ pub(super) async fn send(
                         if refused.code == ErrorCode::FileMismatch && !retry.has_been_fresh =>
                     {
                         (retry.begin.is_fresh, retry.has_been_fresh) = (true, true);
+                        continue;
+                    }
+                    Err(upload_client::Error::Refused(refused))
+                        if refused.code == ErrorCode::Superseded && can_fork =>
+                    {
+                        let nonce = uuid::Uuid::now_v7().to_string();
+                        let forked = blocking(move || source.fork(&nonce)).await;
+                        source = Arc::new(forked.map_err(|error| reported(&error))?);
+                        can_fork = false;
                         continue;
                     }
                     Err(upload_client::Error::Elsewhere { node, address }) => {
