@@ -41,6 +41,7 @@ const entry = (content, item) => ({
 });
 
 export const text = (content) => entry((label) => content ?? label);
+export const document = (content) => ({ ...text(content), item: { kind: "document" } });
 export const subtitles = () => entry((label) => `1\n00:00:00,000 --> 00:00:00,200\n${label}\n`);
 export const pdf = () => entry((label) => `%PDF-1.4\n% ${label}\n%%EOF\n`, { kind: "document" });
 export const unlisted = ({ write }) => ({ write });

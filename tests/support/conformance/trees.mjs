@@ -3,7 +3,7 @@
 // `grade` is a CDL's saturation, and `audio` a path in the tree. Names don't repeat between the trees, so that these can
 // share a project.
 
-import { avchd, cdl, jpeg, mhl, pdf, shot, subtitles, text, unlisted, video, wav } from "./files.mjs";
+import { avchd, cdl, document, jpeg, mhl, pdf, shot, subtitles, text, unlisted, video, wav } from "./files.mjs";
 
 const SONY = "camera/A001/PRIVATE/M4ROOT";
 
@@ -47,9 +47,9 @@ export const TREES = {
   },
   "Two Cards": {
     "CARD_A/DCIM/100CANON/MVI_0001.MP4": video(),
-    "CARD_A/SAME.TXT": text("The same on both cards.\n"),
+    "CARD_A/SAME.TXT": document("The same on both cards.\n"),
     "CARD_B/DCIM/100CANON/MVI_0001.MP4": video(),
-    "CARD_B/SAME.TXT": text("The same on both cards.\n"),
+    "CARD_B/SAME.TXT": document("The same on both cards.\n"),
   },
   Camcorder: {
     "PRIVATE/AVCHD/BDMV/STREAM/00000.MTS": avchd(0, { parts: ["00001.MTS"] }),
@@ -93,7 +93,7 @@ export const TREES = {
     "Entrega 100%/tráiler #1.es.srt": subtitles(),
     "Entrega 100%/._tráiler #1.mp4": text(),
     "a/b/c/d/東京.MOV": video(),
-    "montaje.prproj": text(),
+    "montaje.prproj": document(),
     ".DS_Store": text(),
   },
 };
