@@ -55,6 +55,7 @@ async fn format_level_4_records_only_the_source_folder_of_an_intake() {
         node: Box::new(member),
     };
     node.catalog.propose(Caller::Node, announce).await.unwrap();
+    node.catalog.raise_level(FormatLevel::THIRD).await.unwrap();
     node.catalog.raise_level(FormatLevel::FOURTH).await.unwrap();
 
     let intake = Intake {

@@ -67,7 +67,7 @@ fn limited(used_bytes: u64) -> StatusReport {
 #[tokio::test]
 async fn a_filling_disk_raises_one_alert_at_a_time() {
     let mut node = Node::new().await;
-    for (report, expected) in [
+    for (mut report, expected) in [
         (disk(42, 252), None),
         (disk(3000, 100_000), None),
         (
@@ -80,6 +80,7 @@ async fn a_filling_disk_raises_one_alert_at_a_time() {
         (limited(8_700_000), Some("only 0.3 MB")),
         (limited(9_000_000), Some("refuses uploads")),
     ] {
+        report.at = node_base::runtime::now();
         let found = alerts(&mut node, report, "beta").await;
         assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
         assert!(
