@@ -45,9 +45,12 @@ const withSubtitles = (items) =>
 /** `--sequences` refused a tree with a camera card or a checksum file, so only these folders can be compared. */
 const SHOT_FOLDERS = ["Coast/ep01", "Coast/ep02", "Lighting"];
 
+/** A cluster without users lists no projects, so the library can't be found by its name. */
+const LIBRARY = "00000000-0000-0000-0000-000000000000";
+
 const SHORT_CASES = [
   ["the CLI with folders", (studio) => studio.cli(studio.roots)],
-  ["Python", (studio) => studio.python('client.upload(path, project="Library")', named(studio)), withSubtitles],
+  ["Python", (studio) => studio.python(`client.upload(path, project="${LIBRARY}")`, named(studio)), withSubtitles],
   ["a watch folder with sequences", (studio) => studio.scanToEnd("watch", "sequences = true"), withoutProxy],
   ["in-place media with sequences", (studio) => studio.scanToEnd("in_place", "sequences = true")],
 ];
