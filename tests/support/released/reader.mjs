@@ -16,6 +16,10 @@ const NEW_WORDING = new Map([
   ["none, counted from 00:00:00:00", "none (starts at 00:00:00:00)"],
   ["somebody who was removed", "a removed user"],
   ["a command on node-1", "a local user on node-1"],
+  [
+    "It came through an upload link, but its video didn't.",
+    "It came through an upload link, so a member has to attach it.",
+  ],
 ]);
 
 /** The path of an item by the name of its collection in a snapshot. */
