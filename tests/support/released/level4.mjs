@@ -102,7 +102,12 @@ export function readLevel4(admin, editor, { level4: notes, sequence }, work, the
     guest: (was) => reviewLink(admin.url, notes, was),
     inbox: (was) => readInbox(editor, "/api/v1/inbox?approvals=true", was),
     "replaced-frames": () => admin.hash(`/api/v1/videos/${sequence.video}/replaced-frames`),
-    "source-folders": (was) => mapEntries(was, (id) => get(admin, `videos/${id}/source-folders`)),
+    "source-folders": (was) =>
+      mapEntries(was, async (id, then) => {
+        // At format level 5, a watch folder records the source of its earlier imports.
+        const folders = await get(admin, `videos/${id}/source-folders`);
+        return folders.filter((folder) => then.includes(folder) || folder !== `${work}/watched`);
+      }),
     status: () => post(admin, "originals/status", { selection: { project } }),
     storage: () => storageReport(admin),
     stringout: async (was) => ({

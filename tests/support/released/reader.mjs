@@ -22,6 +22,9 @@ const NEW_WORDING = new Map([
   ],
 ]);
 
+/** A warning that no release gives: a guest's subtitle file is waiting for a member. */
+const NEW_WARNING = /^The subtitle file "talk[^"]*" came through an upload link, so it isn't used yet\./;
+
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
   card: (id) => `cards/${id}`,
@@ -37,8 +40,9 @@ export const withoutGrants = (text) => text.replaceAll(/\/hls\/s\/[^/]+\//g, "/h
 /** Lists what is missing or different in `now` compared with `then`; additional fields are allowed. */
 function* differences(then, now, path = "") {
   if (Array.isArray(then) && Array.isArray(now)) {
-    if (then.length !== now.length) yield `${path}: ${then.length} entries were ${now.length}`;
-    for (const [at, entry] of then.entries()) yield* differences(entry, now[at], `${path}[${at}]`);
+    const entries = now.filter((entry) => typeof entry !== "string" || !NEW_WARNING.test(entry));
+    if (then.length !== entries.length) yield `${path}: ${then.length} entries were ${entries.length}`;
+    for (const [at, entry] of then.entries()) yield* differences(entry, entries[at], `${path}[${at}]`);
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
     for (const [key, value] of Object.entries(then)) {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);

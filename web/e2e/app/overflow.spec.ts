@@ -176,8 +176,9 @@ for (const locale of ["en", "de", "fr"])
         await visit(`/?project=${main.project}&in_folder=${ancestors.at(-1)}`, ".folder-tiles");
         await page.setViewportSize({ width: 1000, height: 900 });
         await act(T.LIBRARY.browse);
-        await dialog("MoveToFolder", T.FOLDERS.actions(UNBROKEN), T.BINS.move);
-        await dialog("FolderTree", T.FOLDERS.actions(UNBROKEN), T.BINS.delete);
+        const folderMenu = T.FOLDERS.actions(`${UNBROKEN}/${SPACED}`);
+        await dialog("MoveToFolder", folderMenu, T.BINS.move);
+        await dialog("FolderTree", folderMenu, T.BINS.delete);
         await press(page, "Escape");
         await page.setViewportSize({ width: 1440, height: 900 });
         await visit(`/?q=harbour&tag=${SPACED.slice(0, 40)}&field=${field}=${UNBROKEN}`, "a.card");
