@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::upload::card;
+pub(crate) use protocol::upload::card::{has_extension, split};
 
 /// Maximum depth of subfolders to read.
 pub const DEPTH_MAX: usize = 24;
@@ -59,18 +60,8 @@ pub fn is_system_file(name: &str) -> bool {
     name.starts_with("._") || SYSTEM_FILES.contains(&name.to_ascii_lowercase().as_str())
 }
 
-/// Splits a path into its directory and its name.
-pub(crate) fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
-}
-
 /// Joins two paths, either of which can be empty.
 pub(crate) fn join(start: &str, end: &str) -> String {
     let needs_slash = !start.is_empty() && !end.is_empty() && !start.ends_with('/');
     [start, end].join(if needs_slash { "/" } else { "" })
-}
-
-pub(crate) fn has_extension(path: &str, extension: &str) -> bool {
-    path.rsplit_once('.')
-        .is_some_and(|(_, own)| own.eq_ignore_ascii_case(extension))
 }

@@ -146,9 +146,9 @@ fn role(path: &str, clips: Option<&Clips>) -> IngestRole {
 
     if is_subtitle_file(path) {
         IngestRole::Subtitles
-    } else if has_extension(path, "cdl") || has_extension(path, "cc") {
+    } else if has_extension(path, &["cdl", "cc"]) {
         IngestRole::Grade
-    } else if has_extension(path, "mhl") {
+    } else if has_extension(path, &["mhl"]) {
         IngestRole::Checksums
     } else if is_media {
         IngestRole::Media

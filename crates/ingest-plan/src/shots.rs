@@ -52,7 +52,7 @@ pub(crate) fn find(
         let folder = client_folder(listing, directory);
         let audio_files: BTreeMap<String, usize> = names
             .iter()
-            .filter(|(name, _)| detect.has(Detect::AUDIO) && has_extension(name, "wav"))
+            .filter(|(name, _)| detect.has(Detect::AUDIO) && has_extension(name, &["wav"]))
             .map(|(name, index)| (name.to_lowercase(), *index))
             .collect();
 

@@ -264,7 +264,8 @@ impl Clips {
     }
 }
 
-pub(super) fn has_extension(path: &str, extensions: &[&str]) -> bool {
+/// Whether `path` has one of the lower-case `extensions`, in any case.
+pub fn has_extension(path: &str, extensions: &[&str]) -> bool {
     let extension = extension(path).to_ascii_lowercase();
     extensions.contains(&extension.as_str())
 }
@@ -462,7 +463,8 @@ fn common_folders(one: &str, other: &str) -> usize {
 }
 
 /// Splits a path into its folder and file name.
-pub(super) fn split(path: &str) -> (&str, &str) {
+/// Splits a path into its directory and its name.
+pub fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use protocol::id::{CardId, ProjectId};
 use protocol::time::Span;
+use protocol::upload::card;
 
 use crate::Catalog;
 use crate::library::video::Video;
@@ -69,8 +70,7 @@ impl Location {
     }
 
     pub(super) fn has_extension(&self, expected: &str) -> bool {
-        let parts = self.name().rsplit_once('.');
-        parts.is_some_and(|(_, extension)| extension.eq_ignore_ascii_case(expected))
+        card::has_extension(self.name(), &[expected])
     }
 }
 
