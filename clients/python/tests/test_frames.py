@@ -41,6 +41,7 @@ class NamesTest(unittest.TestCase):
     def test_frame_lists_have_the_syntax_of_the_cli(self) -> None:
         for text in ["1..9x2", "1 - 9:2", "1–9BY2", "9-1x-2", "9-0x-2"]:
             self.assertEqual(parse_frames(text), [1, 3, 5, 7, 9], text)
+        self.assertEqual(parse_frames("1001..1100"), list(range(1001, 1101)))
 
     def test_frame_rates(self) -> None:
         for fps, num, den in [(24, 24, 1), (23.976, 24000, 1001), ("29.97", 30000, 1001), (12.5, 25, 2), (1.0, 1, 1)]:

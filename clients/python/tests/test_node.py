@@ -155,6 +155,16 @@ class UploadTest(unittest.TestCase):
         self.assertEqual(len(ids), 1)
         self.assertIn("lonely.srt was uploaded, but is not attached", logs.output[0])
 
+    def test_a_subtitle_file_attaches_to_the_video_from_its_folder(self) -> None:
+        videos = []
+        for episode in ["ep71", "ep72"]:
+            os.makedirs(episode)
+            videos.append(upload(copy_of_take(f"{episode}/finale.mp4"))[0])
+            subtitles = Path(episode, "finale.srt")
+            subtitles.write_text(SUBTITLES.replace("Ahoy", episode))
+            upload(subtitles)
+        self.assertEqual([len(client.list_transcripts(client.wait(video))) for video in videos], [1, 1])
+
     def test_a_bad_field_leaves_no_video(self) -> None:
         with self.assertRaisesRegex(reelmesh.ApiError, "bad_field"):
             client.upload(copy_of_take("misnamed.mp4"), project=PROJECT, fields={"Shot Name": "a"})

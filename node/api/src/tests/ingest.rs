@@ -107,6 +107,11 @@ async fn a_file_in_another_project_is_no_duplicate() {
     ] {
         let plan: IngestPlan = prepare("admin", project).await.json();
         assert_eq!((plan.project, plan.files[0].action), (project, action));
+        let videos = node.catalog.read(|all| {
+            let card = plan.card.as_ref().unwrap().id;
+            all.files_of_card(card).count()
+        });
+        assert_eq!(videos, usize::from(action == IngestAction::Stored));
     }
     prepare("viewer", test_project())
         .await
