@@ -217,7 +217,7 @@ fn changed_recording(file: &IngestFile, occupant: Option<Occupant>) -> Option<St
     };
     if file.size_bytes == 0 {
         return Some(format!(
-            "{path} is now empty. The card keeps the recording that was uploaded earlier."
+            "{path} is now empty. The recording that was uploaded earlier is kept."
         ));
     }
 

@@ -58,7 +58,7 @@ pub enum Error {
     )]
     TooManyEntries(usize),
     #[error(
-        "the folder has {0} files, but a card can have at most {FILES_MAX}; upload its subfolders separately"
+        "the folder has {0} files, but the limit is {FILES_MAX}; upload its subfolders separately"
     )]
     TooManyCardFiles(usize),
     #[error("{0}")]

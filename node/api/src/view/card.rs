@@ -265,7 +265,8 @@ impl Tally {
         }
     }
 
-    /// Whether the card is safe to erase, and the reason in full sentences.
+    /// Whether the card is safe to erase, and the reason in full sentences. They avoid the word
+    /// "card", because they are also shown for ordinary folders.
     fn assess(&self) -> (bool, String) {
         let (complete, stored) = (self.complete, self.complete + self.uploading);
         let total = self.expected.map_or(stored, |files| files.max(stored));
@@ -275,17 +276,17 @@ impl Tally {
         };
         let problem = if self.lost > 0 {
             format!(
-                "No node has a copy of {} of its {total} files. Upload the card again to repair them.",
+                "No node has a copy of {} of its {total} files. Upload it again to repair them.",
                 self.lost
             )
         } else if self.mismatched > 0 {
             format!(
-                "A checksum file doesn't match {} of its {total} files. Copy them from their source again, and upload the card again.",
+                "A checksum file doesn't match {} of its {total} files. Copy them from their source again, and repeat the upload.",
                 self.mismatched
             )
         } else if total > stored {
             let hint = if self.may_count_shots {
-                " An upload before format level 5 also counted image sequences as missing. To reset the count, run `reelmesh cards rm` and upload the whole card again."
+                " An upload before format level 5 also counted image sequences as missing. To reset the count, run `reelmesh cards rm` and upload all its files again."
             } else {
                 ""
             };
@@ -296,12 +297,12 @@ impl Tally {
             format!("Only {complete} of its {total} files have finished uploading.")
         } else if self.outdated > 0 {
             format!(
-                "The latest version of {} of its {total} files hasn't been uploaded. Upload the card again.",
+                "The latest version of {} of its {total} files hasn't been uploaded. Repeat the upload.",
                 self.outdated
             )
         } else if self.displaced > 0 {
             format!(
-                "Some files were stored on a second card because their paths were taken. Required copies are missing for {} of them.",
+                "Some files were stored separately because their paths were taken. Required copies are missing for {} of them.",
                 self.displaced
             )
         } else if self.at_risk > 0 {
@@ -310,7 +311,7 @@ impl Tally {
                 self.at_risk
             )
         } else if self.expected.is_none() {
-            "Files may be missing, because the card was recovered or its uploader didn't report a file count. If you still have the card, upload it again to check it.".to_owned()
+            "Files may be missing, because it was recovered or its uploader didn't report a file count. If you still have the source, upload it again to check it.".to_owned()
         } else if self.unverified > 0 {
             "Its files are still being verified with a checksum file.".to_owned()
         } else if self.copies.is_none() {
@@ -318,10 +319,10 @@ impl Tally {
         } else {
             let mut detail = match self.shortfall.map(CopyShortfall::with_reason) {
                 Some(copies) => format!(
-                    "Every file is stored, but with {copies}. Keep the card or another backup."
+                    "Every file is stored, but with {copies}. Keep the source or another backup."
                 ),
                 None if self.is_single_copy => {
-                    "Every file is stored, but with only 1 copy. Keep the card or another backup."
+                    "Every file is stored, but with only 1 copy. Keep the source or another backup."
                         .to_owned()
                 }
                 None => format!("Every file is stored, with at least {copies}."),
@@ -364,14 +365,15 @@ mod tests {
             copies: 1,
             configured_copies: 2,
         });
-        let detail = "Every file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the card or another backup.";
+        let detail = "Every file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the source or another backup.";
         let found = assess(|tally| tally.shortfall = shortfall);
         assert_eq!(found, (true, detail.to_owned()));
     }
 
     #[test]
     fn a_card_with_one_copy_in_an_archive_says_so() {
-        let detail = "Every file is stored, but with only 1 copy. Keep the card or another backup.";
+        let detail =
+            "Every file is stored, but with only 1 copy. Keep the source or another backup.";
         let found = assess(|tally| tally.is_single_copy = true);
         assert_eq!(found, (true, detail.to_owned()));
     }
@@ -381,6 +383,7 @@ mod tests {
         let check = |change: fn(&mut Tally), start: &str| {
             let (is_safe, detail) = assess(change);
             assert!(!is_safe && detail.starts_with(start), "{detail}");
+            assert!(!detail.contains("card"), "{detail}");
         };
         check(|it| it.expected = None, "Files may be missing");
         check(
@@ -391,7 +394,7 @@ mod tests {
         check(|it| it.mismatched = 1, "A checksum file doesn't match 1 of");
         check(|it| it.unverified = 1, "Its files are still being verified");
         check(|it| it.outdated = 1, "The latest version of 1 of");
-        check(|it| it.displaced = 1, "Some files were stored on a second");
+        check(|it| it.displaced = 1, "Some files were stored separately");
         check(|it| it.at_risk = 1, "Required copies are missing for 1 of");
         check(
             |it| (it.at_risk, it.lost) = (1, 1),

@@ -352,7 +352,9 @@ fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>, has_waited: 
     };
     report_card(bars, folder, id, card);
     if folder.shots.iter().any(|shot| shot.intake.is_none()) {
-        bars.say("The image sequences are not part of the card, so it is listed as incomplete.");
+        bars.say(
+            "The image sequences are stored separately, so the folder is listed as incomplete.",
+        );
     } else if let Some(card) = card
         && (has_waited || std::io::stderr().is_terminal())
     {

@@ -176,7 +176,7 @@ pub(super) fn local(listed: &Listed, request: IngestRequest) -> Result<Planned, 
     let mut plan = plan.map_err(|error| {
         if let ingest_plan::Error::TooManyCardFiles(count) = error {
             let limit = protocol::upload::card::FILES_MAX;
-            let message = format!("{root} has {count} files, but a card can have at most {limit}");
+            let message = format!("{root} has {count} files, but the limit is {limit}");
             Error::new(Kind::Usage, message).hint(
                 "upload its subfolders separately, or add --sequences if it has image sequences",
             )

@@ -40,7 +40,7 @@ export const IMPORT = texts("IMPORT", {
   unnamed: "Unnamed",
   candidates: (number: number) => `Video for event ${number}`,
   watch: (name: string) => `Preview this range of ${name}`,
-  onCard: (card: string) => `card ${card}`,
+  onCard: (card: string) => `from ${card}`,
   states: {
     sure: "Matched",
     doubtful: "Needs review",

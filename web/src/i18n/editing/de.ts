@@ -352,7 +352,7 @@ export default {
     unnamed: "Unbenannt",
     candidates: (number) => `Video für Event ${number}`,
     watch: (name) => `Vorschau dieses Bereichs von ${name}`,
-    onCard: (card) => `Karte ${card}`,
+    onCard: (card) => `aus ${card}`,
     states: {
       sure: "Zugeordnet",
       doubtful: "Zu prüfen",

@@ -348,7 +348,7 @@ export default {
     unnamed: "Sans nom",
     candidates: (number) => `Vidéo du plan ${number}`,
     watch: (name) => `Prévisualiser cette plage de ${name}`,
-    onCard: (card) => `carte ${card}`,
+    onCard: (card) => `provient de ${card}`,
     states: {
       sure: "Associé",
       doubtful: "À vérifier",

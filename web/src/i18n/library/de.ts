@@ -88,8 +88,8 @@ export default {
     copiesSoFar: (available, required) => `Erforderliche Kopien: ${available} von ${required} vorhanden.`,
     missingAt: (sites) => `In ${listed(sites, "und")} fehlt noch eine Kopie.`,
     offline: "offline",
-    safeToErase: "Karte kann gelöscht werden",
-    keepCard: "Karte noch nicht löschen",
+    safeToErase: "Quelle kann gelöscht werden",
+    keepCard: "Quelle noch nicht löschen",
     cardIncomplete: "Einige ihrer Dateien sind noch nicht hochgeladen.",
     onlyCopies: (copies) => `Nur ${n(copies, "Kopie", "Kopien")}`,
     tooFewNodes: (copies, configured) =>
@@ -243,7 +243,7 @@ export default {
       `${files(number)} (${size}) ${plural(number, "wird", "werden")} heruntergeladen.`,
     asFiles: "Als einzelne Dateien",
     asFolder: "In einen Ordner",
-    asFolderNote: "Behält die Ordnerstruktur jeder Karte bei",
+    asFolderNote: "Behält die ursprüngliche Ordnerstruktur bei",
     progress: (number, all) => `${grouped(number)} von ${grouped(all)}`,
     downloading: (number) =>
       `${files(number)} ${plural(number, "wird", "werden")} heruntergeladen. Ihr Browser fragt möglicherweise nach einer Berechtigung.`,

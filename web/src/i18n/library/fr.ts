@@ -89,8 +89,8 @@ export default {
     copiesSoFar: (available, required) => `Copies requises : ${available} sur ${required}.`,
     missingAt: (sites) => `Il manque encore une copie à ${listed(sites, "et")}.`,
     offline: "hors ligne",
-    safeToErase: "La carte peut être effacée",
-    keepCard: "N’effacez pas encore la carte",
+    safeToErase: "La source peut être effacée",
+    keepCard: "N’effacez pas encore la source",
     cardIncomplete: "Certains de ses fichiers n’ont pas encore été importés.",
     onlyCopies: (copies) => `${n(copies, "copie", "copies")} seulement`,
     tooFewNodes: (copies, configured) =>
@@ -243,7 +243,7 @@ export default {
     archiveDownloading: (number, size) => `Téléchargement de ${files(number)} (${size}).`,
     asFiles: "En fichiers séparés",
     asFolder: "Dans un dossier",
-    asFolderNote: "Conserve l’arborescence de chaque carte",
+    asFolderNote: "Conserve l’arborescence d’origine",
     progress: (number, all) => `${grouped(number)} sur ${grouped(all)}`,
     downloading: (number) =>
       `Téléchargement de ${files(number)}. Votre navigateur peut vous demander une autorisation.`,

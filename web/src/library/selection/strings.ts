@@ -15,7 +15,7 @@ export const SELECTION = texts("SELECTION", {
   archiveDownloading: (number: number, size: string) => `Downloading ${count(number, "file")}, ${size}.`,
   asFiles: "As separate files",
   asFolder: "To a folder",
-  asFolderNote: "Keeps each card’s folder structure",
+  asFolderNote: "Keeps the original folder structure",
   progress: (number: number, all: number) => `${grouped(number)} of ${grouped(all)}`,
   downloading: (number: number) =>
     `Downloading ${count(number, "file")}. Your browser may ask for permission.`,

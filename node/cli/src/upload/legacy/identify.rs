@@ -79,7 +79,7 @@ pub(in crate::upload) async fn identify(
     let is_emptied = |path: &str| is_recording(path) && stored.contains_key(path);
     for location in folder.empty.iter().filter(|it| is_emptied(&it.path)) {
         folder.warnings.push(format!(
-            "Warning: {} is now empty. The card keeps the recording that was uploaded earlier.",
+            "Warning: {} is now empty. The recording that was uploaded earlier is kept.",
             location.path
         ));
     }
