@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 
 use node_base::listing::stable_files::FileStamp;
+use protocol::Record;
 use protocol::id::BlobHash;
 use protocol::sequence::FrameNumber;
 use protocol::time::{Span, Timestamp};
@@ -30,11 +31,13 @@ const RECHECK_AFTER: Span = Span::from_secs(2);
 const RETRY_AFTER: Span = Span::from_secs(10);
 /// Frames count as deleted after this long. Until then they may be rewritten or found elsewhere.
 const GONE_AFTER: Span = Span::from_secs(60);
+/// A frame that is still queued for its check counts as finished once it is unchanged for this long.
+const FINISHED_AFTER: Span = Span::from_secs(10);
 
 pub(crate) type Frames = BTreeMap<FrameNumber, Stamp>;
 
 /// The attributes that reveal a change to a frame.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct Stamp {
     pub(crate) state: FileState,
     /// The change time (ctime), which a writer can't preserve. `None` in a bucket.
@@ -71,6 +74,15 @@ pub(crate) enum Check {
     Unreadable,
 }
 
+/// Which changes to a frame can still be part of the same copy. Stored, so append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub(crate) enum WriteState {
+    Unfinished,
+    /// It stayed incomplete. It can only grow, because it may be a whole frame that ends in black.
+    Stalled,
+    Finished,
+}
+
 #[derive(Debug)]
 struct File {
     stamp: Stamp,
@@ -78,6 +90,8 @@ struct File {
     checked: Option<(Check, Timestamp)>,
     /// The hash of its content when it was last read.
     hash: Option<BlobHash>,
+    /// Whether it became ready while it was incomplete.
+    is_damaged: bool,
 }
 
 impl File {
@@ -156,6 +170,7 @@ impl Tracker {
                 since: now,
                 checked: None,
                 hash: None,
+                is_damaged: false,
             };
             let file = before.remove(&number).filter(|file| file.stamp == stamp);
             self.missing.remove(&number);
@@ -214,6 +229,7 @@ impl Tracker {
         }
         file.checked = Some((check, now));
         file.hash = hash;
+        file.is_damaged |= check == Check::Incomplete && file.is_ready();
     }
 
     pub(crate) fn stamp(&self, number: FrameNumber) -> Option<Stamp> {
@@ -222,6 +238,26 @@ impl Tracker {
 
     pub(crate) fn hash(&self, number: FrameNumber) -> Option<BlobHash> {
         self.files.get(&number)?.hash
+    }
+
+    pub(crate) fn ready_hash(&self, number: FrameNumber) -> Option<BlobHash> {
+        self.files.get(&number).filter(|file| file.is_ready())?.hash
+    }
+
+    pub(crate) fn write_state(&self, number: FrameNumber, is_imported: bool) -> WriteState {
+        let Some(file) = self.files.get(&number) else {
+            return WriteState::Unfinished;
+        };
+        let is_old = self.listed_at.since(file.since) >= FINISHED_AFTER;
+        let is_queued = file.is_pending() && file.checked.is_none();
+
+        if file.is_damaged {
+            WriteState::Stalled
+        } else if is_imported || file.is_ready() || (is_queued && is_old) {
+            WriteState::Finished
+        } else {
+            WriteState::Unfinished
+        }
     }
 
     /// The files that can be used: complete ones, and those that stay incomplete.

@@ -1,6 +1,6 @@
 //! Lists the shots of watched cards in their manifests, with the sequences that have their frames.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -9,157 +9,221 @@ use node_base::listing::frames::{join, list_folder};
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp};
 use node_base::runtime::blocking;
+use protocol::http::upload::ingest::ConfirmedFrame;
 use protocol::id::CardId;
+use protocol::sequence::name::Pattern;
+use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
+use tracing::debug;
 
 use super::Service;
-use super::confirmations::{Confirmation, Listing, State};
 use super::imported_files::ImportedFiles;
+use super::shot_history::Listing;
+use super::shot_journal::{Shots, WatchedShot};
 use crate::render_folder::Key;
 use crate::render_folder::tracker::{Frames, Stamp};
+use crate::sequence::stored_sequence;
 use crate::upload::card_identity::stored_id;
 
-/// Shots by their paths in the watched folder; `None` until their import has seen them.
-pub(super) type Shots = BTreeMap<PathBuf, Option<(Key, Confirmation)>>;
-
-/// No sequence has this revision, so the shot stays unmet until its card is copied again.
-const LOST_REVISION: i64 = -1;
-
-/// How the card of a folder was determined.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum CardSource {
-    NewFiles,
-    /// It is the folder's last card, so new frames may belong to the next one.
-    Journal,
-}
+/// Delay after a failed comparison, so that an unreachable frame list doesn't slow down every poll.
+const RETRY_AFTER: Span = Span::from_secs(30);
 
 impl Service {
-    /// The shots of the last listing, and those that were moved away before a card listed them.
-    pub(super) fn shots(&self) -> Shots {
-        if !self.options.cards || !self.handle.catalogue().level().lists_shots_on_cards() {
-            return Shots::new();
-        }
-
-        let mut shots: Shots = self
-            .skipped
-            .iter()
-            .filter(|(_, reason)| **reason == Reason::Sequence)
-            .map(|(path, _)| (path.clone(), None))
-            .collect();
-        for (key, found) in self.confirmations.all() {
-            let path = PathBuf::from(join(&key.folder, &key.pattern.to_string()));
-            let is_due = self.options.put_away && found.sequence().is_some() && !found.is_recorded;
-            if is_due || shots.contains_key(&path) {
-                shots.insert(path, Some((key, found)));
-            }
-        }
-        shots
+    pub(super) fn lists_shots(&self) -> bool {
+        self.options.cards
+            && self.options.filter.frames.is_some()
+            && self.handle.catalogue().level().lists_shots_on_cards()
     }
 
-    /// Updates the shots of the cards whose other files are all imported.
+    /// Lists new shots on the cards whose other files are all imported, and confirms stored shots.
     pub(super) async fn update_shots(
         &self,
-        shots: &Shots,
         known: &ImportedFiles,
         all: &BTreeMap<PathBuf, FileStamp>,
-    ) {
-        if shots.is_empty() {
-            return;
-        }
-
+        now: Timestamp,
+    ) -> Result<(), String> {
+        let mut state = self.shots.lock().await?;
+        let shots = &mut state.shots;
         let imported = imported_cards(known, all);
-        for (&folder, &card) in &imported {
-            self.list_shots(shots, folder, card, CardSource::Journal)
-                .await;
-        }
 
-        let is_card =
-            |folder: &Path| imported.contains_key(folder) || self.cards.contains_key(folder);
-        for (key, found) in self.confirmations.all() {
-            let path = PathBuf::from(join(&key.folder, &key.pattern.to_string()));
-            if !stable_files::card(&path).is_some_and(is_card) {
-                self.confirmations.mark_listed(&key, &found);
+        let mut folders: BTreeSet<PathBuf> = shots.keys().map(|key| split(key).0.into()).collect();
+        folders.extend(imported.keys().map(PathBuf::from));
+        for folder in &folders {
+            if let Some(&card) = imported.get(folder.as_path()) {
+                self.list_on_card(shots, folder, card).await;
+            } else if !self.cards.contains_key(folder) {
+                self.assign(shots, folder, None).await;
             }
         }
+
+        for (key, shot) in &mut *shots {
+            let cards: Vec<CardId> = shot.history.required.keys().flatten().copied().collect();
+            for card in cards {
+                Box::pin(self.confirm(key, shot, card, now)).await;
+            }
+        }
+        self.shots.save(shots).await
     }
 
     /// Lists the shots in `folder` on `card`. Returns whether its manifest has them all.
-    pub(super) async fn list_shots(
-        &self,
-        shots: &Shots,
-        folder: &Path,
-        card: CardId,
-        source: CardSource,
-    ) -> bool {
+    pub(super) async fn list_shots(&self, folder: &Path, card: CardId) -> bool {
+        // The import of sequences reports the journal's errors.
+        let Ok(mut state) = self.shots.lock().await else {
+            return false;
+        };
+        self.list_on_card(&mut state.shots, folder, card).await
+            && self.shots.save(&mut state.shots).await.is_ok()
+    }
+
+    /// Adds an unmet entry for each shot that the manifest lacks.
+    async fn list_on_card(&self, shots: &mut Shots, folder: &Path, card: CardId) -> bool {
         let catalogue = self.handle.catalogue();
         let card = catalogue.read(|all| stored_id(all, card, self.caller.project()));
-        let mut is_complete = !shots.is_empty();
-        let mut entries = Vec::new();
-        let mut confirmed = Vec::new();
-        let mut listed: Vec<&(Key, Confirmation)> = Vec::new();
+        let mut is_complete = self.assign(shots, folder, Some(card)).await;
 
-        for (path, result) in shots.range(folder.to_owned()..) {
-            let Ok(inside) = path.strip_prefix(folder) else {
-                break;
-            };
-            let Some(inside) = inside.to_str().filter(|path| check_path(path).is_ok()) else {
+        // The import of sequences may not have seen every shot yet.
+        let mut unseen: BTreeSet<String> = self
+            .skipped
+            .range(folder.to_owned()..)
+            .map_while(|(path, reason)| Some((path.strip_prefix(folder).ok()?, reason)))
+            .filter(|(_, reason)| **reason == Reason::Sequence)
+            .map(|(inside, _)| inside.to_string_lossy().into_owned())
+            .collect();
+        let mut paths = Vec::new();
+        for key in keys_in(shots, folder) {
+            let path = path_on_card(&key);
+            unseen.remove(&path);
+            let required = shots[&key].history.required.get(&Some(card));
+            if required.is_some_and(|required| !required.frames.is_empty()) {
+                paths.push(path);
+            }
+        }
+
+        let mut entries = Vec::new();
+        for path in paths.into_iter().chain(unseen) {
+            if check_path(&path).is_err() {
+                is_complete = false;
+            } else if catalogue.read(|all| all.manifest_entry(card, &path).is_none()) {
+                entries.push(unmet_entry(path));
+            }
+        }
+        (entries.is_empty() || Box::pin(self.extend_manifest(card, entries)).await) && is_complete
+    }
+
+    /// Makes the shots in `folder` count towards `card`. Returns false if one can't be read.
+    async fn assign(&self, shots: &mut Shots, folder: &Path, card: Option<CardId>) -> bool {
+        let catalogue = self.handle.catalogue();
+        let is_new = card.is_some_and(|card| catalogue.read(|all| all.card(card).is_none()));
+        let mut is_complete = true;
+
+        for key in keys_in(shots, folder) {
+            if shots[&key].history.is_assigned(card) {
+                continue;
+            }
+            let Some(present) = self.list_frames(&key).await else {
                 is_complete = false;
                 continue;
             };
 
-            let before = catalogue.read(|all| all.manifest_entry(card, inside).cloned());
-            let found = result.as_ref().map(|(_, found)| found);
-            let required = required_revision(before.as_ref(), found, source);
-            listed.extend(result.as_ref());
+            // A card's frames follow it if its folder is renamed.
+            let earlier = shots
+                .iter_mut()
+                .filter(|(other, _)| {
+                    card.is_some()
+                        && other.pattern == key.pattern
+                        && split(other).1 == split(&key).1
+                })
+                .find_map(|(_, other)| {
+                    let required = other.history.required.remove_entry(&card)?;
+                    other.is_unsaved = true;
+                    Some(required)
+                });
 
-            // The size is unknown while frames arrive, but 0 would stand for an empty file.
-            let mut entry = ManifestEntry {
-                path: inside.to_owned(),
-                size_bytes: 1,
-                revision: required,
-                ..Default::default()
-            };
-            match result.as_ref().zip(found.map(|found| found.state)) {
-                Some(((key, found), State::Stored(video, revision))) => {
-                    if found.is_recorded && before.is_some() {
-                        // A later upload of this card may have listed other frames.
-                        continue;
-                    }
-                    if required.is_none_or(|required| required == revision)
-                        && self.is_current(key, found).await
-                    {
-                        entry.size_bytes = found.size_bytes();
-                        entry.sequence = Some(video);
-                        entry.revision = Some(revision);
-                        confirmed.push((key, found));
-                    }
-                }
-                Some((_, State::Incomplete)) => {}
-                _ if before.is_some() => continue,
-                _ => {}
+            let shot = shots.entry(key).or_default();
+            shot.history.required.extend(earlier);
+            shot.history.assign(card, &present, self.options.put_away);
+            if is_new {
+                shot.history.claim();
             }
-
-            if before.is_none_or(|before| {
-                before.sequence.or(entry.sequence).is_some() || before.revision != entry.revision
-            }) {
-                entries.push(entry);
-            }
-        }
-
-        if !entries.is_empty() && !Box::pin(self.extend_manifest(card, entries)).await {
-            return false;
-        }
-        for (key, found) in listed {
-            self.confirmations.mark_listed(key, found);
-        }
-        for (key, found) in confirmed {
-            self.confirmations.mark_recorded(key, found);
+            shot.is_unsaved = true;
         }
         is_complete
     }
 
-    /// Lists the frames again, because another card may have replaced them since they were compared.
-    async fn is_current(&self, key: &Key, found: &Confirmation) -> bool {
+    /// Confirms a card's shot if it is stored, and withdraws the confirmation if it has changed.
+    async fn confirm(&self, key: &Key, shot: &mut WatchedShot, card: CardId, now: Timestamp) {
+        let required = &shot.history.required[&Some(card)];
+        let listing = required.listing;
+        if listing == Listing::Confirmed || required.frames.is_empty() {
+            return;
+        }
+
+        let path = path_on_card(key);
+        let (exists, is_confirmed) = self.handle.catalogue().read(|all| {
+            let entry = all.manifest_entry(card, &path);
+            (
+                entry.is_some() || all.card(card).is_some(),
+                entry.is_some_and(|it| it.sequence.is_some()),
+            )
+        });
+        // An upload of the card can confirm a shot that the folder no longer has.
+        if !exists || check_path(&path).is_err() || (listing == Listing::Unmet && is_confirmed) {
+            return;
+        }
+
+        let (entry, next) = match self.compare_shot(key, shot, card, now).await {
+            Some(entry) => (entry, Listing::Confirmed),
+            None => (unmet_entry(path), Listing::Unmet),
+        };
+        if next != listing && Box::pin(self.extend_manifest(card, vec![entry])).await {
+            shot.history.required.entry(Some(card)).or_default().listing = next;
+            shot.is_unsaved = true;
+        }
+    }
+
+    /// The confirmed entry, if the sequence has all frames of the card, as in `POST /ingest/confirm`.
+    async fn compare_shot(
+        &self,
+        key: &Key,
+        shot: &mut WatchedShot,
+        card: CardId,
+        now: Timestamp,
+    ) -> Option<ManifestEntry> {
+        if shot.retry_at.get(&card).is_some_and(|at| now < *at) {
+            return None;
+        }
+
+        let video = shot.history.video?;
+        let mut frames = Vec::new();
+        for (&number, version) in &shot.history.required[&Some(card)].frames {
+            let blake3 = version.hash?;
+            frames.push(ConfirmedFrame { number, blake3 });
+        }
+
+        // A copy that is still running can add frames.
+        let present = self.list_frames(key).await?;
+        if !(present.is_empty() || (shot.is_quiet && shot.history.has_read(&present))) {
+            return None;
+        }
+
+        let originals = self.handle.originals();
+        let stored = Box::pin(stored_sequence(&originals, video, true)).await?;
+        if stored.is_pending {
+            return None;
+        }
+
+        shot.retry_at.insert(card, now + RETRY_AFTER);
+        Some(ManifestEntry {
+            path: path_on_card(key),
+            size_bytes: stored.packed_bytes(&frames)?,
+            sequence: Some(video),
+            revision: Some(stored.revision),
+            ..Default::default()
+        })
+    }
+
+    /// The frames that are in the folder now; `None` if it can't be read.
+    async fn list_frames(&self, key: &Key) -> Option<Frames> {
         let root = self.options.path.clone();
         let filter = self.options.filter.clone();
         let folder = key.folder.clone();
@@ -167,28 +231,59 @@ impl Service {
         match blocking(move || list_folder(&root, &folder, &filter)).await {
             Ok(listing) => {
                 let stamps = listing.sequences.get(&key.pattern).into_iter().flatten();
-                let frames: Frames = stamps
-                    .map(|(number, stamp)| (*number, Stamp::from(*stamp)))
-                    .collect();
-                found.covers(&frames)
+                Some(
+                    stamps
+                        .map(|(number, stamp)| (*number, Stamp::from(*stamp)))
+                        .collect(),
+                )
             }
-            Err(error) => error.kind() == ErrorKind::NotFound,
+            Err(error) if error.kind() == ErrorKind::NotFound => Some(Frames::new()),
+            Err(error) => {
+                debug!(folder = key.folder, %error, "cannot list the frames of a watched card");
+                None
+            }
         }
     }
 }
 
-/// The only revision at which a shot can be confirmed, if there is such a limit. Frames that arrive
-/// without other files can add to a card's shot, but can't take the place of its frames.
-fn required_revision(
-    before: Option<&ManifestEntry>,
-    found: Option<&Confirmation>,
-    source: CardSource,
-) -> Option<i64> {
-    let before = before.filter(|_| source == CardSource::Journal)?;
-    if found.is_some_and(|found| found.listing == Listing::Overwritten) {
-        return Some(LOST_REVISION);
+/// A shot's top-level folder, and its folder within that.
+fn split(key: &Key) -> (&str, &str) {
+    let folder = key.folder.as_str();
+    folder.split_once('/').unwrap_or((folder, ""))
+}
+
+fn path_on_card(key: &Key) -> String {
+    join(split(key).1, &key.pattern.to_string())
+}
+
+/// The shots in a top-level folder.
+fn keys_in(shots: &Shots, folder: &Path) -> Vec<Key> {
+    let folder: &str = &folder.to_string_lossy();
+    let first = Key {
+        folder: folder.to_owned(),
+        pattern: Pattern {
+            prefix: String::new(),
+            padding: 0,
+            suffix: String::new(),
+        },
+    };
+
+    shots
+        .range(first..)
+        .map(|(key, _)| key)
+        .take_while(|key| key.folder.starts_with(folder))
+        .filter(|key| split(key).0 == folder)
+        .cloned()
+        .collect()
+}
+
+fn unmet_entry(path: String) -> ManifestEntry {
+    // The size is unknown while frames arrive, but 0 would stand for an empty file.
+    ManifestEntry {
+        path,
+        size_bytes: 1,
+        ..Default::default()
     }
-    before.revision
 }
 
 /// The card of each top-level folder, according to the journal. A folder with a new file is left out,

@@ -13,7 +13,6 @@ use protocol::id::{CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
-use super::card_shots::{CardSource, Shots};
 use super::imported_files::ImportedFiles;
 use super::{Service, folder};
 use crate::upload::card_identity::{CardHistory, stored_id};
@@ -109,15 +108,15 @@ impl Service {
         folder: &Path,
         project: ProjectId,
         all: &BTreeMap<PathBuf, FileStamp>,
-        shots: &Shots,
     ) {
         let lists_shots = match self.cards.get(folder) {
-            Some(Some(identified)) => {
-                self.list_shots(shots, folder, identified.card, CardSource::NewFiles)
-                    .await
+            Some(Some(identified)) if self.lists_shots() => {
+                self.list_shots(folder, identified.card).await
             }
             _ => false,
         };
+        // A shot that was moved away isn't among the skipped files.
+        let unlisted = usize::from(self.lists_shots() && !lists_shots);
 
         let Some(Some(identified)) = self.cards.get_mut(folder) else {
             return;
@@ -131,7 +130,8 @@ impl Service {
             .iter()
             .filter(|(path, reason)| path.starts_with(folder) && reason.may_hold_data())
             .filter(|(_, reason)| !lists_shots || **reason != Reason::Sequence)
-            .count();
+            .count()
+            .max(unlisted);
         identified.file_count = Some(self.handle.catalogue().read(|catalog| {
             let card = stored_id(catalog, identified.card, project);
             let stored = catalog.files_of_card(card).map(|(path, _)| path);

@@ -7,7 +7,6 @@ mod batch;
 mod card_names;
 mod card_shots;
 mod cards;
-mod confirmations;
 mod deferred;
 pub mod folder;
 mod frame_checksums;
@@ -19,6 +18,8 @@ mod pack;
 mod plan;
 mod sent_frames;
 mod sequences;
+mod shot_history;
+mod shot_journal;
 mod sources;
 mod subtitles;
 
@@ -29,7 +30,6 @@ use std::time::Duration;
 
 use cards::Identified;
 use catalog::access::caller::Caller;
-use confirmations::Confirmations;
 use coordinator::raft;
 use futures::future::OptionFuture;
 use globset::GlobMatcher;
@@ -50,6 +50,7 @@ use protocol::time::{Backoff, Span, Timestamp};
 use protocol::upload::Detect;
 use protocol::upload::card::{self, CardLocation};
 use sequences::Sequences;
+use shot_journal::ShotJournal;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -115,6 +116,11 @@ impl Options {
         found.is_some_and(|(frames, path)| frames.is_audio(path))
     }
 
+    /// The folder for the records of image sequences.
+    fn sequence_records(&self) -> PathBuf {
+        self.journal.with_extension("sequences")
+    }
+
     /// The project to import into, if it exists.
     fn project_in(&self, catalogue: &raft::Handle) -> Option<ProjectId> {
         match &self.project {
@@ -150,7 +156,7 @@ pub struct Service {
     backfill: Option<Vec<PathBuf>>,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
-    confirmations: Confirmations,
+    shots: ShotJournal,
     /// Skipped files that have already been logged.
     skipped: BTreeMap<PathBuf, Reason>,
     /// Held uploads that have already been reported.
@@ -169,6 +175,7 @@ impl Service {
             path: options.path.display().to_string(),
             ..Status::default()
         });
+        let shots = ShotJournal::new(options.sequence_records());
         let service = Self {
             options,
             handle,
@@ -180,7 +187,7 @@ impl Service {
             backfill: None,
             caller: Caller::Node,
             cards: BTreeMap::new(),
-            confirmations: Confirmations::default(),
+            shots,
             skipped: BTreeMap::new(),
             held: BTreeSet::new(),
             failed: BTreeMap::new(),
@@ -222,7 +229,7 @@ impl Service {
     /// The task that imports image sequences, if they are enabled.
     fn sequences(&self) -> Option<Sequences> {
         let mut sequences = Sequences::new(&self.options, &self.handle, &self.status)?;
-        sequences.confirmations = self.options.cards.then(|| self.confirmations.clone());
+        sequences.journal = self.options.cards.then(|| self.shots.clone());
         Some(sequences)
     }
 
@@ -326,8 +333,11 @@ impl Service {
         self.failed.retain(|path, _| all.contains_key(path));
         self.detect_cards(&all);
 
-        let shots = self.shots();
-        Box::pin(self.update_shots(&shots, journal.known(), &all)).await;
+        if self.lists_shots()
+            && let Err(sentence) = Box::pin(self.update_shots(journal.known(), &all, now)).await
+        {
+            self.report_problem(sentence);
+        }
 
         // All files of a card are imported, whatever the pattern.
         let is_on_card = |path: &Path| {
@@ -355,7 +365,7 @@ impl Service {
         for folder in folders.collect::<BTreeSet<_>>() {
             self.identify(folder, project, journal.known(), &all, now)
                 .await;
-            Box::pin(self.count_files(folder, project, &all, &shots)).await;
+            Box::pin(self.count_files(folder, project, &all)).await;
         }
         let root = self.options.path.clone();
         let mut lists = std::mem::take(&mut self.lists);

@@ -17,7 +17,7 @@ use crate::render_folder::tracker::{Stamp, Tracker};
 const MAGIC: &[u8] = b"RMSENT01";
 const EXTENSION: &str = "frames";
 /// Limits the memory that a damaged file can claim.
-const DECODED_BYTES: usize = 256 << 20;
+pub(super) const DECODED_BYTES: usize = 256 << 20;
 
 type States = BTreeMap<FrameNumber, FileState>;
 /// The change time and the hash of each frame.
@@ -156,7 +156,7 @@ pub(super) fn write(folder: &Path, key: &Key, sent: Option<&Sent>) -> io::Result
     durable::replace(&path, &bytes, 0o666)
 }
 
-fn path_of(folder: &Path, key: &Key) -> PathBuf {
+pub(super) fn path_of(folder: &Path, key: &Key) -> PathBuf {
     let name = BlobHash::of(format!("{}/{}", key.folder, key.pattern).as_bytes());
     folder.join(format!("{name}.{EXTENSION}"))
 }

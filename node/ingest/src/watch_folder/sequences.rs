@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use catalog::Catalog;
 use catalog::access::caller::Caller;
@@ -25,9 +25,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::confirmations::Confirmations;
 use super::frame_checksums::FrameChecksums;
 use super::sent_frames::{self, HashedFrame, Sent};
+use super::shot_journal::ShotJournal;
 use super::{Options, Status, folder, import, pack};
 use crate::render_folder::duplicate::Comparison;
 use crate::render_folder::tracker::{Check, Stamp};
@@ -53,7 +53,7 @@ pub(super) struct Sequences {
     folder: RenderFolder,
     checksums: FrameChecksums,
     /// `None` unless the folder imports cards.
-    pub(super) confirmations: Option<Confirmations>,
+    pub(super) journal: Option<ShotJournal>,
     /// `None` until the records have been read.
     sent: Option<BTreeMap<Key, Sent>>,
     /// The sequences whose frames are being moved away, which changes their folders.
@@ -76,7 +76,7 @@ impl Sequences {
             handle: handle.clone(),
             status: status.clone(),
             checksums: FrameChecksums::default(),
-            confirmations: None,
+            journal: None,
             sent: None,
             moving: BTreeSet::new(),
             problems: Vec::new(),
@@ -98,11 +98,6 @@ impl Sequences {
             Err(sentence) => vec![sentence],
         };
 
-        // The trackers still list the frames that this poll has moved away.
-        if let (Some(confirmations), Some(sent)) = (&self.confirmations, &self.sent) {
-            Box::pin(confirmations.update(&self.handle, &self.folder.shots, sent, now)).await;
-        }
-
         if problems == self.problems {
             return;
         }
@@ -116,18 +111,14 @@ impl Sequences {
         self.problems = problems;
     }
 
-    fn records(&self) -> PathBuf {
-        self.options.journal.with_extension("sequences")
-    }
-
     async fn poll(&mut self, now: Timestamp) -> Result<(), String> {
         if self.sent.is_none() {
-            let records = self.records();
+            let records = self.options.sequence_records();
             let all = blocking(move || sent_frames::read_all(&records)).await;
             let all = all.map_err(|error| {
                 format!(
                     "The records in {} cannot be read ({error}), so importing image sequences is paused. If you remove them, frames that are still in the watched folder are uploaded again.",
-                    self.records().display()
+                    self.options.sequence_records().display()
                 )
             })?;
             for key in all.keys() {
@@ -144,6 +135,7 @@ impl Sequences {
             return Ok(());
         }
         let (due, catalogue) = (self.folder.due(now), self.handle.catalogue());
+        self.record_history(&due).await?;
         if !due.is_empty() && !catalogue.level().has_image_sequences() {
             return Err(NEEDS_UPGRADE.to_owned());
         }
@@ -157,11 +149,42 @@ impl Sequences {
         for key in due {
             let result = Box::pin(self.import(caller, &key, now)).await;
             self.folder.finish(&key, result, now);
+            self.record_history(&[key]).await?;
             if began.elapsed() > POLL_BUDGET {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Records the frames of the shots that are `due` or have changed. This precedes each import, so
+    /// that a card can be verified after its frames are moved away.
+    async fn record_history(&self, due: &[Key]) -> Result<(), String> {
+        let is_listed = self.handle.catalogue().level().lists_shots_on_cards();
+        let Some(journal) = self.journal.as_ref().filter(|_| is_listed) else {
+            return Ok(());
+        };
+        let due: BTreeSet<&Key> = due.iter().collect();
+        let mut state = journal.lock().await?;
+
+        for (key, shot) in &self.folder.shots {
+            if key.folder.is_empty() || !shot.is_listed {
+                continue;
+            }
+
+            let watched = state.shots.entry(key.clone()).or_default();
+            watched.is_quiet = shot.tracker.is_quiet();
+            if due.contains(key) || watched.changed_at != Some(shot.tracker.changed_at()) {
+                let is_refused = |number| self.checksums.refuses(key, number);
+                watched.observe(
+                    &shot.tracker,
+                    self.sent(key),
+                    is_refused,
+                    self.options.put_away,
+                );
+            }
+        }
+        journal.save(&mut state.shots).await
     }
 
     /// Uploads the next pack of a sequence, or cleans up if all its frames are uploaded.
@@ -473,15 +496,6 @@ impl Sequences {
             return Ok(Progress::Done);
         }
 
-        if self.handle.catalogue().level().lists_shots_on_cards()
-            && self
-                .confirmations
-                .as_ref()
-                .is_some_and(|all| all.awaits_listing(key))
-        {
-            return Ok(Progress::Later);
-        }
-
         let progress = self.put_away(key, video, files).await?;
         if progress == Progress::More {
             self.moving.insert(key.clone());
@@ -521,7 +535,7 @@ impl Sequences {
 
     /// If the disk fails, the change still applies until the next restart.
     async fn record(&mut self, key: &Key, sent: Option<Sent>) -> Result<(), String> {
-        let (records, owned) = (self.records(), key.clone());
+        let (records, owned) = (self.options.sequence_records(), key.clone());
         let write = move || (sent_frames::write(&records, &owned, sent.as_ref()), sent);
         let (written, sent) = blocking(write).await;
         let all = self.sent.get_or_insert_default();

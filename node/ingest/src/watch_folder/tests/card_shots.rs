@@ -48,6 +48,15 @@ impl Watcher {
         }
     }
 
+    fn restart(self) -> Self {
+        let put_away = self.node.service.options.put_away;
+        drop((self.node, self.sequences));
+        Self {
+            second: self.second,
+            ..Self::start(self.world, put_away)
+        }
+    }
+
     fn write_frame(&self, number: u32, bytes: &[u8]) {
         let path = self.world.path(&format!("A001/sh010/sh010.{number}.png"));
         std::fs::write(path, bytes).unwrap();
@@ -64,6 +73,32 @@ impl Watcher {
             )
             .await;
         }
+    }
+
+    /// Polls until all frames are stored, compared and moved away.
+    async fn settle(&mut self) {
+        self.poll(12).await;
+        self.index_packs().await;
+        self.poll(12).await;
+    }
+
+    /// The number of confirmed shots and the unmet paths of the card whose video has this content.
+    fn shots_of(&self, video: &str) -> (usize, String) {
+        let hash = Some(BlobHash::of(video.as_bytes()));
+        self.world.catalogue.read(|all| {
+            let card = all
+                .cards()
+                .find(|card| {
+                    all.files_of_card(card.id)
+                        .any(|(_, file)| file.blob == hash)
+                })
+                .unwrap()
+                .id;
+            (
+                all.shots_of_card(card).count(),
+                all.unmet_paths(card, &[]).join(" "),
+            )
+        })
     }
 
     async fn index_packs(&self) {
@@ -123,8 +158,7 @@ async fn a_card_stays_complete_after_a_restart_until_a_frame_is_added() {
     watcher.index_packs().await;
     watcher.poll(2).await;
 
-    drop((watcher.node, watcher.sequences));
-    let mut watcher = Watcher::start(watcher.world, false);
+    let mut watcher = watcher.restart();
     watcher.poll(3).await;
     watcher.check_unmet(&[]);
 
@@ -155,17 +189,95 @@ async fn the_frames_of_the_next_card_do_not_complete_the_previous_one() {
 }
 
 #[tokio::test]
-async fn frames_are_not_moved_before_their_card_lists_them() {
+async fn a_card_lists_frames_that_were_moved_before_a_restart() {
     let mut watcher = Watcher::new(true).await;
     for length in 1..20 {
         std::fs::write(watcher.world.path("A001/a.mov"), "v".repeat(length)).unwrap();
         watcher.poll(1).await;
         watcher.index_packs().await;
     }
-    assert!(watcher.world.path("A001/sh010/sh010.1001.png").exists());
+    assert!(!watcher.world.path("A001/sh010/sh010.1001.png").exists());
 
-    drop((watcher.node, watcher.sequences));
-    let mut watcher = Watcher::start(watcher.world, true);
+    let mut watcher = watcher.restart();
     watcher.poll(18).await;
     watcher.check_unmet(&[]);
+}
+
+#[tokio::test]
+async fn a_restart_between_moving_and_confirming_leaves_a_card_complete() {
+    let mut watcher = Watcher::new(true).await;
+    watcher.poll(12).await;
+    watcher.index_packs().await;
+    for _ in 0..6 {
+        watcher.second += 10;
+        let now = Timestamp::from_millis(watcher.second * 1000);
+        Box::pin(watcher.sequences.step(now)).await;
+    }
+    assert!(!watcher.world.path("A001/sh010/sh010.1001.png").exists());
+    watcher.check_unmet(&[SHOT]);
+
+    let mut watcher = watcher.restart();
+    watcher.poll(2).await;
+    watcher.check_unmet(&[]);
+}
+
+#[tokio::test]
+async fn overwriting_an_unconfirmed_shot_leaves_its_card_incomplete_until_it_is_restored() {
+    // The card's other files are imported in the fourth poll.
+    for (polls, restarts) in [(3, true), (5, true), (5, false)] {
+        let mut watcher = Watcher::new(true).await;
+        watcher.poll(polls).await;
+        if restarts {
+            watcher = watcher.restart();
+        }
+
+        watcher.write_frame(1001, &sample_png(10));
+        watcher.settle().await;
+        watcher.check_unmet(&[SHOT]);
+
+        watcher.write_frame(1001, &sample_png(9));
+        watcher.settle().await;
+        watcher.check_unmet(&[]);
+    }
+}
+
+#[tokio::test]
+async fn a_frame_can_grow_across_a_pause_and_a_restart() {
+    for (length, polls) in [(0, 12), (40, 5), (40, 12)] {
+        let mut watcher = Watcher::new(false).await;
+        watcher.write_frame(1002, &sample_png(9)[..length]);
+        watcher.poll(polls).await;
+
+        let mut watcher = watcher.restart();
+        watcher.poll(2).await;
+        watcher.write_frame(1002, &sample_png(9));
+        watcher.settle().await;
+        watcher.check_unmet(&[]);
+    }
+}
+
+#[tokio::test]
+async fn a_shot_that_was_moved_between_two_cards_counts_towards_both() {
+    let mut watcher = Watcher::new(true).await;
+    watcher.settle().await;
+
+    let frames = [1001, 1002].map(|number| {
+        watcher
+            .world
+            .path(&format!("A001/sh010/sh020.{number}.png"))
+    });
+    for path in &frames {
+        std::fs::write(path, sample_png(10)).unwrap();
+    }
+    watcher.settle().await;
+    assert!(!frames[0].exists());
+
+    let mut watcher = watcher.restart();
+    for video in ["second video", "the third video"] {
+        watcher.world.write("A001/a.mov", video);
+        watcher.settle().await;
+    }
+    assert_eq!(watcher.shots_of("video"), (2, String::new()));
+    assert_eq!(watcher.shots_of("second video"), (1, String::new()));
+    assert_eq!(watcher.shots_of("the third video"), (0, String::new()));
 }
