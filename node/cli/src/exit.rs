@@ -42,9 +42,10 @@ pub struct Error {
 
 impl Error {
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
+        let message: String = message.into();
         Self {
             kind,
-            message: message.into(),
+            message: protocol::name::unescape_marks(&message),
             hints: Vec::new(),
             code: String::new(),
         }

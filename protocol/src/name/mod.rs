@@ -11,6 +11,7 @@ mod portable;
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
+use unicode_normalization::char::is_combining_mark;
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 pub use folder::{folder_prefix, is_in_folder};
@@ -88,6 +89,30 @@ pub fn without_accents(text: &str) -> Cow<'_, str> {
     Cow::Owned(letters.nfc().collect())
 }
 
+/// Restores the combining marks that `{:?}` has escaped in a message, such as the accent of a
+/// decomposed `é`. This happens on display, because stored messages are frozen.
+pub fn unescape_marks(message: &str) -> String {
+    const START: &str = r"\u{";
+
+    let mut parts = message.split(START);
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let escaped = part.split_once('}').and_then(|(digits, rest)| {
+            let mark = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
+            (is_combining_mark(mark) && !text.ends_with('\\')).then_some((mark, rest))
+        });
+
+        if let Some((mark, rest)) = escaped {
+            text.push(mark);
+            text.push_str(rest);
+        } else {
+            text.push_str(START);
+            text.push_str(part);
+        }
+    }
+    text
+}
+
 /// Joins `stem` and `ending` into a file name, truncating the stem if the name would be too long.
 pub fn fitted(stem: &str, ending: &str) -> String {
     let room = FILE_NAME_BYTES_MAX.saturating_sub(ending.len());
@@ -122,6 +147,17 @@ pub fn beside(path: &Path, ending: &str) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn quoted_names_show_their_marks_but_no_control_characters() {
+        for name in ["e\u{301}.mov", "a\u{323}\u{302}", "हिन्दी"] {
+            assert_eq!(unescape_marks(&format!("{name:?}")), format!("\"{name}\""));
+        }
+        for name in ["\u{1b}\u{202e}", r"e\u{301}", r"\u{"] {
+            let quoted = format!("{name:?}");
+            assert_eq!(unescape_marks(&quoted), quoted);
+        }
+    }
 
     #[test]
     fn a_shortened_name_keeps_its_extension() {

@@ -30,8 +30,15 @@ impl Catalog {
             .iter()
             .flat_map(|card| self.files_of_card(*card));
         let on_cards = on_cards.map(|(_, file)| file.as_ref());
+        let shots = scope
+            .cards
+            .iter()
+            .flat_map(|card| self.sequences_from_card(*card));
         let videos = scope.videos.iter().filter_map(|id| self.original(*id));
-        for video in videos.chain(on_cards.filter(|file| file.is_listed())) {
+        for video in videos
+            .chain(shots)
+            .chain(on_cards.filter(|file| file.is_listed()))
+        {
             cards.extend(video.slots.iter().map(|slot| slot.card));
             let all = self
                 .sources(video)
@@ -59,5 +66,12 @@ impl Catalog {
             }
         }
         files
+    }
+
+    /// Like [`Self::shots_of_card`], but includes the shots whose frames were replaced later.
+    pub fn sequences_from_card(&self, card: CardId) -> impl Iterator<Item = &Video> {
+        self.manifest(card)
+            .filter_map(|record| self.video(record.entry.sequence?))
+            .map(AsRef::as_ref)
     }
 }

@@ -17,7 +17,7 @@ use protocol::grade::Cdl;
 use protocol::id::{FolderId, NodeId, ProjectId};
 use protocol::sequence::name::Pattern;
 use protocol::upload::{Detect, Intake};
-use testkit::world::{World, at_ms, card_id, node, video_id};
+use testkit::world::{World, at_ms, blob, card_id, node, upload_id, video_id};
 use testkit::{commands, samples};
 
 use crate::users::{create, project};
@@ -185,6 +185,23 @@ fn a_grade_file_never_overrides_a_user() {
             library.warnings(1).contains("another grade"),
             chosen.is_some()
         );
+    }
+}
+
+#[test]
+fn uploading_an_earlier_grade_file_again_reverts_the_grade() {
+    let mut library = Library::new();
+    library.add(1, "/a/a.mov");
+
+    for (number, content, current) in [(2, 2, 2), (3, 3, 3), (4, 2, 4), (5, 2, 4)] {
+        library.apply(open(number, "/a/a.cdl", Detect::ALL));
+        library.apply(commands::complete_upload(
+            upload_id(number),
+            blob(content),
+            NodeId(1),
+        ));
+        library.read_grades();
+        assert_eq!(library.video(1).grade(), Some(grade(current)));
     }
 }
 

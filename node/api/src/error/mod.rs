@@ -648,7 +648,7 @@ impl IntoResponse for Error {
             kind: "about:blank".to_owned(),
             title: self.status.canonical_reason().unwrap_or("Error").to_owned(),
             status: self.status.as_u16(),
-            detail: self.detail,
+            detail: protocol::name::unescape_marks(&self.detail),
             code: self.code.to_owned(),
         };
         let body = serde_json::to_vec(&problem).expect("a problem is always JSON");

@@ -3,6 +3,8 @@
 //! A selection can have a million files, and reading the catalogue blocks `apply`, so everything
 //! here reads in batches.
 
+use std::collections::BTreeSet;
+
 use catalog::Catalog;
 use catalog::access::users::Permission;
 use catalog::archive::{Scope, Selection};
@@ -193,7 +195,12 @@ fn add_card(
     let is_selected = |file: &Video| {
         project.is_none_or(|id| id == file.project) && sees(catalog, access, file.project)
     };
-    let on_card = || catalog.files_of_card(card).map(|(_, file)| file.as_ref());
+    let on_card = || {
+        catalog
+            .files_of_card(card)
+            .map(|(_, file)| &**file)
+            .chain(catalog.sequences_from_card(card))
+    };
     if on_card().all(is_selected) {
         scope.cards.insert(card);
     } else {
@@ -236,12 +243,38 @@ fn add_matches(
             query.projects = catalog.visible(&access.0);
         }
     });
+
+    // The library's card filter finds only the card's files, so its shots need a second query.
+    let shots: BTreeSet<VideoId> = api.catalog.read(|catalog| {
+        query
+            .card
+            .into_iter()
+            .flat_map(|card| catalog.sequences_from_card(card))
+            .map(|shot| shot.id)
+            .collect()
+    });
+    if !shots.is_empty() {
+        let anywhere = VideoQuery {
+            card: None,
+            ..query.clone()
+        };
+        scope
+            .videos
+            .extend(all_matches(api, anywhere).intersection(&shots));
+    }
+
+    scope.videos.extend(all_matches(api, query));
+    Ok(())
+}
+
+fn all_matches(api: &Api, mut query: VideoQuery) -> BTreeSet<VideoId> {
+    let mut found = BTreeSet::new();
     loop {
         let page = api.catalog.read(|catalog| catalog.page_of_videos(&query));
-        scope.videos.extend(page.items.iter().map(|video| video.id));
+        found.extend(page.items.iter().map(|video| video.id));
         query.after = page.next;
         if query.after.is_none() {
-            return Ok(());
+            return found;
         }
     }
 }

@@ -23,7 +23,11 @@ pub(crate) fn card(
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
-    let tally = Tally::of(catalog, card, is_online);
+    let tally = Tally {
+        hides_counts: has_hidden_files(catalog, permissions, card.id),
+        ..Tally::of(catalog, card, is_online)
+    };
+    let count_max = if tally.hides_counts { 1 } else { u32::MAX };
     let (safe_to_erase, safety_detail) = tally.assess();
     let mut shown = body::upload::card::Card {
         id: card.id,
@@ -38,8 +42,8 @@ pub(crate) fn card(
         safety_detail,
         archive: super::archive::of_card(catalog, permissions, card.id),
         is_camera_card: false,
-        verifying_files: tally.verifying_files(),
-        mismatched_files: tally.mismatched,
+        verifying_files: tally.verifying_files().min(count_max),
+        mismatched_files: tally.mismatched.min(count_max),
     };
     let files = catalog.files_of_card(card.id);
     for (path, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
@@ -108,9 +112,24 @@ pub(crate) fn contents(
             .collect(),
         others: shown(sorted.others),
         missing_files: all_files.saturating_sub(files.len() as u64) + shots,
+        image_sequences: catalog
+            .shots_of_card(card.id)
+            .filter(|shot| permissions.sees(shot.project))
+            .count() as u64,
         empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
         warnings: Vec::new(),
     }
+}
+
+fn has_hidden_files(catalog: &Catalog, permissions: &Permissions, card: CardId) -> bool {
+    !permissions.sees_all()
+        && second_cards(catalog, card)
+            .into_iter()
+            .chain([card])
+            .flat_map(|id| catalog.files_of_card(id))
+            .map(|(_, file)| file.project)
+            .chain(catalog.sequences_from_card(card).map(|shot| shot.project))
+            .any(|project| !permissions.sees(project))
 }
 
 /// Removes the extension of a file that was stored before format level 3 began to import its kind,
@@ -181,6 +200,8 @@ struct Tally {
     mismatched: u32,
     /// Files and shots that haven't been compared with their checksum files yet.
     unverified: u32,
+    /// Files and shots that must be restored before they can be compared.
+    unverifiable: u32,
     /// Files whose content has changed in the client's folder.
     outdated: u32,
     /// Files that went to another card because their paths were taken, and that aren't safe.
@@ -190,6 +211,8 @@ struct Tally {
     copies: Option<u32>,
     shortfall: Option<CopyShortfall>,
     is_single_copy: bool,
+    /// Whether the client can't see all the files.
+    hides_counts: bool,
 }
 
 impl Tally {
@@ -225,6 +248,7 @@ impl Tally {
                 let safety = safety.filter(|safety| safety.state == SafetyState::Safe);
                 tally.mismatched += u32::from(catalog.fails_checksum(file.id));
                 tally.unverified += u32::from(catalog.awaits_checksum(file));
+                tally.unverifiable += u32::from(catalog.is_checksum_blocked(file));
                 tally.displaced += u32::from(safety.is_none());
                 tally.is_single_copy |= safety.as_ref().is_some_and(|safety| safety.is_single_copy);
                 let shortfall = safety.and_then(|safety| safety.shortfall);
@@ -250,6 +274,7 @@ impl Tally {
         self.copies = Some(self.copies.map_or(copies, |fewest| fewest.min(copies)));
         self.mismatched += u32::from(catalog.fails_checksum(file.id));
         self.unverified += u32::from(catalog.awaits_checksum(file));
+        self.unverifiable += u32::from(catalog.is_checksum_blocked(file));
     }
 
     /// Number of unverified files, if the card is otherwise safe to erase.
@@ -274,15 +299,23 @@ impl Tally {
             1 => "1 verified copy".to_owned(),
             copies => format!("{copies} verified copies"),
         };
+        let share = |files: u32| {
+            if self.hides_counts {
+                "some of its files".to_owned()
+            } else {
+                format!("{files} of its {total} files")
+            }
+        };
+
         let problem = if self.lost > 0 {
             format!(
-                "No node has a copy of {} of its {total} files. Upload it again to repair them.",
-                self.lost
+                "No node has a copy of {}. Upload it again to repair them.",
+                share(self.lost)
             )
         } else if self.mismatched > 0 {
             format!(
-                "A checksum file doesn't match {} of its {total} files. Copy them from their source again, and repeat the upload.",
-                self.mismatched
+                "A checksum file doesn't match {}. Copy them from their source again, and repeat the upload.",
+                share(self.mismatched)
             )
         } else if total > stored {
             let hint = if self.may_count_shots {
@@ -291,27 +324,37 @@ impl Tally {
                 ""
             };
             format!(
-                "Only {complete} of its {total} files are stored. The others haven't been uploaded, were skipped or were deleted.{hint}"
+                "Only {} are stored. The others haven't been uploaded, were skipped or were deleted.{hint}",
+                share(complete)
             )
         } else if self.uploading > 0 {
-            format!("Only {complete} of its {total} files have finished uploading.")
+            format!("Only {} have finished uploading.", share(complete))
         } else if self.outdated > 0 {
             format!(
-                "The latest version of {} of its {total} files hasn't been uploaded. Repeat the upload.",
-                self.outdated
+                "The latest version of {} hasn't been uploaded. Repeat the upload.",
+                share(self.outdated)
             )
         } else if self.displaced > 0 {
             format!(
                 "Some files were stored separately because their paths were taken. Required copies are missing for {} of them.",
-                self.displaced
+                if self.hides_counts {
+                    "some".to_owned()
+                } else {
+                    self.displaced.to_string()
+                }
             )
         } else if self.at_risk > 0 {
             format!(
-                "Required copies are missing for {} of its {total} files. The least protected file has {copies} online.",
-                self.at_risk
+                "Required copies are missing for {}. The least protected file has {copies} online.",
+                share(self.at_risk)
             )
         } else if self.expected.is_none() {
             "Files may be missing, because it was recovered or its uploader didn't report a file count. If you still have the source, upload it again to check it.".to_owned()
+        } else if self.unverifiable > 0 {
+            format!(
+                "Restore its originals from the archive, so that {} can be verified with a checksum file.",
+                share(self.unverifiable)
+            )
         } else if self.unverified > 0 {
             "Its files are still being verified with a checksum file.".to_owned()
         } else if self.copies.is_none() {
@@ -393,6 +436,11 @@ mod tests {
         check(|it| it.uploading = 1, "Only 3 of its 4 files have finished");
         check(|it| it.mismatched = 1, "A checksum file doesn't match 1 of");
         check(|it| it.unverified = 1, "Its files are still being verified");
+        check(|it| it.unverifiable = 1, "Restore its originals");
+        check(
+            |it| (it.mismatched, it.hides_counts) = (1, true),
+            "A checksum file doesn't match some of its files.",
+        );
         check(|it| it.outdated = 1, "The latest version of 1 of");
         check(|it| it.displaced = 1, "Some files were stored separately");
         check(|it| it.at_risk = 1, "Required copies are missing for 1 of");

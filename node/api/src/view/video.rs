@@ -300,6 +300,9 @@ fn notices(video: &Video) -> Vec<String> {
     notices.extend(span::notice(video));
     notices.extend(video.span().warning.clone());
     notices
+        .iter()
+        .map(|text| protocol::name::unescape_marks(text))
+        .collect()
 }
 
 fn storage_location(

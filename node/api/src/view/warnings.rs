@@ -4,6 +4,7 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use catalog::sequence::Sequence;
+use protocol::name::unescape_marks;
 use protocol::sequence::{Difference, FrameNumber, OddFrame};
 use protocol::subclip::Clock;
 
@@ -12,7 +13,10 @@ use super::sequence;
 /// The warnings from the analysis of the original, which are among its notices already.
 pub(super) fn stored(video: &Video) -> Vec<String> {
     let of_probe = video.probe.iter().flat_map(|probe| probe.warnings.iter());
-    of_probe.chain(&video.span().warning).cloned().collect()
+    of_probe
+        .chain(&video.span().warning)
+        .map(|text| unescape_marks(text))
+        .collect()
 }
 
 /// The warnings that follow from the video's current state.
@@ -33,7 +37,7 @@ pub(super) fn current(catalog: &Catalog, video: &Video) -> Vec<String> {
         let frames = header.odd_frames.iter().flatten();
         warnings.extend(frames.map(|frame| odd_frame(frame, header.number)));
     }
-    warnings
+    warnings.iter().map(|text| unescape_marks(text)).collect()
 }
 
 fn archived(video: &Video) -> Option<String> {

@@ -167,10 +167,18 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 
 /// Says how a download will differ from the folder that was uploaded.
 fn warn_if_incomplete(bars: &Bars, card: &CardContents) {
-    if card.missing_files > 0 {
+    if card.image_sequences > 0 {
+        bars.say(&format!(
+            "Warning: the download leaves out {} of the uploaded folder. To get a sequence's frames, run `reelmesh download VIDEO`.",
+            table::count(card.image_sequences, "image sequence")
+        ));
+    }
+
+    let missing = card.missing_files.saturating_sub(card.image_sequences);
+    if missing > 0 {
         bars.say(&format!(
             "Warning: the card lacks {} of the uploaded folder. Files are missing if they weren't uploaded, were deleted, or are in a project that you can't see.",
-            table::count(card.missing_files, "file")
+            table::count(missing, "file")
         ));
     }
     for file in files(card).filter(|file| file.is_outdated) {

@@ -44,10 +44,11 @@ pub struct Card {
     #[serde(default)]
     pub is_camera_card: bool,
     /// Number of files that still have to be verified with a checksum file. It is 0 unless that is
-    /// the only reason why the card isn't safe to erase.
+    /// the only reason why the card isn't safe to erase, and at most 1 if you can't see all files.
     #[serde(default)]
     pub verifying_files: u32,
-    /// Number of files and shots that don't match a checksum file.
+    /// Number of files and shots that don't match a checksum file; at most 1 if you can't see all
+    /// files.
     #[serde(default)]
     pub mismatched_files: u32,
 }
@@ -62,9 +63,12 @@ pub struct CardContents {
     /// Files that don't belong to a particular recording.
     pub others: Vec<CardFile>,
     /// Number of files of the uploaded folder that aren't listed, because they weren't uploaded,
-    /// were deleted, or are in a project that the client can't see.
+    /// were deleted, or are in a project that the client can't see. Each image sequence counts as one.
     #[serde(default)]
     pub missing_files: u64,
+    /// How many of the `missing_files` are image sequences that are stored as videos.
+    #[serde(default)]
+    pub image_sequences: u64,
     /// Paths of the folders that were empty in an upload of the card.
     #[serde(default)]
     pub empty_folders: Vec<String>,

@@ -15,6 +15,7 @@ pub use merge::MergedUpload;
 pub(crate) use merge::check_intake;
 
 use super::card::SLOTS_PER_VIDEO_MAX;
+use super::sidecar::location::Location;
 use crate::Catalog;
 use crate::library::video::{Status, Video};
 
@@ -135,5 +136,15 @@ impl Catalog {
             && source::names(item).any(|known| name::is_same(&known, file.filename))
             && !self.is_from_guest(item.id)
             && !self.is_unfit_for_reuse(item)
+            && !self.reverts_grade(item, file)
+    }
+
+    /// The newest grade file wins, so an upload that returns to an earlier grade must be a new file.
+    fn reverts_grade(&self, item: &Video, file: &Incoming<'_>) -> bool {
+        let place = Location::in_source(file.project, &file.intake.source_folder, file.filename);
+
+        file.in_place.is_none()
+            && !file.is_at_path_of(item)
+            && self.is_superseded_grade(item, &place)
     }
 }

@@ -60,9 +60,9 @@ impl Catalog {
     }
 
     /// Whether a node has yet to compare a file with its checksum files, or to read a checksum file.
-    /// A file that is only in an archive doesn't count until it is restored.
+    /// A file that is only in a cold archive doesn't count until it is restored.
     pub fn awaits_checksum(&self, file: &Video) -> bool {
-        let is_at_hand = |file: &Video| file.in_place.is_some() || !file.copies.is_empty();
+        let is_at_hand = |file: &Video| file.in_place.is_some() || !self.holders(file).is_empty();
 
         self.index.sidecars.due_checksums.contains(&file.id)
             && file.has_content()
@@ -70,6 +70,13 @@ impl Catalog {
             && self
                 .packs_of(file.id)
                 .all(|pack| pack.blob.is_none() || is_at_hand(pack))
+    }
+
+    /// Whether a file has to be compared with a checksum file, but no node can read it.
+    pub fn is_checksum_blocked(&self, file: &Video) -> bool {
+        self.index.sidecars.due_checksums.contains(&file.id)
+            && !self.awaits_checksum(file)
+            && !self.coverage(file).is_empty()
     }
 
     fn checksum_problem<'a>(&'a self, file: &'a Video) -> Option<(Comparison, &'a Video, &'a str)> {

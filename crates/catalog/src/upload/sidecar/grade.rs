@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use protocol::Record;
 use protocol::grade::Cdl;
 use protocol::id::VideoId;
-use protocol::name::folded;
+use protocol::name::{folded, is_same};
 use protocol::sequence::Format;
 use protocol::upload::{Detect, card};
 
@@ -138,6 +138,19 @@ impl Catalog {
             }
         }
         ids
+    }
+
+    /// Whether `file` is a grade file, and a newer one with other content came from `place`.
+    pub(crate) fn is_superseded_grade(&self, file: &Video, place: &Location) -> bool {
+        key(file, place)
+            .and_then(|name| self.index.sidecars.grades.get(&name))
+            .into_iter()
+            .flatten()
+            .filter(|(_, path)| is_same(path, &place.path))
+            .filter_map(|(id, _)| self.video(*id))
+            .any(|other| {
+                other.blob != file.blob && (other.created_at, other.id) > (file.created_at, file.id)
+            })
     }
 
     /// The grade file of a video, and the video's name without an extension or frame numbers.

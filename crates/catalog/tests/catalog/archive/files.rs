@@ -2,6 +2,8 @@
 
 use catalog::sequence::SequenceCommand;
 use catalog::upload::OpenUpload;
+use catalog::upload::sidecar::SidecarCommand;
+use protocol::upload::Detect;
 use testkit::world::upload_id;
 
 use super::*;
@@ -104,4 +106,24 @@ fn a_subtitle_file_is_archived_with_its_video_and_stays_on_the_nodes() {
     assert_eq!(cluster.paths(2).len(), 1);
     assert_eq!(cluster.video(2).copies, [NODE]);
     assert_eq!(cluster.catalog().transcripts(video_id(1)).len(), 1);
+}
+
+#[test]
+fn a_late_checksum_file_applies_to_an_archived_file() {
+    for (archive, is_cold) in [("nas", false), ("tape", true)] {
+        let mut cluster = Cluster::at_level(FormatLevel::NEWEST);
+        cluster.upload(1, "a.mov", Some(1));
+        cluster.render();
+        cluster.archive(1, archive);
+        assert_eq!(cluster.video(1).tier(), Tier::Archived);
+
+        cluster.must(crate::sidecars::open(2, "/A001/a.mhl", Detect::ALL));
+        cluster.put_on_card(2, "a.mhl", 1);
+        cluster.must(commands::complete(2, NODE));
+        cluster.must(SidecarCommand::Verify(vec![video_id(1)]).into());
+
+        let file = cluster.video(1);
+        assert_eq!(cluster.catalog().awaits_checksum(file), !is_cold);
+        assert_eq!(cluster.catalog().is_checksum_blocked(file), is_cold);
+    }
 }

@@ -480,3 +480,51 @@ async fn a_backup_is_pending_until_an_online_archive_has_the_copy() {
         assert!(!is_pending());
     }
 }
+
+#[tokio::test]
+async fn a_selected_card_includes_its_shots() {
+    use catalog::upload::card::CardCommand;
+    use catalog::upload::manifest::{ManifestEntry, ManifestPart};
+    use protocol::http::upload::card::{Card, CardContents};
+
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let body = json!({ "key": "A001/1", "name": "A001", "path": "1.mov", "video": video });
+    let card: Card = node
+        .json(Method::POST, "/api/v1/cards", &body.to_string())
+        .await
+        .json();
+    let shot = node.empty_shot("/A001").await;
+    node.add_frames(shot, 1001..=1002, 1).await;
+    let revision = node
+        .catalog
+        .read(|all| all.video(shot).unwrap().sequence().unwrap().revision);
+    let manifest = CardCommand::Manifest(ManifestPart {
+        card: card.id,
+        entries: vec![ManifestEntry {
+            path: "sh010.####.exr".to_owned(),
+            sequence: Some(shot),
+            revision: Some(revision),
+            ..ManifestEntry::default()
+        }],
+    });
+    node.catalog
+        .propose(Caller::Node, Command::Card(manifest))
+        .await
+        .unwrap();
+
+    for (selection, files) in [
+        (json!({ "card": card.id }), 2),
+        (json!({ "card": card.id, "search": "q=sh010" }), 1),
+    ] {
+        let body = json!({ "selection": selection }).to_string();
+        let change: Value = node
+            .json(Method::POST, "/api/v1/originals/cancel", &body)
+            .await
+            .json();
+        assert_eq!(change["unchanged"]["files"], files, "{change}");
+    }
+
+    let shown: CardContents = node.get(&format!("/api/v1/cards/{}", card.id)).await.json();
+    assert_eq!((shown.missing_files, shown.image_sequences), (1, 1));
+}
