@@ -299,6 +299,7 @@ impl Catalog {
         let mut is_changed = false;
         // Relink after the whole batch, because its later files may also have moved or disappeared.
         let mut affected = Vec::new();
+        let mut uploaded = Vec::new();
         match command {
             InPlaceCommand::Mount(command) => return self.mount_folder(context, command),
             InPlaceCommand::Found(FoundFiles { folder, files }) => {
@@ -340,7 +341,11 @@ impl Catalog {
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
                 for file in files {
-                    is_changed |= self.file_hashed(context, file);
+                    let upload = self.upload_of_unread(&file);
+                    if self.file_hashed(context, file) {
+                        is_changed = true;
+                        uploaded.extend(upload.map(|upload| (file.video, upload)));
+                    }
                     affected.push(file.video);
                 }
             }
@@ -350,6 +355,9 @@ impl Catalog {
         }
         for id in affected {
             self.relink(context, id, Duplicate::Trash);
+        }
+        for (id, upload) in uploaded {
+            self.replace_with_upload(context, id, upload);
         }
         Ok(Reply::Done)
     }

@@ -8,10 +8,10 @@
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::name::TAGS_PER_VIDEO_MAX;
-use protocol::upload::Intake;
 use protocol::upload::card::check_path;
+use protocol::upload::{Detect, Intake};
 
-use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing};
+use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing, incoming_file};
 use super::tags::BINS_PER_VIDEO_MAX;
 use super::trash::TrashCommand;
 use super::video::Video;
@@ -242,6 +242,61 @@ impl Catalog {
         }
     }
 
+    /// The upload that duplicates `file` because it arrived before `file` was hashed.
+    pub(super) fn upload_of_unread(&self, file: &HashedFile) -> Option<VideoId> {
+        let video = self.listed_file(file.video)?;
+        let location = video.in_place.as_deref()?;
+        if location.is_hashed || !self.level().has_intake() {
+            return None;
+        }
+
+        let intake = Intake {
+            detect: video.detection(),
+            ..Default::default()
+        };
+        let incoming = incoming_file(
+            video.project,
+            &location.folder,
+            &location.path,
+            file.state,
+            &intake,
+        );
+        let upload = self.listed_file(self.duplicate_of(&incoming, file.hash)?)?;
+
+        let can_replace = upload.in_place.is_none()
+            && upload.filename == video.filename
+            && upload.detects(Detect::DUPLICATES)
+            && !self.lacks_original(upload);
+        can_replace.then_some(upload.id)
+    }
+
+    /// Moves the in-place video `id` to the trash, if `upload` can replace it without any loss. The
+    /// upload is the one to stay, because its client and its card refer to it.
+    pub(super) fn replace_with_upload(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        upload: VideoId,
+    ) {
+        let (Ok(video), Ok(kept)) = (self.video_or_refuse(id), self.video_or_refuse(upload)) else {
+            return;
+        };
+        let swap = |other: VideoId| if other == id { upload } else { other };
+        let keeps_audio = self.unjoined_audio_of(&[id].into()).is_empty()
+            && self.audio_matches_of(id).all(|pair| {
+                self.synced_audio(swap(pair.video), swap(pair.recording))
+                    .is_some_and(|same| same.is_used || !pair.is_used)
+            });
+
+        if keeps_audio
+            && self.can_merge(&video, &kept)
+            && let Some(merged) = kept.merged_with(&video)
+        {
+            self.put_video(context, merged);
+            self.discard(context, id);
+        }
+    }
+
     /// Stores `video` as the owner of its path. A previous owner becomes replaced.
     fn take_path(&mut self, context: &mut Context, video: Video) {
         if let Some(location) = video.in_place.as_deref()
@@ -332,12 +387,21 @@ impl Catalog {
     }
 
     /// Whether the original of `video` can become `blob`. That takes the cluster's copies of the
-    /// previous original from it, which a deletion lock forbids.
+    /// previous original from it, which must not happen to an upload or under a deletion lock.
     fn can_switch(&self, context: &Context, video: &Video, blob: Option<BlobHash>) -> bool {
         let locked_until = self.locked_until(video);
         video.blob == blob
             || (video.copies.is_empty() && video.archival.is_none())
-            || locked_until.is_none_or(|until| until <= context.at)
+            || (!self.was_also_uploaded(video)
+                && locked_until.is_none_or(|until| until <= context.at))
+    }
+
+    /// Whether an upload was merged into the in-place `video`, has repaired it, or put it on a card.
+    fn was_also_uploaded(&self, video: &Video) -> bool {
+        self.level().has_intake()
+            && (!video.merged_uploads.is_empty()
+                || video.upload.is_some()
+                || !video.slots.is_empty())
     }
 
     /// Whether `video` can replace `duplicate` without any loss.
@@ -375,7 +439,7 @@ impl Catalog {
             || (self.level().joins_outside_cards()
                 && (video.is_part() || !video.span().parts.is_empty()))
             || !video.slots.is_empty()
-            || !video.merged_uploads.is_empty()
+            || self.was_also_uploaded(video)
             || self.index.in_place.followers(id).next().is_some()
     }
 

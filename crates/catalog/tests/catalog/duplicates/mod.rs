@@ -8,6 +8,7 @@ use catalog::access::users::account_of;
 use catalog::cluster::membership::{ClusterCommand, DropCopy};
 use catalog::command::AssignJob;
 use catalog::library::in_place::{FoundFile, FoundFiles, HashedFile, InPlaceCommand};
+use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::placement::MarkDamaged;
@@ -273,6 +274,69 @@ fn in_place_media_keeps_the_copies_of_an_uploaded_duplicate() {
         node: NODE,
     }));
     assert!(library.0.apply(at_ms(0), late).reply.is_err());
+}
+
+/// Reports a revision of `Coast/edit/a.mov`. All revisions have the same essence.
+fn add_in_place(revision: u8, is_read: bool) -> Command {
+    let file = FoundFile {
+        video: video_id(revision.into()),
+        path: "edit/a.mov".to_owned(),
+        state: FileState {
+            size_bytes: 10,
+            modified_ns: revision.into(),
+        },
+    };
+    let fingerprint = is_read.then(|| Fingerprint {
+        hash: blob(revision.into()),
+        essence: blob(9),
+        essence_end: 1,
+        prefix: None,
+    });
+
+    Command::InPlace(InPlaceCommand::Added(NewFiles {
+        folder: "Coast".to_owned(),
+        files: vec![NewFile {
+            file,
+            fingerprint,
+            intake: Some(Box::new(from(""))),
+        }],
+    }))
+}
+
+#[test]
+fn a_metadata_edit_on_the_storage_leaves_an_upload_unchanged() {
+    let mut library = Library::new();
+    library.apply(Command::InPlace(commands::mount("Coast", NODE)));
+    library.apply(add_in_place(1, true));
+    assert_eq!(library.upload(2, from("/mnt/Coast/edit")), video_id(1));
+
+    library.apply(add_in_place(3, true));
+
+    assert_eq!(library.first().blob, Some(blob(1)));
+    assert_eq!(library.first().copies, [NODE]);
+    assert!(library.0.catalog.video(video_id(3)).is_some());
+    assert_eq!(library.0.catalog.trash().count(), 0);
+}
+
+#[test]
+fn an_upload_replaces_its_in_place_duplicate_once_that_is_hashed() {
+    for (folder, is_duplicate) in [("/mnt/Coast/edit", true), ("/mnt/Harbour/edit", false)] {
+        let mut library = Library::new();
+        let [mount, _, hashed] = find_in_place().map(Command::InPlace);
+        library.apply(mount);
+        library.apply(add_in_place(1, false));
+        let upload = library.upload(2, from(folder));
+
+        library.apply(hashed);
+
+        let catalog = &library.0.catalog;
+        assert_eq!(catalog.video(upload).unwrap().copies, [NODE]);
+        assert_eq!(catalog.video(video_id(1)).is_none(), is_duplicate);
+        assert_eq!(
+            catalog.left_out("Coast", "edit/a.mov").is_some(),
+            is_duplicate
+        );
+    }
 }
 
 #[test]
