@@ -78,6 +78,8 @@ pub(crate) enum Check {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub(crate) enum WriteState {
     Unfinished,
+    /// A check has found it unfinished, even if it counted as finished while it was queued.
+    Incomplete,
     /// It stayed incomplete. It can only grow, because it may be a whole frame that ends in black.
     Stalled,
     Finished,
@@ -255,6 +257,8 @@ impl Tracker {
             WriteState::Stalled
         } else if is_imported || file.is_ready() || (is_queued && is_old) {
             WriteState::Finished
+        } else if matches!(file.checked, Some((Check::Incomplete, _))) {
+            WriteState::Incomplete
         } else {
             WriteState::Unfinished
         }

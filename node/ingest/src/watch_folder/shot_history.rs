@@ -161,11 +161,13 @@ impl Required {
         let known = self.frames.entry(number).or_insert(version);
         let is_same = if known.hash.is_some() {
             known.hash == version.hash
+        } else if version.written == WriteState::Incomplete {
+            known.stamp == version.stamp
         } else {
             version.hash.is_some() && known.stamp.state.matches(version.stamp.state)
         };
         let continues = match known.written {
-            WriteState::Unfinished => true,
+            WriteState::Unfinished | WriteState::Incomplete => true,
             WriteState::Stalled => version.stamp.state.size_bytes > known.stamp.state.size_bytes,
             WriteState::Finished => false,
         };
@@ -180,6 +182,7 @@ impl Version {
     fn updated(self, seen: Self) -> Self {
         let written = match (self.hash, seen.hash) {
             (Some(_), None) => return self,
+            (None, None) if seen.written == WriteState::Incomplete => WriteState::Incomplete,
             (None, None) => self.written.max(seen.written),
             (known, read) if known == read => self.written.min(seen.written),
             _ => seen.written,
