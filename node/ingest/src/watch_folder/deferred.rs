@@ -80,7 +80,7 @@ impl Service {
             };
             self.record(journal, vec![change]);
             let is_unchanged = all.get(&path) == Some(&file.stamp) && !file.needs_hash;
-            if exists && self.options.moves(&path, &file) && is_unchanged {
+            if exists && self.options.moves(&path) && is_unchanged {
                 all.remove(&path);
                 let whole = self.options.path.join(&path);
                 self.put_away(journal, path, whole, file, now).await;

@@ -7,6 +7,7 @@ mod batch;
 mod card_names;
 mod card_shots;
 mod cards;
+mod checksums;
 mod deferred;
 pub mod folder;
 mod frame_checksums;
@@ -101,13 +102,9 @@ impl Options {
             .has(Detect::CHECKSUMS)
     }
 
-    /// Whether an imported file is moved away. A checksum file outside a card stays, because the
-    /// files that it lists can arrive later.
-    fn moves(&self, path: &Path, file: &File) -> bool {
-        self.put_away
-            && (file.card.is_some()
-                || checksum_files::base(path).is_none()
-                || self.pattern.is_match(path))
+    /// Whether a file is moved away as soon as it is imported. Checksum files follow later.
+    fn moves(&self, path: &Path) -> bool {
+        self.put_away && checksum_files::base(path).is_none()
     }
 
     /// Whether the file at this relative path is the audio of an image sequence.
@@ -253,7 +250,17 @@ impl Service {
             frames.set_ordinary(present.filter_map(|(path, _)| path.to_str()));
         }
         self.backfill_sources(journal.known()).await;
-        Box::pin(self.poll(project, journal, now)).await;
+
+        let Some(mut all) = Box::pin(self.list()).await else {
+            return;
+        };
+        Box::pin(self.follow(project, journal, &all, now)).await;
+        Box::pin(self.finish_deferred(journal, &mut all, now)).await;
+        self.write_old(journal);
+
+        Box::pin(self.import_ready(project, journal, &all, now)).await;
+        Box::pin(self.put_away_checksum_files(journal, &all, now)).await;
+        self.write_old(journal);
     }
 
     /// Lists and plans the folder, and reports newly skipped files. Returns `None` if it cannot be read.
@@ -317,24 +324,24 @@ impl Service {
         self.skipped = skipped;
     }
 
-    async fn poll(&mut self, project: ProjectId, journal: &mut Journal, now: Timestamp) {
-        let Some(mut all) = self.list().await else {
-            return;
-        };
-        self.follow(project, journal, &all, now).await;
-        self.finish_deferred(journal, &mut all, now).await;
-        self.write_old(journal);
+    async fn import_ready(
+        &mut self,
+        project: ProjectId,
+        journal: &mut Journal,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        now: Timestamp,
+    ) {
         let mut ready = self.steady.handle(now, self.options.stable, all.clone());
-        let unsettled = checksum_files::unsettled(&all, &ready);
+        let unsettled = checksum_files::unsettled(all, &ready);
         ready.retain(|(path, _)| !unsettled.iter().any(|base| path.starts_with(base)));
         if self.options.cards {
-            ready = stable_files::whole_cards(&all, ready);
+            ready = stable_files::whole_cards(all, ready);
         }
         self.failed.retain(|path, _| all.contains_key(path));
-        self.detect_cards(&all);
+        self.detect_cards(all);
 
         if self.lists_shots()
-            && let Err(sentence) = Box::pin(self.update_shots(journal.known(), &all, now)).await
+            && let Err(sentence) = Box::pin(self.update_shots(journal.known(), all, now)).await
         {
             self.report_problem(sentence);
         }
@@ -363,9 +370,9 @@ impl Service {
             .iter()
             .filter_map(|(path, _)| stable_files::card(path));
         for folder in folders.collect::<BTreeSet<_>>() {
-            self.identify(folder, project, journal.known(), &all, now)
+            self.identify(folder, project, journal.known(), all, now)
                 .await;
-            Box::pin(self.count_files(folder, project, &all)).await;
+            Box::pin(self.count_files(folder, project, all)).await;
         }
         let root = self.options.path.clone();
         let mut lists = std::mem::take(&mut self.lists);
@@ -415,7 +422,7 @@ impl Service {
                 break;
             }
             match self
-                .import_and_tag(journal.known(), &all, &file, stored)
+                .import_and_tag(journal.known(), all, &file, stored)
                 .await
             {
                 Ok((taken, is_deferred)) => {
@@ -426,9 +433,8 @@ impl Service {
                 Err(error) => self.schedule_retry(file.path, file.stamp, &error, now),
             }
         }
-        self.register_empty_files(&all, &touched).await;
+        self.register_empty_files(all, &touched).await;
         self.attach_subtitles(journal.known(), &added).await;
-        self.write_old(journal);
     }
 
     /// Tracks files that were moved within the folder, and moves imported files back into it if
@@ -626,7 +632,7 @@ impl Service {
             self.replace_unfinished_copy(&path, &before, taken.content)
                 .await;
         }
-        if self.options.moves(&path, &known) && !is_deferred {
+        if self.options.moves(&path) && !is_deferred {
             self.put_away(journal, path, whole, known, now).await;
         }
     }

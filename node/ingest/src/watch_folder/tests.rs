@@ -410,6 +410,30 @@ async fn a_file_that_fails_its_checksum_is_reported() {
 }
 
 #[tokio::test]
+async fn a_checksum_file_is_moved_only_after_the_file_that_it_refused() {
+    let world = World::new();
+    let mut node = world.start(|options| {
+        options.cards = true;
+        options.put_away = true;
+    });
+    world.write("A001/good.mov", "xyz");
+    world.write("A001/bad.mov", "abd");
+    world.write(
+        "A001/a.mhl",
+        "<hashlist><hash><file>bad.mov</file><md5>900150983cd24fb0d6963f7d28e17f72</md5></hash></hashlist>",
+    );
+    node.settle(0).await;
+    node.settle(200).await;
+    assert_eq!(world.videos(), ["good.mov"]);
+
+    world.write("A001/bad.mov", "abc");
+    node.settle(300).await;
+    assert_eq!(world.videos(), ["bad.mov", "good.mov"]);
+    assert_eq!(world.cards().len(), 1);
+    assert!(world.path("A001/taken/a.mhl").exists());
+}
+
+#[tokio::test]
 async fn files_are_known_by_their_content() {
     let world = World::new();
     let mut node = world.start(|_| {});

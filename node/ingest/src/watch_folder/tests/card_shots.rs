@@ -242,6 +242,22 @@ async fn overwriting_an_unconfirmed_shot_leaves_its_card_incomplete_until_it_is_
 }
 
 #[tokio::test]
+async fn a_checksum_file_is_moved_only_after_the_frame_that_it_refused() {
+    let mut watcher = Watcher::new(true).await;
+    watcher.write_frame(1002, &sample_png(10));
+    watcher.world.write(
+        "A001/a.mhl",
+        "<hashlist><hash><file>sh010/sh010.1002.png</file><md5>c86565ddc970c445bbb11af230c48f23</md5></hash></hashlist>",
+    );
+    watcher.settle().await;
+    assert!(watcher.world.path("A001/sh010/sh010.1002.png").exists());
+
+    watcher.write_frame(1002, &sample_png(9));
+    watcher.settle().await;
+    assert!(watcher.world.path("A001/taken/a.mhl").exists());
+}
+
+#[tokio::test]
 async fn a_frame_can_grow_across_a_pause_and_a_restart() {
     for (length, polls) in [(0, 12), (40, 5), (40, 12)] {
         let mut watcher = Watcher::new(false).await;
