@@ -26,6 +26,8 @@ impl Draft {
             let card = match library.card() {
                 CardLookup::NeedsSamples => {
                     self.request_samples(listing);
+                    // The hashes of frames can be needed to identify the card too.
+                    self.compare_shots(listing, library, false);
                     return;
                 }
                 CardLookup::ByOldestFile => self.card_by_oldest_file(listing, &name),
@@ -55,6 +57,28 @@ impl Draft {
             .files
             .iter()
             .all(|file| file.action != IngestAction::Hash);
+    }
+
+    /// The sequence that each shot continues or duplicates, by the shot's path; `None` until the
+    /// frames that decide this are hashed.
+    pub fn sequences_of_shots(
+        &self,
+        listing: &IngestListing,
+        library: &dyn Library,
+    ) -> Option<BTreeMap<String, Option<VideoId>>> {
+        let mut draft = self.clone();
+        draft.compare_shots(listing, library, false);
+        if draft
+            .plan
+            .files
+            .iter()
+            .any(|file| file.action == IngestAction::Hash)
+        {
+            return None;
+        }
+
+        let shots = draft.plan.shots.into_iter();
+        Some(shots.map(|shot| (shot.path, shot.video)).collect())
     }
 
     fn request_samples(&mut self, listing: &IngestListing) {

@@ -48,6 +48,9 @@ pub struct ManifestEntry {
     /// The sequence's revision at that comparison. The entry is unmet at any other revision.
     #[since(5)]
     pub revision: Option<i64>,
+    /// For an uploaded shot, the hash of the path at which the client has the card's folder.
+    #[since(5)]
+    pub source: Option<BlobHash>,
 }
 
 /// Entries to add to a card's manifest, or to replace in it.

@@ -193,6 +193,71 @@ async fn a_card_is_safe_only_while_its_confirmed_shot_is_in_the_library() {
 }
 
 #[tokio::test]
+async fn a_folder_at_another_path_has_the_same_card_and_shot_only_if_its_frames_are_equal() {
+    let node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    let shot = node.empty_shot("/mnt/Coast").await;
+    node.add_frames(shot, 1001..=1002, 1).await;
+    let folder = |source: &str, number: u32, take: u8| {
+        let name = format!("sh010.{number}.exr");
+        let content = format!("frame {number}, take {take}");
+        let mut body = request(&[
+            ("a.mov", "a.mov"),
+            ("sh010.1001.exr", "frame 1001, take 1"),
+            (name.as_str(), content.as_str()),
+        ]);
+        body["listing"]["source_folder"] = json!(source);
+        body
+    };
+    let first: IngestPlan = post(&node, "prepare", &folder("/mnt/Coast", 1002, 1))
+        .await
+        .json();
+    let id = first.card.unwrap().id;
+
+    for (source, number, take, is_same) in [
+        ("/mnt/Coast", 1002, 2, true),
+        ("/san/Coast", 1002, 1, true),
+        ("/san/Coast", 1002, 2, false),
+        ("/san/Coast", 1003, 1, false),
+    ] {
+        let plan: IngestPlan = post(&node, "plan", &folder(source, number, take))
+            .await
+            .json();
+        assert_eq!(
+            (plan.card.unwrap().id == id, plan.shots[0].video),
+            (is_same, is_same.then_some(shot)),
+            "{source} {number} {take}"
+        );
+    }
+
+    let mut unhashed = folder("/san/Coast", 1002, 2);
+    unhashed["listing"]["files"][2]["blake3"] = Value::Null;
+    let plan: IngestPlan = post(&node, "prepare", &unhashed).await.json();
+    assert!(plan.card.is_none() && !plan.is_final);
+    assert_eq!(plan.files[2].action, IngestAction::Hash);
+}
+
+#[tokio::test]
+async fn a_shared_wav_file_does_not_let_another_folder_complete_a_card() {
+    let node = Node::new().await;
+    store(&node, 2, "tone.wav").await;
+    let mut body = request(&[
+        ("tone.wav", "tone.wav"),
+        ("sh010.1001.exr", "frame 1001, take 2"),
+    ]);
+    let incomplete: IngestPlan = post(&node, "prepare", &body).await.json();
+
+    let shot = node.empty_shot("/ep2/Coast").await;
+    node.add_frames(shot, 1001..=1001, 1).await;
+    body["listing"]["source_folder"] = json!("/ep2/Coast");
+    body["listing"]["files"][1]["blake3"] = json!(BlobHash::of(b"frame 1001, take 1"));
+    let other: IngestPlan = post(&node, "prepare", &body).await.json();
+
+    assert!(card(&node, &other).await.card.safe_to_erase);
+    assert!(!card(&node, &incomplete).await.card.safe_to_erase);
+}
+
+#[tokio::test]
 async fn a_count_that_includes_a_shot_stays_until_the_card_is_removed() {
     let node = Node::new().await;
     let video = store(&node, 2, "a.mov").await;

@@ -2,7 +2,7 @@
 //!
 //! A folder belongs to a stored card if both have the same name, share a recording, and have no
 //! path with different recordings. If a client chooses its own card key, each file is checked
-//! separately instead.
+//! separately instead. Frames aren't files of a card, so callers compare the shots themselves.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +18,7 @@ use node_base::card_manifest::{
 use node_storage::blob;
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::name::is_same;
-use protocol::upload::card::CardLocation;
+use protocol::upload::card::{CardLocation, is_raw_footage, is_video};
 use protocol::upload::{ChunkHash, Layout};
 use tracing::warn;
 
@@ -72,7 +72,15 @@ pub fn successor(card: CardId) -> CardId {
     CardId::of_key(&format!("after {card}"))
 }
 
-/// Extra information about a card from a watched folder's journal.
+/// Whether a folder has video or camera raw files. Unrelated shots often share their other files.
+pub fn has_footage(manifest: &CardManifest) -> bool {
+    manifest
+        .files
+        .iter()
+        .any(|file| is_video(&file.path) || is_raw_footage(&file.path))
+}
+
+/// Extra information about a card, from its shots or a watched folder's journal.
 #[derive(Debug, Default)]
 pub struct CardHistory {
     /// Cards that are candidates regardless of their name, because the folder may have been
@@ -82,6 +90,11 @@ pub struct CardHistory {
     pub continued: Option<CardId>,
     /// Stored originals that are incomplete copies of the folder's files.
     pub incomplete: BTreeSet<BlobHash>,
+    /// The stored ids of cards that never match, because they have the shots of another folder.
+    pub excluded: BTreeSet<CardId>,
+    /// The hash of the path of a folder with shots. It is part of a new card's id, so that folders
+    /// that differ only in their frames stay apart even if they arrive at the same time.
+    pub source: Option<BlobHash>,
 }
 
 /// Known properties of a file that is being added to a card.
@@ -125,7 +138,16 @@ impl Matcher<'_> {
             return self.matched(card, stored);
         }
         let mut card = manifest.new_id();
+        if let Some(source) = history.source {
+            card = CardId::of_key(&format!("{card} from {source}"));
+        }
         loop {
+            let id = self.catalog.read(|all| stored_id(all, card, self.project));
+            if history.excluded.contains(&id) {
+                // A successor would receive the later files of the excluded card.
+                card = CardId::of_key(&format!("beside {card}"));
+                continue;
+            }
             if let Some((_, stored)) = self.compare(card, &files, history).await {
                 return self.matched(card, stored);
             }
@@ -249,7 +271,7 @@ impl Matcher<'_> {
 
     /// The cards of the project that may match, newest first. Each is followed by its `NAME (2)` and
     /// so on.
-    fn candidates(&self, name: &str, history: &CardHistory) -> Vec<CardId> {
+    pub fn candidates(&self, name: &str, history: &CardHistory) -> Vec<CardId> {
         self.catalog.read(|all| {
             let renamed = history.renamed.iter();
             let renamed: BTreeSet<_> = renamed
@@ -264,6 +286,7 @@ impl Matcher<'_> {
                 .into_iter()
                 .flat_map(|card| std::iter::once(card.id).chain(all.overflow_cards(card.id)))
                 .filter(|card| is_in_project(all, *card, self.project))
+                .filter(|card| !history.excluded.contains(card))
                 .collect()
         })
     }

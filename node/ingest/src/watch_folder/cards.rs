@@ -9,13 +9,13 @@ use node_base::card_manifest::{CardManifest, ManifestFile, file_count, is_record
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
-use protocol::id::{CardId, ProjectId};
+use protocol::id::{BlobHash, CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
 use super::imported_files::ImportedFiles;
 use super::{Service, folder};
-use crate::upload::card_identity::{CardHistory, stored_id};
+use crate::upload::card_identity::{CardHistory, has_footage, stored_id};
 
 /// After a card's files are moved away, new files within this time count as part of the same copy.
 const CONTINUED_WITHIN: Span = Span::from_secs(3600);
@@ -92,6 +92,22 @@ impl Service {
             files: samples,
         };
         let matcher = self.handle.matcher(project);
+        // Audio and sidecar files don't show that the folder has the shots of an uploaded card.
+        if !has_footage(&manifest) {
+            let source = BlobHash::of(self.options.source_folder(folder).as_bytes());
+            let candidates = matcher.candidates(&manifest.name, &history);
+            history.excluded = self.handle.catalogue().read(|catalog| {
+                let is_foreign = |card: &CardId| {
+                    let mut sources = catalog
+                        .manifest(*card)
+                        .filter_map(|record| record.entry.source);
+                    let mut imported = known.files().filter_map(|(_, file)| file.card);
+                    sources.any(|other| other != source)
+                        && !imported.any(|own| stored_id(catalog, own, project) == *card)
+                };
+                candidates.into_iter().filter(is_foreign).collect()
+            });
+        }
         let card = id_of_key(&matcher.identify(&manifest, &history).await.key);
         let identified = Identified {
             card,

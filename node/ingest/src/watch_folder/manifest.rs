@@ -65,6 +65,7 @@ impl Service {
             is_folder: false,
             sequence: None,
             revision: None,
+            source: None,
         };
         Some((card, entry))
     }

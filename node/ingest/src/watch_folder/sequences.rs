@@ -265,6 +265,10 @@ impl Sequences {
                 !all.is_sequence_in_place(video)
                     || (all.takes_packs(video) && !has_refused_pack(all, video))
             });
+            // `has_diverged` can't tell such a sequence from one whose watch folder was moved.
+            similar.retain(|&video| {
+                !(is_watched(all, video) && all.is_from_other_path(video, &intake))
+            });
             similar.sort_by_key(|video| all.is_sequence_in_place(*video));
             similar
         });
@@ -388,7 +392,9 @@ impl Sequences {
         let last = tracker.ready().last().map_or(first, |(number, _)| number);
         render_folder::check_length(first, last)?;
 
-        let video = self.video(caller, key, self.sent(key)).await?;
+        let has_diverged = Box::pin(self.has_diverged(key, &frames)).await?;
+        let linked = self.sent(key).filter(|_| !has_diverged);
+        let video = self.video(caller, key, linked).await?;
         let files: Vec<_> = frames
             .iter()
             .map(|frame| (self.options.path.join(key.path(frame.number)), *frame))
@@ -409,6 +415,29 @@ impl Sequences {
         sent.add(&frames);
         self.record(key, Some(sent)).await?;
         Ok(Progress::More)
+    }
+
+    /// Whether the shot was a duplicate of a sequence from another path, which lacks one of `frames`.
+    async fn has_diverged(&self, key: &Key, frames: &[HashedFrame]) -> Result<bool, String> {
+        let intake = self.options.intake_of(Path::new(&key.folder));
+        let Some((video, intake)) = self.sent(key).map(|sent| sent.video).zip(intake) else {
+            return Ok(false);
+        };
+        let is_own = self
+            .handle
+            .catalogue()
+            .read(|all| is_watched(all, video) || !all.is_from_other_path(video, &intake));
+        if is_own {
+            return Ok(false);
+        }
+
+        let reader = Reader::new(self.handle.originals());
+        let list = reader.list(video).await.map_err(|error| {
+            format!("Its frames can't be compared with the stored ones: {error}.")
+        })?;
+        Ok(frames
+            .iter()
+            .any(|frame| list.get(frame.number).and_then(|stored| stored.hash) != Some(frame.hash)))
     }
 
     /// Finds or creates the video. A video that was moved to another project keeps getting frames.
@@ -550,6 +579,11 @@ impl Sequences {
 fn has_refused_pack(catalog: &Catalog, video: VideoId) -> bool {
     let mut packs = catalog.packs_of(video).filter_map(Video::pack);
     packs.any(|pack| matches!(pack.state, PackState::Refused { .. }))
+}
+
+fn is_watched(catalog: &Catalog, video: VideoId) -> bool {
+    let sequence = catalog.video(video).and_then(|found| found.sequence());
+    sequence.is_some_and(|sequence| sequence.origin == Origin::Watched)
 }
 
 /// Moves `files` away for the time of one poll, and fails at the first whose hash isn't in `stored`.

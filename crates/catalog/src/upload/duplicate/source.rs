@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
-use protocol::id::CardId;
+use protocol::id::{CardId, VideoId};
 use protocol::name::is_same;
+use protocol::upload::Intake;
 
 use super::Incoming;
 use crate::Catalog;
@@ -23,6 +24,14 @@ impl<'a> Folder<'a> {
     fn agrees_with(self, other: Self) -> bool {
         let mut pairs = self.upwards().zip(other.upwards());
         pairs.all(|(ours, theirs)| is_same(ours, theirs))
+    }
+
+    /// The number of names that both paths end with.
+    fn shared_depth(self, other: Self) -> usize {
+        let pairs = self.upwards().zip(other.upwards());
+        pairs
+            .take_while(|(ours, theirs)| is_same(ours, theirs))
+            .count()
     }
 
     fn upwards(self) -> impl Iterator<Item = &'a str> {
@@ -73,6 +82,17 @@ impl<'a> Incoming<'a> {
 }
 
 impl Catalog {
+    /// Whether the sequence `video` comes from another path than the shot with `intake`. Such a shot
+    /// can be its duplicate, but must never add or replace a frame.
+    pub fn is_from_other_path(&self, video: VideoId, intake: &Intake) -> bool {
+        let given = Folder("", &intake.source_folder);
+        self.video(video).is_some_and(|item| {
+            !folders(item, |_| "")
+                .iter()
+                .any(|known| known.agrees_with(given))
+        })
+    }
+
     /// Whether `item` and `file` can come from the same folder.
     pub(super) fn sources_agree(&self, item: &Video, file: &Incoming<'_>) -> bool {
         if let Some(is_same_path) = file.compare_paths(item) {
@@ -90,6 +110,23 @@ impl Catalog {
             || known
                 .iter()
                 .any(|folder| given.iter().any(|other| folder.agrees_with(*other)))
+            || (item.sequence().is_some() && self.is_in_same_tree(item, &known, file))
+    }
+
+    /// Whether two shots have the same path from the top of an ingested folder, wherever that is
+    /// mounted. A file has this path on its card. For a shot, it is the part of its source that its
+    /// folder in the library mirrors.
+    fn is_in_same_tree(&self, item: &Video, known: &[Folder<'_>], shot: &Incoming<'_>) -> bool {
+        let in_library = self.folder_path(item.folder_id());
+        let destination = Folder("", &shot.intake.destination.path);
+
+        shot.folders().into_iter().any(|given| {
+            known.iter().any(|folder| {
+                let shared = 1..=folder.shared_depth(given);
+                shared.contains(&folder.shared_depth(Folder("", &in_library)))
+                    || shared.contains(&given.shared_depth(destination))
+            })
+        })
     }
 }
 

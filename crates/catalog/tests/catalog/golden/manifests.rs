@@ -27,6 +27,7 @@ pub(super) fn record() -> Record {
         entry: ManifestEntry {
             sequence: Some(video_id(1)),
             revision: Some(4),
+            source: entry().hash,
             ..entry()
         },
         reported_at: at_ms(3),
@@ -49,5 +50,6 @@ fn entry() -> ManifestEntry {
         is_folder: false,
         sequence: None,
         revision: None,
+        source: None,
     }
 }

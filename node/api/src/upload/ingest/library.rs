@@ -2,22 +2,24 @@
 //!
 //! Each question locks the catalogue by itself, so that a large plan delays no commit.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::access::users::LIBRARY_NAME;
 use catalog::upload::duplicate::Incoming;
+use catalog::upload::manifest::ManifestEntry;
 use ingest_plan::{
     CardLookup, Draft, Duplicate, Library, Occupant, StoredCard, StoredSequence, UNREADABLE,
     is_recording,
 };
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use node_ingest::sequence::stored_sequence;
-use node_ingest::upload::card_identity::{CardHistory, offline_nodes};
+use node_ingest::upload::card_identity::{CardHistory, has_footage, offline_nodes};
 use protocol::format_level::FormatLevel;
 use protocol::http::upload::ingest::{IngestFile, IngestListing, IngestRequest};
-use protocol::id::{FolderId, NodeId, ProjectId, VideoId};
+use protocol::id::{BlobHash, FolderId, NodeId, ProjectId, VideoId};
 use protocol::upload::{Detect, Intake};
 use tokio::time::Instant;
 
@@ -64,11 +66,9 @@ impl ProjectLibrary {
         request: &IngestRequest,
         draft: &Draft,
     ) {
-        if draft.card_name.is_some() {
-            let Some(manifest) = samples(&request.listing, draft) else {
-                return;
-            };
-            Box::pin(self.identify_card(access, manifest, request.options.detect)).await;
+        let manifest = samples(&request.listing, draft);
+        if draft.card_name.is_some() && manifest.is_none() {
+            return;
         }
 
         let projects = self.projects_of_shots(caller, request, draft);
@@ -90,16 +90,91 @@ impl ProjectLibrary {
                     tokio::time::sleep(POLL_EVERY).await;
                 }
                 let stored = Box::pin(stored_sequence(&self.api.originals, video, is_exact)).await;
-                found.extend(stored);
+                found.extend(stored.filter(|stored| self.can_take(stored, draft, index)));
             }
             self.sequences.push(found);
         }
+
+        if let Some(manifest) = manifest
+            && let Some(history) = self.card_history(request, draft, &manifest)
+        {
+            Box::pin(self.identify_card(access, manifest, &history, request.options.detect)).await;
+        }
     }
 
-    async fn identify_card(&mut self, access: &Access, manifest: CardManifest, detect: Detect) {
-        let history = CardHistory::default();
+    /// A sequence from another path must have every frame, because two shots can share a slate.
+    fn can_take(&self, stored: &StoredSequence, draft: &Draft, index: usize) -> bool {
+        let intake = &draft.plan.intakes[draft.plan.shots[index].intake];
+        let mut frames = draft.shots[index].frames.iter();
+
+        stored.is_exact
+            || !self
+                .api
+                .catalog
+                .read(|all| all.is_from_other_path(stored.video, intake))
+            || frames.all(|(number, _)| stored.list.get(*number).is_some())
+    }
+
+    /// Excludes the cards with shots, unless the folder shares one of these and no other differs.
+    /// Returns `None` if frames have to be hashed first.
+    fn card_history(
+        &self,
+        request: &IngestRequest,
+        draft: &Draft,
+        manifest: &CardManifest,
+    ) -> Option<CardHistory> {
+        let mut history = CardHistory::default();
+        let options = &request.options;
+        let compares_shots = options.detect.has(Detect::DUPLICATES) && !options.ignores_source;
+        let has_footage = has_footage(manifest);
+        // A script that uploads a card from another mount must not send its footage again.
+        if !self.level().lists_shots_on_cards() || (has_footage && !compares_shots) {
+            return Some(history);
+        }
+
+        let source = source_of(&request.listing);
+        history.source = (!draft.shots.is_empty()).then_some(source);
+        let sequences = LazyCell::new(|| draft.sequences_of_shots(&request.listing, self));
+
+        for card in matcher(&self.api, self.project).candidates(&manifest.name, &history) {
+            let (own, others): (Vec<ManifestEntry>, Vec<ManifestEntry>) =
+                self.api.catalog.read(|all| {
+                    all.manifest(card)
+                        .filter(|record| record.entry.pattern().is_some())
+                        .map(|record| record.entry.clone())
+                        .partition(|entry| {
+                            // An upload can supply the frames that a watched card lacks.
+                            let is_open =
+                                entry.source.is_none() && all.confirmed_sequence(entry).is_none();
+                            entry.source == Some(source) || (is_open && has_footage)
+                        })
+                });
+            if others.is_empty() {
+                continue;
+            }
+
+            let listed = sequences.as_ref()?;
+            let are_equal = others.iter().filter_map(|entry| {
+                let video = *listed.get(&entry.path)?;
+                Some(video.is_some() && video == entry.sequence)
+            });
+            let is_same_folder = are_equal.min().unwrap_or(!own.is_empty());
+            if !is_same_folder {
+                history.excluded.insert(card);
+            }
+        }
+        Some(history)
+    }
+
+    async fn identify_card(
+        &mut self,
+        access: &Access,
+        manifest: CardManifest,
+        history: &CardHistory,
+        detect: Detect,
+    ) {
         let found = matcher(&self.api, self.project)
-            .identify(&manifest, &history)
+            .identify(&manifest, history)
             .await;
         let unreachable: BTreeSet<String> = found.unreachable_paths.into_iter().collect();
         self.sampled_paths = found.stored_paths.into_iter().collect();
@@ -251,6 +326,12 @@ impl Library for ProjectLibrary {
             .map(Vec::as_slice)
             .unwrap_or_default()
     }
+}
+
+/// The hash of as much of the folder's path as the client knows.
+pub(super) fn source_of(listing: &IngestListing) -> BlobHash {
+    let path = listing.source_folder.as_ref().or(listing.name.as_ref());
+    BlobHash::of(path.map_or("", String::as_str).as_bytes())
 }
 
 /// The samples that identify the card; `None` until the client has sent them all.

@@ -24,6 +24,7 @@ use protocol::upload::{Destination, Intake};
 use tracing::debug;
 
 use super::Planned;
+use super::library::source_of;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::state::Api;
@@ -110,12 +111,17 @@ impl Planned {
             });
         }
 
+        let source = catalog
+            .level()
+            .lists_shots_on_cards()
+            .then(|| source_of(&self.listing));
         for (shot, planned) in self.draft.shots.iter().zip(&self.draft.plan.shots) {
             entries.push(ManifestEntry {
                 path: planned.path.clone(),
                 size_bytes: shot.size_bytes,
                 sequence: shot.stored_as.map(|(video, _)| video),
                 revision: shot.stored_as.map(|(_, revision)| revision),
+                source,
                 ..Default::default()
             });
         }
