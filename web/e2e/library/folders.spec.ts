@@ -36,7 +36,7 @@ test("uploads into folders, and creates, moves and deletes them", async ({ page,
       await page.getByTestId("folder-picker").setInputFiles(`${node.folder}/Shoot`);
       await expect(page.locator(".upload-row[data-phase=done]", { hasText: name })).toBeVisible();
     }
-    await expectText(page, "1 new file, 1 file already here · Destination: Coast");
+    await expectText(page, "1 new file, 1 file already in the project · Destination: Coast");
     await paths.toEqual(["Shoot/a.pdf", "Shoot/b.pdf"]);
   });
 

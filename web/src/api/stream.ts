@@ -118,6 +118,7 @@ export function applyEvents(client: QueryClient) {
       reportedDeleted.add(id);
       refresh("inbox");
       refresh("project-folders");
+      refresh("card");
       refreshStringouts(id);
       refresh("subclips");
       client.removeQueries({ queryKey: ["jobs", { video: id }] });

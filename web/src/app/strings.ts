@@ -20,6 +20,7 @@ export const SHELL = texts("SHELL", {
   upload: "Upload",
   uploading: "Uploading",
   dropNotAllowed: "You don’t have permission to add files. Ask a project manager for the editor role.",
+  destination: (path: string) => `Destination: ${path}`,
   dropSubtitles: "Drop an SRT or WebVTT file to add subtitles to this video",
   drop: "Drop videos to upload them, or a timeline to import it",
   tryAgain: "Try again",

@@ -72,8 +72,11 @@ export function Library() {
   const isPlace = isLoaded && Boolean(view.card || view.bin || view.folder);
   const [home = null, otherHome] = new Set(isPlace ? items.flatMap(({ project }) => project) : []);
   const openProject = view.project ?? (otherHome ? null : home);
-  const target = hasRole(me, "editor", openProject) ? openProject : null;
-  useLayoutEffect(() => setDestination(target, view.in_folder), [target, view.in_folder]);
+  // Also for a viewer, so that the files are refused instead of going to another project.
+  useLayoutEffect(
+    () => setDestination(openProject, view.in_folder, folder?.path),
+    [openProject, view.in_folder, folder?.path],
+  );
 
   const change = (part: Partial<View>) => {
     // An undo may come when the library shows something else, or was left.
@@ -228,7 +231,9 @@ export function Library() {
             </Notice>
           ) : (
             <Suspense fallback={null}>
-              {(isEmpty || (isLoaded && isWholeFolder)) && <EmptyLibrary project={view.project} />}
+              {(isEmpty || (isLoaded && isWholeFolder)) && (
+                <EmptyLibrary project={view.project} folder={view.in_folder} />
+              )}
             </Suspense>
           )
         ) : view.layout === "list" ? (

@@ -1,5 +1,6 @@
 // The dropped folders and files: their plan, their destination, and whether a folder is safe to erase.
 
+import { SHELL } from "../app/strings";
 import { CardSafety, CardStatus } from "../library/originals/CardSafety";
 import { COPIES } from "../library/originals/copyStrings";
 import { Icon } from "../ui/Icon";
@@ -47,7 +48,7 @@ function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boole
       )}
       {outline && (
         <span className="hint" role="status">
-          {outline.summary} · {UPLOAD.destination(outline.destination)}
+          {outline.summary} · {SHELL.destination(outline.destination)}
         </span>
       )}
       {[...new Set(warnings)].map((warning) => (

@@ -1,10 +1,8 @@
 // Makes the whole page a drop zone, for videos, timelines and subtitles.
 
 import { useLayoutEffect, useState } from "react";
-import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../access/api";
 import { canUpload } from "../access/projectRole";
-import type { ProjectFolders } from "../api/types";
 import { loadChunk } from "../app/chunks";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
@@ -15,7 +13,6 @@ const loadDropped = () => import("./dropped");
 
 export function PageDrop() {
   const [isOver, setOver] = useState(false);
-  const client = useQueryClient();
   const me = useMe().data;
   const isAllowed = canUpload(me);
   useLayoutEffect(() => {
@@ -82,15 +79,14 @@ export function PageDrop() {
   if (!isOver || !isAllowed) return null;
 
   const project = me?.projects.find(({ id }) => id === uploadTarget.project);
-  const folder = client.getQueryData<ProjectFolders>(["project-folders", uploadTarget.into])?.folder;
-  const destination = [project?.name, folder?.path].filter(Boolean).join("/");
+  const destination = [project?.name, uploadTarget.path].filter(Boolean).join("/");
   return (
     <div className="page-drop">
       <div>
         <Icon name="upload" />
         <p>{SHELL.drop}</p>
         {uploadTarget.importSubtitles && <p>{SHELL.dropSubtitles}</p>}
-        {destination && <p>{destination}</p>}
+        {destination && <p>{SHELL.destination(destination)}</p>}
       </div>
     </div>
   );

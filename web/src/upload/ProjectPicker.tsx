@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useState } from "react";
 import { useMe } from "../access/api";
+import { SHELL } from "../app/strings";
 import { useFolder } from "../library/folders/queries";
 import { Field } from "../ui/Field";
 import { Select } from "../ui/Select";
@@ -16,8 +17,8 @@ export function ProjectPicker() {
   const project = ids.find((id) => id === chosen) ?? ids[0] ?? chosen;
   const [opened, setOpened] = useState(uploadTarget.into);
   const into = project === chosen ? opened : null;
-  const folder = useFolder(into && project, into).data?.folder;
-  useLayoutEffect(() => setDestination(project, into, into === null), [project, into]);
+  const path = useFolder(into && project, into).data?.folder.path;
+  useLayoutEffect(() => setDestination(project, into, path, into === null), [project, into, path]);
 
   const choose = (id: string) => {
     setChosen(id);
@@ -38,7 +39,7 @@ export function ProjectPicker() {
       )}
       {into && (
         <p className="hint break">
-          {UPLOAD.destination(folder?.path ?? "…")}{" "}
+          {SHELL.destination(path ?? "…")}{" "}
           <button className="link" type="button" onClick={() => setOpened(null)}>
             {UPLOAD.useTopFolder}
           </button>

@@ -11,7 +11,7 @@ import { Icon } from "../ui/Icon";
 import { DestinationDialog } from "./DestinationDialog";
 import { isBusy, removeIngests, useIngests } from "./ingest/store";
 import { grouped, totalOf } from "./queue/progress";
-import { clearAll, useQueue } from "./queue/queue";
+import { clearAll, jobOf, useQueue } from "./queue/queue";
 import { SessionList } from "./SessionList";
 import { useRejected } from "./useRejected";
 import { useSkipped } from "./skipped";
@@ -36,8 +36,10 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
   const { open, all, permille, secondsLeft } = totalOf(sessions);
   const problems =
     grouped(sessions, rejected).problems.length + ingests.filter(({ phase }) => phase === "failed").length;
-  const duplicates = sessions.filter(({ isDuplicate }) => isDuplicate).length;
-  const uploaded = ingests.reduce((sum, { sidecars }) => sum + sidecars, all - duplicates);
+  const sent = sessions
+    .filter(({ phase, isDuplicate }) => phase === "done" && !isDuplicate)
+    .reduce((sum, { key }) => sum + (jobOf(key)?.shot?.unsent.length ?? 1), 0);
+  const uploaded = ingests.reduce((sum, { sidecars }) => sum + sidecars, sent);
   const result = uploaded > 0 ? UPLOAD.allDone(uploaded) : problems === 0 && UPLOAD.nothingNew;
   const issues = [
     problems > 0 && UPLOAD.problems(problems),

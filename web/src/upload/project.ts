@@ -17,6 +17,8 @@ export interface UploadOptions {
 
 /** The project and the folder are those that the user last opened or chose. */
 export const uploadTarget: UploadOptions & {
+  /** The path of the folder, for display. */
+  path?: string | null | undefined;
   /** Set by the page of a video that can take dropped subtitle files. */
   importSubtitles: ((files: readonly File[]) => Promise<void>) | null;
 } = {
@@ -35,15 +37,21 @@ export const dropTarget: { folder: Pick<UploadOptions, "project" | "into" | "fol
 
 export const isSubtitleFile = (name: string) => /\.(srt|vtt)$/i.test(name);
 
-export function setDestination(project: string | null, folder: string | null = null, followsShots = false) {
+export function setDestination(
+  project: string | null,
+  folder: string | null = null,
+  path?: string | null,
+  followsShots = false,
+) {
   uploadTarget.project = project;
   uploadTarget.into = project && folder !== project ? folder : null;
+  uploadTarget.path = path;
   uploadTarget.followsShots = followsShots;
 }
 
 /** A copy of the current options, which doesn't change if the user opens another page during the upload. */
 export function uploadOptions(): UploadOptions {
-  const { importSubtitles: _, ...options } = uploadTarget;
+  const { importSubtitles: _, path: _path, ...options } = uploadTarget;
   return options;
 }
 

@@ -50,6 +50,7 @@ export default {
     uploading: "Upload läuft",
     dropNotAllowed:
       "Sie haben keine Berechtigung, Dateien hinzuzufügen. Wenden Sie sich an die Projektleitung.",
+    destination: (path) => `Ziel: ${path}`,
     dropSubtitles: "SRT- oder WebVTT-Datei ablegen, um diesem Video Untertitel hinzuzufügen",
     drop: "Videos zum Hochladen oder eine Timeline zum Importieren ablegen",
     tryAgain: "Erneut versuchen",

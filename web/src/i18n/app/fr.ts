@@ -50,6 +50,7 @@ export default {
     uploading: "Importation",
     dropNotAllowed:
       "Vous n’avez pas l’autorisation d’ajouter des fichiers. Adressez-vous à un responsable du projet.",
+    destination: (path) => `Destination : ${path}`,
     dropSubtitles: "Déposez un fichier SRT ou WebVTT pour sous-titrer cette vidéo",
     drop: "Déposez des vidéos ou une timeline pour les importer",
     tryAgain: "Réessayer",

@@ -119,6 +119,9 @@ export default {
     deleteHint:
       "Seine Unterordner werden ebenfalls gelöscht, und alle Dateien darin werden in den Papierkorb verschoben.",
     moreSources: "Weitere Quellen anzeigen",
+    notFound: "Projekt oder Ordner nicht gefunden",
+    notFoundHint: "Das Projekt oder der Ordner wurde gelöscht, oder Sie haben keinen Zugriff darauf.",
+    unsafeSources: (number) => `${grouped(number)} noch nicht löschen`,
     sources: (shown, all) => `Löschstatus für ${grouped(shown)} von ${n(all, "Quelle", "Quellen")}`,
     showAll: "Alle Ordner anzeigen",
     showFewer: "Weniger Ordner anzeigen",

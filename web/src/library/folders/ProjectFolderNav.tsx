@@ -4,11 +4,12 @@ import { useState } from "react";
 import { useInfiniteQuery, useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { hasRole } from "../../access/projectRole";
-import { request } from "../../api/client";
+import { ApiError, request } from "../../api/client";
 import type { Body, Page, ProjectFolder, Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { Link } from "../../lib/router";
 import { Icon } from "../../ui/Icon";
+import { Chip } from "../../ui/StateChip";
 import { EraseStatus, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
 import { urlOf, type View } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
@@ -28,8 +29,8 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
   const me = useMe().data;
   const { run } = useChange(...FOLDER_QUERIES);
   const hasFolders = useHasFolders(videos);
-  const { data, isError, refetch } = useFolder(hasFolders ? project : null, in_folder);
-  if (!hasFolders) return null;
+  const { data, error, isError, refetch } = useFolder(hasFolders ? project : null, in_folder);
+  if (!hasFolders || (error instanceof ApiError && error.status === 404)) return null;
 
   const canEdit = hasRole(me, "editor", project);
   const openFolder = in_folder ?? project;
@@ -100,10 +101,19 @@ function Sources({ folder }: { folder: string }) {
     </ul>
   );
   if (total <= SOURCES_SHOWN_MAX) return <div className="folders">{list}</div>;
+
+  const unsafe = cards.filter((card) => !card.safe_to_erase || card.is_single_copy || card.shortfall).length;
   return (
     <div className="folders">
       <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary>{F.sources(cards.length, total)}</summary>
+        <summary>
+          {F.sources(cards.length, total)}{" "}
+          {unsafe > 0 && (
+            <Chip tone="warn" icon="alert">
+              {F.unsafeSources(unsafe)}
+            </Chip>
+          )}
+        </summary>
         {list}
         {hasNextPage && (
           <button className="link" type="button" onClick={() => void fetchNextPage()}>

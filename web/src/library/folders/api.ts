@@ -16,7 +16,7 @@ const FOLDER_LEVEL = 5;
 const MOVED_MAX = 200;
 
 /** The queries that a change affects. */
-export const FOLDER_QUERIES = ["project-folders", "videos", "video"];
+export const FOLDER_QUERIES = ["project-folders", "videos", "video", "card"];
 
 /** Whether the cluster has folders; `undefined` while that is unknown. Loaded videos show it at once. */
 export function useHasFolders(videos: readonly Video[]): boolean | undefined {

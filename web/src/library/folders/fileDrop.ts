@@ -11,3 +11,11 @@ export const fileDrop = ({ project, id }: ProjectFolder): Drop => ({
     dropTarget.folder = { project, into: id === project ? null : id, followsShots: false };
   },
 });
+
+/** For a link to all projects: the files are treated as if no project were open. */
+export const LIBRARY_DROP: Drop = {
+  type: "Files",
+  onDrop: () => {
+    dropTarget.folder = { project: null, into: null, followsShots: false };
+  },
+};

@@ -1,4 +1,4 @@
-// Pure: the frame range and folder of a sequence, for lists of videos.
+// Pure: the frame range of a sequence and the folder of any item, for lists of videos.
 
 import type { Video } from "../../api/types";
 import { rangeText } from "../../playback/sequence/numbers";
@@ -7,11 +7,12 @@ import { LIBRARY } from "../strings";
 /** The end of a folder's path, which tells shots with the same name apart. */
 export const shortFolder = (folder = "") => folder.split("/").slice(-4).join("/");
 
-/** Such as `1001–1090 · 2 missing · ep01/sh010/v001/beauty`. Empty for other videos. */
-export function sequenceSummary({ sequence }: Pick<Video, "sequence">): string {
-  if (!sequence) return "";
-  const { folder, frames, files, missing_frames } = sequence;
+/** Such as `1001–1090 · 2 missing · ep01/sh010/v001/beauty`. Other items have only their folder. */
+export function framesAndFolder({ sequence, folder_path }: Pick<Video, "sequence"> & Partial<Video>): string {
+  const folder = shortFolder(folder_path || sequence?.folder);
+  if (!sequence) return folder;
+  const { frames, files, missing_frames } = sequence;
   if (!frames) return files === 0 ? LIBRARY.noFrames : "";
   const missing = missing_frames > 0 && LIBRARY.missingFrames(missing_frames);
-  return [rangeText(frames), missing, shortFolder(folder)].filter(Boolean).join(" · ");
+  return [rangeText(frames), missing, folder].filter(Boolean).join(" · ");
 }

@@ -14,6 +14,7 @@ import { LIBRARY } from "../strings";
 import { SIDEBAR as P } from "./strings";
 import { Bins } from "../bins/Bins";
 import { useHasFolders } from "../folders/api";
+import { LIBRARY_DROP } from "../folders/fileDrop";
 import { FolderTree } from "../folders/FolderTree";
 import { DRAGGED_VIDEOS } from "./drag";
 import { changeLabels } from "../tags/labels";
@@ -54,7 +55,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
     <nav aria-label={P.label}>
       <ul>
         <li>
-          <PlaceLink to={at({})} here={here} icon="grid" name={P.all} />
+          <PlaceLink to={at({})} here={here} icon="grid" name={P.all} drops={[LIBRARY_DROP]} />
         </li>
         <li>
           <PlaceLink to={at({ from: week })} here={here} icon="clock" name={P.week} />

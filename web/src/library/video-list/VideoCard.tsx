@@ -13,7 +13,7 @@ import { ProgressBar } from "../../ui/ProgressBar";
 import { SafetyChip, VerdictChip } from "../../ui/StateChip";
 import { CARD_SIZES } from "../../ui/imageSizes";
 import { WarningMark } from "./WarningMark";
-import { sequenceSummary } from "../sequence/summary";
+import { framesAndFolder } from "../sequence/summary";
 import type { ItemProps } from "./Browser";
 import { Counts, Tags } from "./Marks";
 import { isQueued } from "./status";
@@ -41,7 +41,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   const note = status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "";
   const facts = [
     showsBytes && bytes(totalBytes(video)),
-    sequenceSummary(video),
+    framesAndFolder(video),
     project,
     ago(video.created_at, nowMs),
   ];

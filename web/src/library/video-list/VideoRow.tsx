@@ -14,7 +14,7 @@ import { safetyMark } from "../originals/safety";
 import { ORIGINALS } from "../originals/strings";
 import { totalBytes } from "../parts";
 import { WarningMark } from "./WarningMark";
-import { sequenceSummary } from "../sequence/summary";
+import { framesAndFolder } from "../sequence/summary";
 import type { ItemProps } from "./Browser";
 import { Counts, Tags } from "./Marks";
 import { StatusChip } from "./StatusChip";
@@ -127,7 +127,7 @@ function SecondLine({ video, project }: SecondLineProps) {
   if (status !== "uploading" && at_work.length > 0)
     return <span className="row-node">{LIBRARY.activeNodes(at_work)}</span>;
   const archive = video.archive && ORIGINALS.archiveStates[video.archive.state];
-  const facts = [archive, video.versions > 1 && `v${video.version}`, sequenceSummary(video), project];
+  const facts = [archive, video.versions > 1 && `v${video.version}`, framesAndFolder(video), project];
   const text = facts.filter(Boolean).join(" · ");
   return (
     <span className="marks">

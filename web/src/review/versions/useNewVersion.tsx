@@ -18,15 +18,15 @@ export function useNewVersion(video: Video) {
   const isAllowed = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
   const [dropped, setDropped] = useState<File | null>(null);
   useLayoutEffect(() => {
-    if (!isAllowed) return;
     // The page's drop zone starts the upload.
-    setDestination(video.project, video.folder_id);
+    setDestination(video.project, video.folder_id, video.folder_path);
+    if (!isAllowed) return;
     const onDrop = ({ dataTransfer }: DragEvent) => {
       if (dataTransfer?.files.length === 1) setDropped(dataTransfer.files[0] ?? null);
     };
     addEventListener("drop", onDrop);
     return () => removeEventListener("drop", onDrop);
-  }, [isAllowed, video.project, video.folder_id]);
+  }, [isAllowed, video.project, video.folder_id, video.folder_path]);
   const choose = () => {
     const picker = document.createElement("input");
     picker.type = "file";

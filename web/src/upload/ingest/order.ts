@@ -3,8 +3,9 @@
 // A plan that is made during an earlier drop is stale: the node can compare an unfinished upload only by its size,
 // and a file that it reports as stored may be about to be replaced.
 
-import { jobOf, removeAll, sessions, type Job } from "../queue/queue";
-import { isActive } from "../session";
+import { addJobs, jobOf, removeAll, sessions, type Job } from "../queue/queue";
+import type { Shot } from "../sequence/shot";
+import { isActive, type Session } from "../session";
 import type { Listing } from "./listing";
 import type { Plan } from "./plan";
 import { folderKey } from "./store";
@@ -49,21 +50,51 @@ function keysOf({ folder, file, shot }: Job): string[] {
 }
 
 /**
- * Cancels the failed and unconfirmed jobs for the card paths of a new plan, because retrying one would replace the
- * newer file. Returns whether that changed the card, which makes the plan stale.
+ * Cancels the failed and unconfirmed jobs for the card paths and the frames of a new plan, because continuing one would
+ * replace the newer file. Returns whether that deleted an upload on the node, which makes the plan stale.
  */
-export async function cancelSuperseded({ files }: Listing, { card, shots }: Plan): Promise<boolean> {
-  if (!card) return false;
+export async function cancelSuperseded({ files }: Listing, plan: Plan): Promise<boolean> {
+  const paths = new Set([...files.map(([path]) => path), ...plan.shots.map(({ path }) => path)]);
+  const superseded: Session[] = [];
+  const remainders: Job[] = [];
+  for (const session of sessions()) {
+    const job = session.phase !== "done" && jobOf(session.key);
+    if (!job) continue;
 
-  const paths = new Set([...files.map(([path]) => path), ...shots.map(({ path }) => path)]);
-  const superseded = sessions().filter(({ key, phase }) => {
-    const job = jobOf(key);
-    return (
-      phase !== "done" && job?.card === card.id && paths.has(job.shot?.path ?? job.metadata["cardPath"] ?? "")
-    );
-  });
+    if (
+      job.card &&
+      job.card === plan.card?.id &&
+      paths.has(job.shot?.path ?? job.metadata["cardPath"] ?? "")
+    ) {
+      superseded.push(session);
+    } else if (job.shot && (session.phase === "known" || session.phase === "failed")) {
+      const shot = withoutFramesOf(plan, job.shot);
+      if (shot.unsent.length === job.shot.unsent.length) continue;
+
+      superseded.push(session);
+      if (shot.unsent.length > 0)
+        remainders.push({ ...job, file: new File([...shot.unsent], shot.pattern), shot });
+    }
+  }
   if (superseded.length === 0) return false;
 
   await removeAll(superseded.map(({ key }) => key));
+  addJobs(remainders);
   return superseded.some(({ uploadId }) => uploadId !== null);
+}
+
+/** The part of an earlier shot that a new plan has no frames for. */
+function withoutFramesOf({ project, shots, files }: Plan, earlier: Shot): Shot {
+  const isSame = shots.map(({ video, folder, pattern }) =>
+    video && earlier.video
+      ? video === earlier.video
+      : project === earlier.plan.project && folder === earlier.folder && pattern === earlier.pattern,
+  );
+  const newer = files.filter(({ shot, action }) => shot !== null && isSame[shot] && action !== "skip");
+  const numbers = new Set(newer.map(({ frame_number }) => frame_number));
+
+  const frames = earlier.frames.filter(({ frame_number }) => !numbers.has(frame_number));
+  const kept = new Set(frames.map(({ file }) => file));
+  const unsent = earlier.unsent.filter((file) => kept.has(file));
+  return { ...earlier, unsent, needs_confirmation: false };
 }

@@ -105,14 +105,16 @@ export function metadataOf(plan: Plan, planned: Planned): Record<string, string>
   };
 }
 
-/** Such as "3 cards, 12 shots, 40 files already here". */
+/** Such as "3 cards, 12 shots, 40 files already in the project". */
 export function describePlan({ camera_cards, shots, files }: Plan): string {
   const unsent = files.filter(({ action }) => action === "send" || action === "batch").length;
   const stored = files.filter(({ action }) => action === "stored").length;
+  const changed = shots.reduce((sum, { replaced_frames }) => sum + replaced_frames, 0);
   const parts = [
     camera_cards.length > 0 && UPLOAD.cardCount(camera_cards.length),
     shots.length > 0 && UPLOAD.shotCount(shots.length),
-    unsent > 0 && UPLOAD.newCount(unsent),
+    unsent > changed && UPLOAD.newCount(unsent - changed),
+    changed > 0 && UPLOAD.changedCount(changed),
     stored > 0 && UPLOAD.storedCount(stored),
   ];
   return parts.filter(Boolean).join(", ") || UPLOAD.nothingNew;

@@ -1,29 +1,38 @@
 // Ingests with scripted plans and a mocked upload queue, in virtual time.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { deleteWithUndo } from "../../lib/undoableDelete";
 import { setDestination, uploadOptions } from "../project";
 import type { Job } from "../queue/queue";
 import { confirmShot, openShot, type Shot } from "../sequence/shot";
 import { clearSkipped, skippedFiles } from "../skipped";
 import { ingests, removeIngests } from "./store";
 
-const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[] }));
+const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[], phase: "done" }));
 vi.mock("../queue/queue", () => ({
-  sessions: () => [],
+  sessions: () => queued.jobs.map((_, key) => ({ key, phase: queued.phase, uploadId: null })),
+  jobOf: (key: number) => queued.jobs[key],
+  removeAll: (keys: number[]) => {
+    queued.jobs = queued.jobs.filter((_, key) => !keys.includes(key));
+  },
   addJobs: (jobs: Job[]) => queued.jobs.push(...jobs),
   addFinished: (files: object[]) => queued.finished.push(...files),
 }));
+vi.mock("../../library/folders/queries", () => ({ fetchFolder: async () => ({ folder: openFolder }) }));
 vi.mock("../queue/hash", () => ({ hashOf: (file: Blob) => file.text(), UNREADABLE_HASH: "0" }));
 vi.stubGlobal("addEventListener", () => undefined);
 vi.stubGlobal("location", new URL("http://localhost/"));
 const { chooseProject, startIngest } = await import("./run");
 
+let openFolder: { name: string; ancestors: string[] };
 let responses: object[];
 let requests: { path: string; body: unknown }[];
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 1_000_000 });
   [requests, queued.jobs, queued.finished] = [[], [], []];
+  queued.phase = "done";
+  openFolder = { name: "Footage", ancestors: ["B"] };
   removeIngests(() => true);
   setDestination(null);
   clearSkipped();
@@ -90,7 +99,7 @@ it("sends only the new files of a folder that is dropped again, into the open fo
     jobs: [{ metadata: { project: "B", cardPath: "new.mov", intake: '{"detect":"all"}' } }],
     finished: [],
   });
-  expect(ingests()[0]?.outline?.summary).toBe("1 new file, 1 file already here");
+  expect(ingests()[0]?.outline?.summary).toBe("1 new file, 1 file already in the project");
 });
 
 it("asks for the project before it records anything", async () => {
@@ -129,7 +138,7 @@ it.each([
 
 it("lets shots follow from the Upload page's default project, without asking", async () => {
   responses = [ME, plan([])];
-  setDestination("A", null, true);
+  setDestination("A", null, null, true);
   const listing = { name: "Day", files: [], unreadable: [], emptyFolders: [], isMixed: false };
   await startIngest({ listing, options: uploadOptions() });
   expect(requests[1]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
@@ -191,4 +200,42 @@ it("sends a black frame after a minute, but not one that is still being written"
   await done;
   expect(queued.jobs[0]?.shot).toMatchObject({ unsent: [{ name: "a.1.dpx" }], needs_confirmation: false });
   expect([...skippedFiles().keys()]).toEqual(["Day/a.2.dpx"]);
+});
+
+it.each([
+  [["B"], null],
+  [["B", "parent"], "parent"],
+])("updates the open folder if it has the dropped folder's name: below %j", async (ancestors, into) => {
+  openFolder = { name: "DAY", ancestors };
+  responses = [plan([{ action: "send" }], { destination: "Parent" })];
+  await drop([file("a.mov")]);
+  expect(requests[0]?.body).toMatchObject({ options: { into } });
+  expect(ingests()[0]?.outline?.destination).toBe("Parent/DAY");
+});
+
+it("completes a move to the trash before it plans", async () => {
+  const send = async () => requests.push({ path: "delete", body: null });
+  deleteWithUndo({ ids: ["v"], send, text: "", undo: "", failed: "", usesTrash: true });
+  responses = [plan([{ action: "send" }])];
+  await drop([file("a.mov")]);
+  expect(requests.map(({ path }) => path)).toEqual(["delete", "/ingest/prepare"]);
+});
+
+it.each([
+  ["v", [1, 2], []],
+  ["v", [2, 3], [["a.1.dpx"]]],
+  ["other", [1, 2], [["a.1.dpx", "a.2.dpx"]]],
+])("withdraws unconfirmed frames that a later drop has: shot %s, frames %j", async (video, later, left) => {
+  const dropFrames = (numbers: number[], action: string, shot: object) => {
+    const shots = [{ ...SHOT, needs_confirmation: false, ...shot }];
+    const frames = numbers.map((number) => frame(number, action));
+    responses = [plan(frames, { card: null, shots })];
+    return drop(numbers.map((number) => file(`a.${number}.dpx`)));
+  };
+  await dropFrames([1, 2], "send", { video: "v", replaced_frames: 2 });
+  expect(ingests()[0]?.outline?.summary).toBe("1 shot, 2 changed frames");
+
+  queued.phase = "known";
+  await dropFrames(later, "stored", { video });
+  expect(queued.jobs.map(({ shot }) => shot?.unsent.map(({ name }) => name))).toEqual(left);
 });

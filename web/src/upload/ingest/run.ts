@@ -2,6 +2,8 @@
 
 import { fetchMe } from "../../access/api";
 import { ApiError } from "../../api/client";
+import { finishTrashing } from "../../lib/undoableDelete";
+import { fetchFolder } from "../../library/folders/queries";
 import { applyFirstFrame } from "../firstFrame";
 import { defaultProject, uploadProjects } from "../project";
 import { addFinished, addJobs, type Job } from "../queue/queue";
@@ -22,7 +24,16 @@ import {
   type Plan,
   type Planned,
 } from "./plan";
-import { addIngest, addWarning, changeIngest, ingests, isBusy, removeIngests, type Ingest } from "./store";
+import {
+  addIngest,
+  addWarning,
+  changeIngest,
+  folderKey,
+  ingests,
+  isBusy,
+  removeIngests,
+  type Ingest,
+} from "./store";
 
 /** Shows the current step. It throws if the user has cancelled the ingest. */
 type Report = (status: string) => void;
@@ -70,14 +81,20 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
       await waitForTurn(() => report(UPLOAD.waitingForEarlier));
       report(UPLOAD.planning);
 
+      // A video whose deletion can still be undone would count as stored, and then go to the trash.
+      await finishTrashing();
+
       // Shots follow only if the request names no project, and the node then uses the default one for the rest.
       const isDefault = followsShots && project === defaultProject(await fetchMe());
-      const options = { ...ingest.options, project: isDefault ? null : project };
+      const own = await ownFolder(ingest);
+      const into = own ? (own.ancestors.slice(1).at(-1) ?? null) : ingest.options.into;
+      const options = { ...ingest.options, project: isDefault ? null : project, into };
       const listing = await withoutSystemFolders(ingest.listing, options);
       const prepare = () => fetchPlan("prepare", listing, options, progress(report, UPLOAD.comparing));
       let plan = await prepare();
       report(UPLOAD.planning);
       if (await cancelSuperseded(listing, plan)) plan = await prepare();
+      if (own) plan.destination += `/${own.name}`;
 
       await follow({ ...ingest, listing, options }, plan, report);
       return changeIngest(key, { phase: "queued", status: "" });
@@ -90,6 +107,14 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
       await new Promise((resolve) => setTimeout(resolve, retryDelayMs(failures)));
     }
   }
+}
+
+/** The destination, if it has the dropped folder's name. The drop then updates it instead of nesting inside it. */
+async function ownFolder({ listing: { name }, options: { project, into } }: Ingest) {
+  if (!name || !project || !into) return null;
+
+  const { folder } = await fetchFolder(project, into);
+  return folderKey(folder.name) === folderKey(name) ? folder : null;
 }
 
 function progress(report: Report, text: (done: number, all: number) => string) {
