@@ -24,6 +24,7 @@ mod sequences;
 mod short_videos;
 mod stringouts;
 mod subclips;
+mod sweep;
 
 /// Whether tests run all their cases, as in `make long-test ONLY=all-cases`.
 pub(crate) fn is_long_run() -> bool {

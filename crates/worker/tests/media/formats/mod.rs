@@ -14,7 +14,7 @@ mod manual;
 mod random;
 pub(crate) mod reference;
 mod sample;
-mod subprocess;
+pub(crate) mod subprocess;
 mod table;
 
 use std::path::PathBuf;

@@ -23,14 +23,16 @@ pub(super) fn check_in_subprocess(video: &TestVideo) -> Vec<String> {
 }
 
 pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String> {
+    run_ignored_test("formats::subprocess::one_film", path, expect)
+}
+
+/// Runs `test`, which must call [`report`], in a child process, and returns its errors.
+pub(crate) fn run_ignored_test(test: &str, path: &Path, expect: &str) -> Vec<String> {
     let program = std::env::current_exe().expect("this program");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let log = folder.path().join("complaints");
-    // Test names leave out the name of the crate.
-    let (_, module) = module_path!().split_once("::").expect("not the crate root");
-    let test = format!("{module}::one_film");
     let child = Command::new(program)
-        .args(["--exact", test.as_str(), "--ignored", "--nocapture"])
+        .args(["--exact", test, "--ignored", "--nocapture"])
         .env("REELMESH_FILM", path)
         .env("REELMESH_EXPECT", expect)
         .env("REELMESH_COMPLAINTS", &log)
@@ -64,6 +66,11 @@ pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String>
 #[test]
 #[ignore = "run by the other tests of this module, with a file in REELMESH_FILM"]
 fn one_film() {
+    report(check);
+}
+
+/// Calls `check` with the arguments of [`run_ignored_test`], and passes its errors to the parent.
+pub(crate) fn report(check: fn(&Path, &str) -> Vec<String>) {
     let path = PathBuf::from(std::env::var_os("REELMESH_FILM").expect("set"));
     let expect = std::env::var("REELMESH_EXPECT").unwrap_or_default();
     gst::init().expect("GStreamer is installed");
@@ -75,7 +82,7 @@ fn one_film() {
 }
 
 /// Checks a video and returns its errors.
-pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
+pub(crate) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
 
 /// The errors that `check` returns, or the message of its panic.
 fn caught(check: impl FnOnce() -> Vec<String>) -> Vec<String> {
@@ -87,7 +94,7 @@ fn caught(check: impl FnOnce() -> Vec<String>) -> Vec<String> {
 }
 
 /// Checks `videos` on all cores, and prints a line for each. Then fails with a list of all errors.
-pub(super) fn check_all(videos: &[(String, Check)]) {
+pub(crate) fn check_all(videos: &[(String, Check)]) {
     let next = AtomicUsize::new(0);
     let failed = Mutex::new(Vec::new());
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
