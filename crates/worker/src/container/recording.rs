@@ -15,9 +15,7 @@ const FIRST_YEAR: i16 = 1996;
 
 /// Reads the recording metadata of an MP4 or MOV file from its `QuickTime` metadata, its user data,
 /// or the XML that Sony cameras write.
-pub fn of(movie: &Movie<'_>) -> Recording {
-    let xml = movie.xml();
-    let xml = xml.as_deref().unwrap_or_default();
+pub fn of(movie: &Movie<'_>, xml: &str) -> Recording {
     let first =
         |texts: [Option<String>; 3]| texts.into_iter().flatten().find_map(|text| name(&text));
     let key = |key: &str| movie.text_of(&format!("com.apple.quicktime.{key}"));
@@ -70,6 +68,16 @@ pub fn of(movie: &Movie<'_>) -> Recording {
             movie.text_of(&format!("com.{maker}.camera.ColorGammaSxS"))
         }),
     }
+}
+
+/// Whether Sony's XML says that the timecode is drop-frame; `None` if it has no timecode.
+///
+/// The value is SMPTE ST 12-1 timecode in hexadecimal, and starts with the frames and this flag.
+pub fn is_drop_frame(xml: &str) -> Option<bool> {
+    const DROP_FRAME: u32 = 0x4000_0000;
+
+    let value = attribute(xml, "LtcChange", "value").filter(|value| value.len() == 8)?;
+    Some(u32::from_str_radix(&value, 16).ok()? & DROP_FRAME != 0)
 }
 
 /// Detects the video's log curve. Sony and Panasonic store it in XML, and ARRI and DJI in
@@ -218,6 +226,20 @@ mod tests {
             movie_date(3_860_483_696).as_deref(),
             Some("2026-05-01T12:34:56Z")
         );
+    }
+
+    #[test]
+    fn the_timecode_mode_is_a_bit_of_the_first_ltc_value() {
+        for (value, expected) in [
+            ("52023422", Some(true)),
+            ("10261206", Some(false)),
+            ("90A61206", Some(false)),
+            ("01:00:00:00", None),
+            ("", None),
+        ] {
+            let xml = format!(r#"<LtcChangeTable tcFps="30"><LtcChange value="{value}"/>"#);
+            assert_eq!(is_drop_frame(&xml), expected, "{value}");
+        }
     }
 
     #[test]

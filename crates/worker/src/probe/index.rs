@@ -144,6 +144,8 @@ impl Index {
         } else {
             Some(timing(video, &movie, skipped.frames, notices)?)
         };
+        let meta = layout.read_meta(file).map_err(unreadable)?;
+        let xml = movie.xml(meta.as_deref()).unwrap_or_default();
         let rate = timing.as_ref().map(|(_, timing)| timing.frame_rate);
         let access = if is_fragmented {
             None
@@ -193,7 +195,7 @@ impl Index {
                 }),
             field_order: video.field_order(),
             recording: {
-                let recording = recording::of(&movie);
+                let recording = recording::of(&movie, &xml);
                 Recording {
                     place: recording.place.or_else(|| telemetry_location(&movie, file)),
                     ..recording
@@ -202,7 +204,7 @@ impl Index {
             timecode: movie
                 .timecode_of(video)
                 .and_then(|track| timecode(track, rate, file))
-                .or_else(|| camera_timecode(&movie, rate?, file)),
+                .or_else(|| camera_timecode(&movie, &xml, rate?, file)),
         })
     }
 }
@@ -249,7 +251,7 @@ impl Index {
             keys: Vec::new(),
             colour: None,
             field_order: None,
-            recording: recording::of(movie),
+            recording: recording::of(movie, &movie.xml(None).unwrap_or_default()),
             skipped: Skipped::default(),
             audio_only: Some(AudioOnly {
                 rate,
@@ -345,9 +347,10 @@ fn keyed_reel(movie: &Movie<'_>) -> Option<(String, &'static str)> {
 /// minute, second, drop-frame flag and frame, one byte each.
 const RTMD_TIMECODE: u64 = 13;
 
-/// Timecode from the first of these metadata samples.
+/// Timecode from the first of these metadata samples, in the mode that the camera's `xml` names.
 fn camera_timecode(
     movie: &Movie<'_>,
+    xml: &str,
     rate: FrameRate,
     file: &mut Original,
 ) -> Option<SourceTimecode> {
@@ -360,16 +363,20 @@ fn camera_timecode(
     }
     let bytes: [u8; 5] = read_array(file, sample.offset + RTMD_TIMECODE).ok()?;
     let [hour, minute, second, drop_frame, frame] = bytes;
-    // NTSC cameras use drop-frame timecode, although many leave the flag at 0.
+
+    // Cameras leave the sample's flag at 0 in both modes, and drop-frame is their default.
     let is_ntsc = rate.den() == 1001 && Counting::can_drop(rate);
-    let mark = if drop_frame == 0 && !is_ntsc {
-        ':'
-    } else {
-        ';'
+    let is_drop_frame = recording::is_drop_frame(xml).unwrap_or(drop_frame != 0 || is_ntsc);
+
+    let parse = |mark: char| {
+        let text = format!("{hour:02}:{minute:02}:{second:02}{mark}{frame:02}");
+        Timecode::parse(&text, rate).ok()
     };
-    let text = format!("{hour:02}:{minute:02}:{second:02}{mark}{frame:02}");
-    // Cameras without timecode store other data at this offset.
-    let timecode = Timecode::parse(&text, rate).ok()?;
+    // A number that drop-frame skips can only be non-drop-frame. Cameras without timecode store
+    // other data at this offset, which is neither.
+    let timecode = parse(';')
+        .filter(|_| is_drop_frame)
+        .or_else(|| parse(':').filter(|_| drop_frame == 0 || !is_drop_frame))?;
     Some(SourceTimecode {
         text: timecode.to_string(),
         drop_frame: timecode.counting().is_drop_frame(),

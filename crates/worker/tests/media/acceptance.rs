@@ -494,6 +494,14 @@ fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
+#[test]
+fn sony_timecode_has_the_mode_of_the_camera() {
+    gst::init().expect("GStreamer is installed");
+    for case in set().iter().filter(|case| case.name.starts_with("n-rtmd-")) {
+        assert_eq!(facts(case, &case.file()).err(), None, "{}", case.name);
+    }
+}
+
 /// The whole set with all presets: `make long-test ONLY=acceptance`.
 #[test]
 #[ignore = "takes minutes: make long-test ONLY=acceptance"]

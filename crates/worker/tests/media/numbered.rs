@@ -313,7 +313,43 @@ fn clocks() -> Vec<Numbered> {
             NTSC,
         )
     };
+    let sony = |name, muxer: &str, rate, timecode, change: fn(Vec<u8>) -> Vec<u8>| Numbered {
+        timecode: Some((timecode, "rtmd")),
+        change: Some(change),
+        ..base(
+            name,
+            muxed(&numbered_frames(30, rate, SMALL, ""), AVC, muxer),
+            30,
+            rate,
+        )
+    };
+    let non_drop = |bytes| with_sony_xml(bytes, "13121110");
     vec![
+        sony("n-rtmd-ndf.mp4", "mp4mux", NTSC, "10:11:12:13", non_drop),
+        sony(
+            "n-rtmd-ndf.mov",
+            "qtmux",
+            (60_000, 1001),
+            "10:11:12:13",
+            non_drop,
+        ),
+        sony("n-rtmd-df.mp4", "mp4mux", NTSC, "10:11:12;13", |bytes| {
+            with_sony_xml(bytes, "53121110")
+        }),
+        // Drop-frame has no such number.
+        sony(
+            "n-rtmd-minute.mp4",
+            "mp4mux",
+            NTSC,
+            "14:01:00:00",
+            |bytes| {
+                replace(
+                    with_camera_metadata(bytes),
+                    &[10, 11, 12, 0, 13],
+                    &[14, 1, 0, 0, 0],
+                )
+            },
+        ),
         ntsc_camera,
         mxf("n-mxf.mxf", PAL, "10:11:12:13"),
         dropping,
@@ -424,10 +460,6 @@ fn shapes() -> Vec<Numbered> {
 /// Adds a metadata track like that of Sony cameras, with 10:11:12:13 in its only sample. The index
 /// must be the last box.
 fn with_camera_metadata(mut bytes: Vec<u8>) -> Vec<u8> {
-    let boxed = |kind: &[u8; 4], content: &[u8]| {
-        let size = u32::try_from(content.len() + 8).expect("small");
-        [&size.to_be_bytes()[..], kind, content].concat()
-    };
     let words =
         |words: &[u32]| -> Vec<u8> { words.iter().flat_map(|word| word.to_be_bytes()).collect() };
     let offset = bytes.windows(4).position(|word| word == b"moov");
@@ -458,6 +490,20 @@ fn with_camera_metadata(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes[moov..moov + 4].copy_from_slice(&size.to_be_bytes());
     bytes.extend(boxed(b"free", &sample));
     bytes
+}
+
+/// Adds the metadata track, and the top-level `meta` box that Sony cameras write after the index.
+fn with_sony_xml(bytes: Vec<u8>, ltc: &str) -> Vec<u8> {
+    let full_box = |kind: &[u8], content: &[u8]| boxed(kind, &[&[0; 4][..], content].concat());
+    let xml = format!(r#"<LtcChange frameCount="0" value="{ltc}" status="increment"/>"#);
+
+    let meta = full_box(b"meta", &full_box(b"xml ", xml.as_bytes()));
+    [with_camera_metadata(bytes), meta].concat()
+}
+
+fn boxed(kind: &[u8], content: &[u8]) -> Vec<u8> {
+    let size = u32::try_from(content.len() + 8).expect("small");
+    [&size.to_be_bytes()[..], kind, content].concat()
 }
 
 /// Replaces every occurrence of `written` by `replacement`, which has the same length.

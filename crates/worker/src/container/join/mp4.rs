@@ -40,11 +40,15 @@ struct Part<'a> {
 /// The files do not fit together, or cannot be read.
 pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
     let (mut indexes, mut brand) = (Vec::new(), None);
+    let mut meta = None;
     for file in files {
         let size_bytes = size_of(file)?;
         let layout = Layout::scan(file, size_bytes)?;
         let is_mov = layout.brand.is_none_or(|brand| &brand == b"qt  ");
         brand.get_or_insert(if is_mov { Brand::Mov } else { Brand::Mp4 });
+        if indexes.is_empty() {
+            meta = layout.read_meta(file)?;
+        }
         let range = layout.moov.filter(|_| layout.fragments == 0);
         let moov = Moov::read(file, &range.ok_or(BAD_INDEX)?)?.ok_or(BAD_INDEX)?;
         indexes.push((moov, size_bytes));
@@ -55,7 +59,11 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
     });
     let movies: Vec<Movie<'_>> = movies.collect::<Option<_>>().ok_or(BAD_INDEX)?;
     let layout = FileLayout::of(&cut(&movies)?, brand.unwrap_or(Brand::Mp4), None);
-    recipe(&layout.map_err(|_| BAD_INDEX)?, &movies[0]).ok_or(BAD_INDEX)
+    let mut recipe = recipe(&layout.map_err(|_| BAD_INDEX)?, &movies[0]).ok_or(BAD_INDEX)?;
+    if let Some(meta) = meta {
+        recipe.push_bytes(&boxed(*b"meta", &meta));
+    }
+    Ok(recipe)
 }
 
 /// Adds the metadata of `first` to the index of `layout`. The index moves to the end of the file,

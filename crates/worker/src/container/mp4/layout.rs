@@ -6,6 +6,8 @@ use std::ops::Range;
 use protocol::media::binary::read_array_before;
 use protocol::media::isobmff::Header;
 
+use crate::container::seek;
+
 /// The top-level structure of a file. Scanning it takes a few small reads per box.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Layout {
@@ -13,6 +15,8 @@ pub struct Layout {
     pub brand: Option<[u8; 4]>,
     /// Byte range of the `moov` box, without its header.
     pub moov: Option<Range<u64>>,
+    /// Byte range of the top-level `meta` box, without its header.
+    pub meta: Option<Range<u64>>,
     /// Total size of the `mdat` content present in the file.
     pub mdat_bytes: u64,
     /// Number of movie fragments.
@@ -25,6 +29,9 @@ pub struct Layout {
 
 /// Maximum number of boxes to scan. A day of one-second fragments, at two boxes each, fits.
 const MAX_BOXES: u32 = 1_000_000;
+
+/// Maximum size of a `meta` box that is read. It can include a thumbnail.
+const META_BYTES_MAX: u64 = 4 << 20;
 
 impl Layout {
     /// Walks the top level of `file`, which has `size_bytes` bytes.
@@ -50,6 +57,9 @@ impl Layout {
                 b"moov" if layout.moov.is_none() && end <= size_bytes => {
                     layout.moov = Some(content);
                 }
+                b"meta" if layout.meta.is_none() && end <= size_bytes => {
+                    layout.meta = Some(content);
+                }
                 b"mdat" => layout.mdat_bytes += content.end - content.start,
                 b"moof" => layout.fragments += 1,
                 kind if !is_plain(*kind) => break,
@@ -63,6 +73,15 @@ impl Layout {
             at = end;
         }
         Ok(layout)
+    }
+
+    /// Reads the content of the top-level `meta` box, where Sony cameras put their XML.
+    pub fn read_meta(&self, file: &mut (impl Read + Seek)) -> io::Result<Option<Vec<u8>>> {
+        self.meta
+            .clone()
+            .filter(|range| range.end - range.start <= META_BYTES_MAX)
+            .map(|range| seek::bytes(file, range))
+            .transpose()
     }
 }
 

@@ -223,10 +223,12 @@ impl Movie<'_> {
         Boxes::new(Boxes::new(self.moov).find(*b"udta")?).find(kind)
     }
 
-    /// The XML document that some cameras put into the metadata.
-    pub fn xml(&self) -> Option<String> {
+    /// The XML document that some cameras put into the metadata of the movie, or into `file_meta`,
+    /// the content of the file's top-level `meta` box.
+    pub fn xml(&self, file_meta: Option<&[u8]>) -> Option<String> {
         const XML_MAX: usize = 1 << 20;
-        let mut boxes = [self.meta?, self.meta?.get(4..)?].into_iter();
+        let metas = [self.meta, file_meta].into_iter().flatten();
+        let mut boxes = metas.flat_map(|meta| [meta, meta.get(4..).unwrap_or_default()]);
         let xml = boxes.find_map(|meta| Boxes::new(meta).find(*b"xml "))?;
         let xml = xml.get(4..xml.len().min(XML_MAX))?;
         Some(String::from_utf8_lossy(xml).into_owned())
