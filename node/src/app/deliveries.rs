@@ -80,5 +80,6 @@ fn options(
         project: folder.project.clone(),
         preset: folder.preset.clone(),
         files: folder.files.clone(),
+        name_conflicts: folder.name_conflicts.unwrap_or_default(),
     }
 }

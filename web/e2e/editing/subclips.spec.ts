@@ -88,6 +88,14 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   expect(text.match(/^\d{3} /gm)).toHaveLength(4);
   expect(text).toContain("Harbour at dawn");
 
+  await test.step("the export dialog remembers the media folder", async () => {
+    await press(page, "e");
+    await page.getByRole("textbox", { name: "Media folder" }).fill("/Volumes/SAN");
+    await page.keyboard.press("Escape");
+    await expect(page.getByRole("dialog")).toHaveCount(0);
+    expect((await exportAs("Premiere Pro", "FCP 7 XML")).text).toContain("file://localhost/Volumes/SAN/");
+  });
+
   await test.step("renaming the video keeps its extension", async () => {
     await chooseFromMenu(page, "More actions", "Rename");
     await enter(page, "A003 final");

@@ -2,6 +2,7 @@
 //!
 //! The reel isn't in `Tape`, because Media Composer would then relink by tape instead of by file.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use protocol::grade::Cdl;
@@ -22,6 +23,9 @@ const CELL_CHARS: usize = 250;
 
 /// Media Composer reads 64 headings, including the four in the `Heading` section.
 const COLUMNS_MAX: usize = 60;
+
+/// Some versions of Media Composer cut the names of custom columns to this length.
+const HEADING_CHARS: usize = 14;
 
 /// The standard columns that a field of the same name fills. Their case matters.
 const SLATE: [&str; 5] = ["Scene", "Take", "Camera", "Camroll", "Soundroll"];
@@ -96,6 +100,7 @@ pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<S
         ));
     }
     let names: Vec<&str> = columns.iter().map(|column| rows[0][*column].0).collect();
+    warn_similar_headings(&names, warnings);
     let mut text = format!(
         "Heading\r\nFIELD_DELIM\tTABS\r\nVIDEO_FORMAT\t{format}\r\nAUDIO_FORMAT\t48khz\r\nFPS\t{}\r\n\r\nColumn\r\n{}\r\n\r\nData\r\n",
         fps(track.clock.rate()),
@@ -119,6 +124,19 @@ pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<S
         ));
     }
     text
+}
+
+/// Adds a warning if two columns have the same name after Media Composer has shortened them.
+fn warn_similar_headings(names: &[&str], warnings: &mut Vec<String>) {
+    let mut seen = BTreeMap::new();
+    for name in names {
+        let start: String = name.chars().take(HEADING_CHARS).collect();
+        if let Some(earlier) = seen.insert(start, name) {
+            warnings.push(format!(
+                "Media Composer may merge the columns {earlier:?} and {name:?}, because their first {HEADING_CHARS} characters are the same. Rename one of these fields."
+            ));
+        }
+    }
 }
 
 /// The heading of a custom field. It gets a prefix if it could be taken for another column.

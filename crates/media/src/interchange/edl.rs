@@ -1,16 +1,16 @@
 //! Pure: writes an edit decision list (CMX 3600 EDL), which every NLE reads.
 //!
 //! Each subclip becomes one event, with its markers as locators at record timecodes. Reel names are
-//! limited to eight characters; the full names go into EDL comments.
+//! limited to 8 or 32 characters; longer names go into EDL comments.
 
 use std::fmt::Write as _;
 
 use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
-use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::recording::warn_left_out;
+use super::reel::Short;
 use super::{Error, Event, Item, Track, fps, warn_loose_markers};
 
 /// Maximum number of events. Event numbers have three digits, or four in long EDLs.
@@ -28,6 +28,7 @@ const CHANNELS_MAX: u64 = 4;
 pub(super) fn write(
     title: &str,
     track: &Track<'_>,
+    reel_length: usize,
     warnings: &mut Vec<String>,
 ) -> Result<String, Error> {
     let sources = track.sources;
@@ -62,7 +63,7 @@ pub(super) fn write(
         }
         let line = |reel: &str, channels: &str, record: FrameRange| {
             format!(
-                "\r\n{number:03}  {reel:<8} {channels:<5} C        {start} {} {} {}\r\n",
+                "\r\n{number:03}  {reel:<reel_length$} {channels:<5} C        {start} {} {} {}\r\n",
                 start.plus(record.len()),
                 track.clock.at(record.start),
                 track.clock.at(record.end),
@@ -78,9 +79,9 @@ pub(super) fn write(
                     (false, 0 | 1) => "A",
                     (false, _) => "AA",
                 };
-                let reel = event.named.source.reel.short();
+                let reel = event.named.source.reel.short(reel_length);
                 text.push_str(&line(&reel.name, channels, event.record));
-                details(&mut text, event, start, &track.clock);
+                details(&mut text, event, &reel, start, &track.clock);
             }
         }
     }
@@ -142,10 +143,9 @@ fn frame_code_mode(timecode: Timecode) -> &'static str {
 }
 
 /// Writes the lines below an event whose source in point is `listed`.
-fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Clock) {
+fn details(text: &mut String, event: &Event<'_>, reel: &Short, listed: Timecode, record: &Clock) {
     let (named, frames) = (event.named, event.clip.frames);
     let clock = named.clock();
-    let reel = named.source.reel.short();
     text.push_str(match named.channels() {
         0..=2 => "",
         3 => "AUD  3\r\n",
@@ -155,7 +155,7 @@ fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Cloc
     let _ = write!(text, "* FROM CLIP NAME: {}\r\n", named.filename);
     let _ = write!(text, "* SOURCE FILE: {}\r\n", named.filename);
     // Stills and audio files have no subclips, so they need this line only to keep another name.
-    if named.source.kind == ItemKind::Video || event.clip.name != named.filename {
+    if named.is_video() || event.clip.name != named.filename {
         let _ = write!(text, "* COMMENT: SUBCLIP {}\r\n", event.clip.name);
     }
     if let Some(id) = named.source.reel.video_id() {
@@ -197,7 +197,7 @@ fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Cloc
     }
     // Record the full name of a shortened reel in Final Cut Pro 7's notation, which Resolve also
     // reads.
-    if let Some(full) = reel.full {
+    if let Some(full) = &reel.full {
         let _ = write!(
             text,
             "FINAL CUT PRO REEL: {full} REPLACED BY: {}\r\n",

@@ -10,7 +10,7 @@ use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 
-use super::recording::{Overlap, Recording};
+use super::audio_tracks::{AudioTrack, AudioTracks, Side, TRACKS_MAX};
 use super::track::clock_from;
 use super::xml::Xml;
 use super::{
@@ -20,8 +20,6 @@ use super::{
 
 /// Maximum length of a marker name, taken from its text.
 const NAME_CHARS: usize = 60;
-/// Maximum number of audio tracks in a sequence.
-const AUDIO_TRACKS_MAX: u64 = 64;
 /// Premiere's time base, which is divisible by all common frame rates and sample rates.
 const TICKS_PER_SECOND: u128 = 254_016_000_000;
 
@@ -57,12 +55,9 @@ pub(super) fn write(title: &str, track: &Track<'_>, warnings: &mut Vec<String>) 
             fps(named.clock().rate()),
         ));
     }
-    let camera = sources.iter().map(Named::channels).max().unwrap_or(0);
-    let recorded = events.iter().filter_map(Event::recording);
-    let recorded = recorded.map(|(recording, _)| recording.channels()).max();
-    if camera + recorded.unwrap_or(0) > AUDIO_TRACKS_MAX {
+    if AudioTracks::with_recordings(events).is_truncated {
         warnings.push(format!(
-            "The timeline is limited to {AUDIO_TRACKS_MAX} audio tracks, so the remaining channels were left out."
+            "The timeline is limited to {TRACKS_MAX} audio tracks, so the remaining channels were left out."
         ));
     }
     warn_loose_markers(
@@ -101,7 +96,7 @@ pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String
         sources,
         clock: clock_from(event.rate, timeline_markers::start(named)),
         events: vec![event],
-        frame_format: named.source.frame_format.clone(),
+        frame_format: named.timeline_format(),
         frames: named.source.frames,
         is_stringout: false,
     };
@@ -133,7 +128,15 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
     let named = event.named;
     let frames = event.clip.frames;
     let id = format!("subclip-{number}");
-    xml.element("clip", &[("id", &id)], |xml| {
+    let audio = AudioTracks::of(std::slice::from_ref(event));
+    // In a bin, only stereo pairs need links.
+    let linked = if audio.has_stereo() {
+        linked(std::slice::from_ref(event), &audio, &|_| id.clone()).remove(0)
+    } else {
+        Vec::new()
+    };
+
+    xml.element("clip", &container_attributes(&id, &audio), |xml| {
         xml.text("name", &event.clip.name);
         xml.text("duration", frames.len());
         rate(xml, named.clock().rate());
@@ -152,19 +155,17 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
                 xml.element("video", &[], |xml| {
                     xml.element("track", &[], |xml| {
                         let id = format!("{id}-v");
-                        item(xml, event, &id, None, Media::Video, described, |_| ());
+                        item(xml, event, &id, None, Media::Video, described, &linked);
                     });
                 });
             }
             if named.channels() > 0 {
                 xml.element("audio", &[], |xml| {
-                    for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
-                        xml.element("track", &[], |xml| {
-                            let id = format!("{id}-a{channel}");
-                            let track = Media::Audio(channel);
-                            item(xml, event, &id, None, track, described, |_| ());
-                        });
-                    }
+                    audio_tracks(xml, &audio, &mut |xml, track, _, channel| {
+                        let media = Media::Audio(channel, track.side);
+                        let id = audio_id(&id, track, channel);
+                        item(xml, event, &id, None, media, described, &linked);
+                    });
                 });
             }
         });
@@ -184,10 +185,15 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
         xml.text("ismasterclip", "TRUE");
         logging_info(xml, &named.logging);
         markers(xml, named.loose_markers(), 0);
+        let (kind, suffix) = if named.has_video() {
+            ("video", "v")
+        } else {
+            ("audio", "a1")
+        };
         xml.element("media", &[], |xml| {
-            xml.element("video", &[], |xml| {
+            xml.element(kind, &[], |xml| {
                 xml.element("track", &[], |xml| {
-                    xml.element("clipitem", &[("id", &format!("{id}-v"))], |xml| {
+                    xml.element("clipitem", &[("id", &format!("{id}-{suffix}"))], |xml| {
                         xml.text("name", &named.filename);
                         xml.text("duration", named.source.frames);
                         rate(xml, named.clock().rate());
@@ -203,7 +209,17 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
 enum Media {
     Video,
     /// An audio channel, counted from one over all audio tracks of the file.
-    Audio(u64),
+    Audio(u64, Side),
+}
+
+impl Media {
+    fn item_attributes(self, id: &str) -> Vec<(&str, &str)> {
+        let mut attributes = vec![("id", id)];
+        if matches!(self, Self::Audio(_, Side::Left | Side::Right)) {
+            attributes.push(("premiereChannelType", "stereo"));
+        }
+        attributes
+    }
 }
 
 fn sequence(
@@ -214,15 +230,12 @@ fn sequence(
     own_markers: impl FnOnce(&mut Xml),
 ) {
     let events = &layout.events;
-    let channels = events.iter().map(|event| event.named.channels());
-    let channels = channels.max().unwrap_or(0);
-    let channels = channels.min(AUDIO_TRACKS_MAX);
-    let recorded = events.iter().filter_map(Event::recording);
-    let recorded = recorded.map(|(recording, _)| recording.channels());
-    let recorded = recorded.max().unwrap_or(0);
-    let recorded = recorded.min(AUDIO_TRACKS_MAX - channels);
-    let linked = linked(events, channels, recorded);
-    xml.element("sequence", &[("id", "sequence-1")], |xml| {
+    let audio = AudioTracks::with_recordings(events);
+    let event_id = |index: usize| format!("item-{}", index + 1);
+    let linked = linked(events, &audio, &event_id);
+
+    let attributes = container_attributes("sequence-1", &audio);
+    xml.element("sequence", &attributes, |xml| {
         xml.text("name", title);
         xml.text("duration", layout.frames);
         rate(xml, layout.clock.rate());
@@ -236,50 +249,88 @@ fn sequence(
                     });
                 });
                 xml.element("track", &[], |xml| {
-                    for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
+                    for (index, event) in events.iter().enumerate() {
                         if !event.named.has_video() {
                             continue;
                         }
-                        let id = format!("item-{number}-v");
-                        let links = |xml: &mut Xml| links(xml, linked);
+                        let id = format!("{}-v", event_id(index));
                         let at = Some(event.record.start);
-                        item(xml, event, &id, at, Media::Video, described, links);
+                        item(xml, event, &id, at, Media::Video, described, &linked[index]);
                     }
                 });
             });
             xml.element("audio", &[], |xml| {
-                for channel in 1..=channels {
-                    xml.element("track", &[], |xml| {
-                        for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
-                            if channel > event.named.channels() {
-                                continue;
-                            }
-                            let id = format!("item-{number}-a{channel}");
-                            let links = |xml: &mut Xml| links(xml, linked);
-                            let (at, track) = (Some(event.record.start), Media::Audio(channel));
-                            item(xml, event, &id, at, track, described, links);
-                        }
-                    });
+                if audio.has_stereo() {
+                    xml.text("numOutputChannels", 2);
                 }
-                let mut described = BTreeSet::new();
-                for channel in 1..=recorded {
-                    xml.element("track", &[], |xml| {
-                        for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
-                            if let Some(audio) = event.recording()
-                                && channel <= audio.0.channels()
-                            {
-                                let id = format!("item-{number}-r{channel}");
-                                let links = |xml: &mut Xml| links(xml, linked);
-                                let described = &mut described;
-                                recorded_item(xml, event, &id, audio, channel, described, links);
-                            }
-                        }
-                    });
-                }
+
+                let mut recordings = BTreeSet::new();
+                audio_tracks(xml, &audio, &mut |xml, track, index, channel| {
+                    let (event, linked) = (&events[index], &linked[index]);
+                    let id = audio_id(&event_id(index), track, channel);
+                    if track.is_recorded {
+                        recorded_item(
+                            xml,
+                            event,
+                            &id,
+                            channel,
+                            track.side,
+                            &mut recordings,
+                            linked,
+                        );
+                    } else {
+                        let (at, media) = (event.record.start, Media::Audio(channel, track.side));
+                        item(xml, event, &id, Some(at), media, described, linked);
+                    }
+                });
             });
         });
         own_markers(xml);
     });
+}
+
+/// The attributes of a sequence or a clip. Premiere calls the halves of a stereo track "exploded".
+fn container_attributes<'a>(id: &'a str, audio: &AudioTracks) -> Vec<(&'a str, &'a str)> {
+    let mut attributes = vec![("id", id)];
+    attributes.extend(audio.has_stereo().then_some(("explodedTracks", "true")));
+    attributes
+}
+
+/// Writes the audio tracks. `item` writes one channel of the event with an index.
+fn audio_tracks(
+    xml: &mut Xml,
+    audio: &AudioTracks,
+    item: &mut dyn FnMut(&mut Xml, &AudioTrack, usize, u64),
+) {
+    for track in &audio.tracks {
+        let (position, count, kind, output) = match track.side {
+            Side::Mono => ("0", "1", "Mono", None),
+            Side::Left => ("0", "2", "Stereo", Some(1)),
+            Side::Right => ("1", "2", "Stereo", Some(2)),
+        };
+        let exploded = [
+            ("currentExplodedTrackIndex", position),
+            ("totalExplodedTrackCount", count),
+            ("premiereTrackType", kind),
+        ];
+        let attributes: &[(&str, &str)] = if audio.has_stereo() { &exploded } else { &[] };
+
+        xml.element("track", attributes, |xml| {
+            for (index, channel) in track.channels.iter().enumerate() {
+                if let Some(channel) = channel {
+                    item(xml, track, index, *channel);
+                }
+            }
+            if let Some(output) = output {
+                xml.text("outputchannelindex", output);
+            }
+        });
+    }
+}
+
+fn audio_id(event_id: &str, track: &AudioTrack, channel: u64) -> String {
+    let kind = if track.is_recorded { 'r' } else { 'a' };
+    format!("{event_id}-{kind}{channel}")
 }
 
 /// Writes a clip item on a track. `at` is its position if the track is in a sequence.
@@ -290,7 +341,7 @@ fn item(
     at: Option<u64>,
     track: Media,
     described: &mut [bool],
-    links: impl FnOnce(&mut Xml),
+    linked: &[Linked],
 ) {
     let named = event.named;
     let own_rate = named.clock().rate();
@@ -304,10 +355,11 @@ fn item(
         frames.end = frames.start + event.record.len();
         (duration, item_rate) = (converted(duration).max(frames.end), event.rate);
     }
-    xml.element("clipitem", &[("id", id)], |xml| {
+    xml.element("clipitem", &track.item_attributes(id), |xml| {
         xml.text("name", &event.clip.name);
-        // Mute the camera audio, because the separate recording replaces it.
-        if matches!(track, Media::Audio(_)) && at.is_some() && event.recording().is_some() {
+        if at.is_some()
+            && matches!(track, Media::Audio(channel, _) if channel <= event.muted_channels())
+        {
             xml.text("enabled", "FALSE");
         }
         xml.text("duration", duration);
@@ -330,20 +382,20 @@ fn item(
         // Write markers and logging only once, on the first track. Markers count from its in point.
         let is_first = match track {
             Media::Video => true,
-            Media::Audio(channel) => channel == 1 && !named.has_video(),
+            Media::Audio(channel, _) => channel == 1 && !named.has_video(),
         };
         if is_first && at.is_some() {
             let placed: Vec<Marker> = event.markers_from(frames.start).collect();
             markers(xml, placed.iter(), 0);
             logging_info(xml, &named.logging);
         }
-        if let Media::Audio(channel) = track {
+        if let Media::Audio(channel, _) = track {
             xml.element("sourcetrack", &[], |xml| {
                 xml.text("mediatype", "audio");
                 xml.text("trackindex", channel);
             });
         }
-        links(xml);
+        links(xml, linked);
     });
 }
 
@@ -411,11 +463,14 @@ fn recorded_item(
     xml: &mut Xml,
     event: &Event<'_>,
     id: &str,
-    (recording, overlap): (&Recording, Overlap),
     channel: u64,
+    side: Side,
     described: &mut BTreeSet<String>,
-    links: impl FnOnce(&mut Xml),
+    linked: &[Linked],
 ) {
+    let Some((recording, overlap)) = event.recording() else {
+        return;
+    };
     let Some((number, channel)) = recording.channel(channel) else {
         return;
     };
@@ -430,7 +485,8 @@ fn recorded_item(
     let from = frame_of(overlap.from);
     let ticks = u128::from(overlap.from) * TICKS_PER_SECOND / sample_rate;
     let length = in_ticks(overlap.frames, event.rate);
-    xml.element("clipitem", &[("id", id)], |xml| {
+    let attributes = Media::Audio(channel, side).item_attributes(id);
+    xml.element("clipitem", &attributes, |xml| {
         xml.text("name", &event.clip.name);
         xml.text("duration", frame_of(recording.samples));
         rate(xml, event.rate);
@@ -462,7 +518,7 @@ fn recorded_item(
             xml.text("mediatype", "audio");
             xml.text("trackindex", channel);
         });
-        links(xml);
+        links(xml, linked);
     });
 }
 
@@ -478,37 +534,47 @@ struct Linked {
     track: u64,
     /// One-based index on its track.
     index: u32,
+    /// One-based index of its stereo pair among those of the event.
+    pair: Option<u32>,
 }
 
-/// Lists the items of each event: the video, each audio channel, and each channel of its recording.
-/// Recording tracks come after the first `channels` audio tracks.
-fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>> {
-    let mut taken = vec![0; usize::try_from(1 + channels + recorded).unwrap_or_default()];
-    let mut item = |id: String, track: u64| {
-        let index = &mut taken[usize::try_from(track).unwrap_or_default()];
-        *index += 1;
-        Linked {
-            id,
-            kind: if track == 0 { "video" } else { "audio" },
-            track: track.max(1),
-            index: *index,
-        }
-    };
-    let events = events.iter().zip(1..).map(|(event, number)| {
+/// Lists the items of each event: its video, and its channels on the `audio` tracks.
+fn linked(
+    events: &[Event<'_>],
+    audio: &AudioTracks,
+    event_id: &dyn Fn(usize) -> String,
+) -> Vec<Vec<Linked>> {
+    let mut videos = 0;
+    let mut counts = vec![0; audio.tracks.len()];
+
+    let events = events.iter().enumerate().map(|(index, event)| {
+        let id = event_id(index);
         let mut items = Vec::new();
         if event.named.has_video() {
-            items.push(item(format!("item-{number}-v"), 0));
+            videos += 1;
+            items.push(Linked {
+                id: format!("{id}-v"),
+                kind: "video",
+                track: 1,
+                index: videos,
+                pair: None,
+            });
         }
-        for channel in 1..=event.named.channels().min(channels) {
-            items.push(item(format!("item-{number}-a{channel}"), channel));
-        }
-        let recording = event.recording();
-        let audio_channels = recording.map_or(0, |(recording, _)| recording.channels());
-        for channel in 1..=audio_channels.min(recorded) {
-            items.push(item(
-                format!("item-{number}-r{channel}"),
-                channels + channel,
-            ));
+
+        let mut pairs = 0;
+        for ((track, count), number) in audio.tracks.iter().zip(&mut counts).zip(1..) {
+            let Some(channel) = track.channels[index] else {
+                continue;
+            };
+            *count += 1;
+            pairs += u32::from(track.side == Side::Left);
+            items.push(Linked {
+                id: audio_id(&id, track, channel),
+                kind: "audio",
+                track: number,
+                index: *count,
+                pair: (track.side != Side::Mono).then_some(pairs),
+            });
         }
         items
     });
@@ -527,6 +593,9 @@ fn links(xml: &mut Xml, items: &[Linked]) {
             xml.text("mediatype", item.kind);
             xml.text("trackindex", item.track);
             xml.text("clipindex", item.index);
+            if let Some(pair) = item.pair {
+                xml.text("groupindex", pair);
+            }
         });
     }
 }

@@ -13,7 +13,7 @@ use super::{
     one_line, warn_loose_markers, warn_mixed,
 };
 
-/// The ID of a string-out's own format.
+/// The ID of the timeline's format, unless that is the first video's.
 const TIMELINE_FORMAT: &str = "r0";
 
 /// Metadata key of the description.
@@ -36,18 +36,28 @@ pub(super) enum Reader {
 }
 
 impl Reader {
+    /// Whether this NLE counts the file's frames from zero although it has a timecode. Final Cut does
+    /// read the metadata of audio files, such as Broadcast Wave.
+    fn ignores_timecode(self, named: &Named<'_>) -> bool {
+        self == Self::FinalCut
+            && named.source.timecode == TimecodeOrigin::Metadata
+            && named.has_video()
+    }
+
     /// The start of the media as this NLE sees it, in frames.
     fn start(self, named: &Named<'_>) -> u64 {
-        match (self, named.source.timecode) {
-            (Self::FinalCut, TimecodeOrigin::Metadata) => 0,
-            _ => u64::from(named.clock().start().frame()),
+        if self.ignores_timecode(named) {
+            0
+        } else {
+            u64::from(named.clock().start().frame())
         }
     }
 
     fn counting(self, named: &Named<'_>) -> &'static str {
-        match (self, named.source.timecode) {
-            (Self::FinalCut, TimecodeOrigin::Metadata) => "NDF",
-            _ => counting(named.clock()),
+        if self.ignores_timecode(named) {
+            "NDF"
+        } else {
+            counting(named.clock())
         }
     }
 }
@@ -62,7 +72,7 @@ pub(super) fn write(
     let sources = track.sources;
     xml.element("fcpxml", &[("version", "1.9")], |xml| {
         xml.element("resources", &[], |xml| {
-            if track.is_stringout {
+            if has_own_format(track) {
                 let (id, rate) = (TIMELINE_FORMAT.to_owned(), track.clock.rate());
                 video_format(xml, id, None, rate, &track.frame_format);
             }
@@ -96,6 +106,10 @@ pub(super) fn write(
         warnings,
     );
     xml.finish()
+}
+
+fn has_own_format(track: &Track<'_>) -> bool {
+    track.is_stringout || !track.sources[0].is_video()
 }
 
 /// Writes a format. `OpenTimelineIO` needs a frame duration even in that of a still.
@@ -214,7 +228,9 @@ fn connected(xml: &mut Xml, event: &Event<'_>, start: u64) {
     } else {
         seconds(start + overlap.delay, rate)
     };
-    xml.empty("adjust-volume", &[("amount", "-96dB")]);
+    if recording.embedded_tracks == 0 {
+        xml.empty("adjust-volume", &[("amount", "-96dB")]);
+    }
     let first = recording.first_sample + overlap.from;
     for (number, file) in recording.files.iter().enumerate() {
         let attributes = [
@@ -230,6 +246,27 @@ fn connected(xml: &mut Xml, event: &Event<'_>, start: u64) {
             ("audioRole", "dialogue".to_owned()),
         ];
         xml.empty("asset-clip", &borrowed(&attributes));
+    }
+}
+
+/// Mutes only the camera's tracks of a file that also has those of its recording.
+fn audio_components(xml: &mut Xml, event: &Event<'_>) {
+    let (tracks, muted) = (&event.named.source.audio, event.muted_tracks());
+    if muted == 0 || muted == tracks.len() {
+        return;
+    }
+
+    let mut first = 1_u64;
+    for (index, &count) in tracks.iter().enumerate() {
+        let end = first + u64::from(count);
+        let channels: Vec<String> = (first..end).map(|channel| channel.to_string()).collect();
+        let attributes = [
+            ("srcCh", channels.join(", ")),
+            ("role", "dialogue".to_owned()),
+            ("active", u8::from(index >= muted).to_string()),
+        ];
+        xml.empty("audio-channel-source", &borrowed(&attributes));
+        first = end;
     }
 }
 
@@ -290,9 +327,8 @@ fn still(xml: &mut Xml, event: &Event<'_>, attributes: &[(&str, String)], note: 
         for comment in event.markers() {
             marker(xml, comment, 0, event.rate);
         }
-        if !logging.is_empty() {
-            write_logging(xml, logging);
-        }
+        rating_and_keywords(xml, logging);
+        metadata(xml, logging);
     });
 }
 
@@ -302,14 +338,14 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
         return;
     }
     let rate = named.clock().rate();
-    let attributes = [
+    let mut attributes = vec![
         ("ref", asset_id(index)),
         ("name", named.filename.clone()),
         ("start", seconds(reader.start(named), rate)),
         ("duration", seconds(named.source.frames, rate)),
-        ("format", format_id(index)),
-        ("tcFormat", reader.counting(named).to_owned()),
     ];
+    attributes.extend(named.has_video().then(|| ("format", format_id(index))));
+    attributes.push(("tcFormat", reader.counting(named).to_owned()));
     let markers = named.loose_markers();
     clip(xml, &attributes, None, None, markers, named, reader);
 }
@@ -346,20 +382,30 @@ fn clip<'a>(
         for marker in markers {
             self::marker(xml, marker, reader.start(named), named.clock().rate());
         }
-        if !logging.is_empty() {
-            write_logging(xml, logging);
+        rating_and_keywords(xml, logging);
+        if let Some(event) = on_track {
+            audio_components(xml, event);
         }
+        metadata(xml, logging);
     });
 }
 
-/// Writes the last children of a clip. Without a range, ratings and keywords cover all of it.
-fn write_logging(xml: &mut Xml, logging: &Logging) {
+/// Without a range, ratings and keywords cover the whole clip.
+fn rating_and_keywords(xml: &mut Xml, logging: &Logging) {
     if logging.is_favourite() {
         xml.empty("rating", &[("value", "favorite")]);
     }
     if !logging.tags.is_empty() {
         xml.empty("keyword", &[("value", &logging.keywords())]);
     }
+}
+
+/// Writes the last child of a clip.
+fn metadata(xml: &mut Xml, logging: &Logging) {
+    if logging.is_empty() {
+        return;
+    }
+
     let custom = |xml: &mut Xml, key: &str, name: &str, value: &str| {
         let attributes = [
             ("key", key),
@@ -427,7 +473,7 @@ fn marker(xml: &mut Xml, marker: &Marker, start: u64, rate: FrameRate) {
 fn project(xml: &mut Xml, title: &str, track: &Track<'_>, reader: Reader) {
     let rate = track.clock.rate();
     let begin = u64::from(track.clock.start().frame());
-    let format = if track.is_stringout {
+    let format = if has_own_format(track) {
         TIMELINE_FORMAT.to_owned()
     } else {
         format_id(0)

@@ -57,6 +57,17 @@ impl FrameFormat {
         }
     }
 
+    /// The format of a progressive timeline with square pixels.
+    pub(super) fn of_timeline(size: Resolution) -> Self {
+        Self {
+            size,
+            pixel_aspect: (1, 1),
+            display: size,
+            field_order: "progressive".to_owned(),
+            colour: Colour::default(),
+        }
+    }
+
     pub(super) fn has_square_pixels(&self) -> bool {
         self.pixel_aspect.0 == self.pixel_aspect.1
     }

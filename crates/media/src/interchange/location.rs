@@ -8,7 +8,7 @@ const CARD: &str = "{card}";
 /// The location of a media file on the machine that runs the NLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Location {
-    /// Only the file name is known. The NLE searches next to the document or asks the user.
+    /// A file name or a relative path. The NLE searches next to the document or asks the user.
     Name(String),
     /// The full path, in that machine's notation.
     Path(String),
@@ -35,7 +35,7 @@ impl Location {
     }
 
     /// The unencoded path, for NLEs that do not decode URLs.
-    pub(super) fn plain(&self) -> &str {
+    pub fn plain(&self) -> &str {
         match self {
             Self::Name(text) | Self::Path(text) => text,
         }

@@ -26,6 +26,7 @@ pub mod relink;
 pub mod resolve_markers;
 pub mod table;
 
+mod audio_tracks;
 mod frame_format;
 mod logging;
 mod recording;
@@ -40,8 +41,8 @@ mod tests;
 
 use protocol::grade::Cdl;
 use protocol::marker::Colour;
-use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
+use protocol::media::{FrameRange, Resolution};
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::Pattern;
 use protocol::stringout::ItemKind;
@@ -62,7 +63,6 @@ use track::{Event, Item, Track};
 pub struct Source {
     /// Name of the media file that the NLE links to.
     pub filename: String,
-    /// How a string-out uses the file. Other exports treat every file as a video.
     pub kind: ItemKind,
     pub location: Location,
     pub reel: Reel,
@@ -85,6 +85,17 @@ pub struct Source {
     pub approvals: Vec<Approval>,
     pub grade: Option<Cdl>,
     pub logging: Logging,
+}
+
+impl Source {
+    /// Whether every format leaves it out, because it has nothing to export.
+    pub fn is_empty(&self) -> bool {
+        !self.is_marked() && self.logging.is_empty()
+    }
+
+    fn is_marked(&self) -> bool {
+        !self.clips.is_empty() || !self.markers.is_empty() || !self.approvals.is_empty()
+    }
 }
 
 /// Where a file stores its start timecode. This determines which NLEs can read it.
@@ -153,6 +164,8 @@ pub enum Format {
     AvidMarkers,
     Csv,
     Edl,
+    /// An option of [`Self::Edl`], with reel names of up to 32 characters.
+    EdlLongReels,
     Fcp7xml,
     /// FCPXML for Final Cut Pro.
     Fcpxml,
@@ -208,7 +221,7 @@ impl Format {
             Self::Ale(_) => "ale",
             Self::AvidMarkers => "avid-markers",
             Self::Csv => "csv",
-            Self::Edl => "edl",
+            Self::Edl | Self::EdlLongReels => "edl",
             Self::Fcp7xml => "fcp7xml",
             Self::Fcpxml => "fcpxml",
             Self::FcpxmlResolve => "fcpxml-resolve",
@@ -232,7 +245,7 @@ impl Format {
             Self::Ale(_) => "ale",
             Self::AvidMarkers => "txt",
             Self::Csv => "csv",
-            Self::Edl | Self::ResolveMarkers => "edl",
+            Self::Edl | Self::EdlLongReels | Self::ResolveMarkers => "edl",
             Self::Fcp7xml | Self::PremiereMarkers => "xml",
             Self::Fcpxml | Self::FcpxmlResolve => "fcpxml",
             Self::Otio => "otio",
@@ -242,9 +255,11 @@ impl Format {
     pub const fn content_type(self) -> &'static str {
         match self {
             Self::Csv => "text/csv; charset=utf-8; header=present",
-            Self::Ale(_) | Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => {
-                "text/plain; charset=utf-8"
-            }
+            Self::Ale(_)
+            | Self::AvidMarkers
+            | Self::Edl
+            | Self::EdlLongReels
+            | Self::ResolveMarkers => "text/plain; charset=utf-8",
             Self::Fcp7xml | Self::Fcpxml | Self::FcpxmlResolve | Self::PremiereMarkers => {
                 "application/xml"
             }
@@ -274,7 +289,8 @@ fn write_track(format: Format, title: &str, track: &Track<'_>) -> Result<Documen
             recording::warn_left_out(sources, why, &mut warnings);
             csv::write(track)
         }
-        Format::Edl => edl::write(title, track, &mut warnings)?,
+        Format::Edl => edl::write(title, track, reel::LENGTH, &mut warnings)?,
+        Format::EdlLongReels => edl::write(title, track, reel::LONG_LENGTH, &mut warnings)?,
         Format::Fcp7xml => fcp7xml::write(title, track, &mut warnings),
         Format::Fcpxml => fcpxml::write(title, track, fcpxml::Reader::FinalCut, &mut warnings),
         Format::FcpxmlResolve => {
@@ -327,6 +343,22 @@ impl Named<'_> {
         self.source.kind != ItemKind::Audio
     }
 
+    fn is_video(&self) -> bool {
+        self.source.kind == ItemKind::Video
+    }
+
+    /// The format of a timeline for this file. An audio file has none of its own, and gets HD.
+    fn timeline_format(&self) -> FrameFormat {
+        if self.has_video() {
+            self.source.frame_format.clone()
+        } else {
+            FrameFormat::of_timeline(Resolution {
+                width: 1920,
+                height: 1080,
+            })
+        }
+    }
+
     fn is_still(&self) -> bool {
         self.source.kind == ItemKind::Still
     }
@@ -349,15 +381,13 @@ impl Named<'_> {
 /// Prepares the sources that have subclips, markers, approvals or logging. A source without subclips
 /// is included whole.
 fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
-    let is_marked = |source: &Source| {
-        !source.clips.is_empty() || !source.markers.is_empty() || !source.approvals.is_empty()
-    };
     // An EDL can't mix frame rates, so a video that only has logging must not make a cut fail.
-    let is_cut = format == Format::Edl && sources.iter().any(is_marked);
+    let is_cut = matches!(format, Format::Edl | Format::EdlLongReels)
+        && sources.iter().any(Source::is_marked);
     let includes_logged = !is_cut && !format.is_marker_list();
     sources
         .iter()
-        .filter(|source| is_marked(source) || (includes_logged && !source.logging.is_empty()))
+        .filter(|source| source.is_marked() || (includes_logged && !source.logging.is_empty()))
         .map(|source| {
             let filename = one_line(&source.filename);
             let mut clips: Vec<Subclip> = source

@@ -34,7 +34,7 @@ pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>)
             } else {
                 clip(event, &[])
             };
-            if event.recording().is_some() {
+            if number <= event.muted_tracks() {
                 clip["enabled"] = json!(false);
             }
             vec![clip]

@@ -26,6 +26,9 @@ impl AudioFile {
 pub struct Recording {
     /// Several if each track was recorded to its own file. They have the same start and length.
     pub files: Vec<AudioFile>,
+    /// The number of its audio tracks that the video's own file has after the camera's, as an edit
+    /// proxy with synced audio does. Their files aren't in `files`.
+    pub embedded_tracks: usize,
     pub sample_rate: u32,
     /// Length in samples.
     pub samples: u64,
@@ -50,10 +53,6 @@ pub(super) struct Overlap {
 const ROUNDING_NS: i64 = 10_000;
 
 impl Recording {
-    pub(super) fn channels(&self) -> u64 {
-        self.files.iter().map(AudioFile::channels).sum()
-    }
-
     /// Finds the one-based `channel` of the whole recording. Returns the index of its file, and its
     /// number in that file.
     pub(super) fn channel(&self, mut channel: u64) -> Option<(usize, u64)> {
@@ -97,6 +96,20 @@ impl Recording {
 }
 
 impl Event<'_> {
+    /// The number of audio tracks, from the first, that a recording replaces on a timeline.
+    pub(super) fn muted_tracks(&self) -> usize {
+        let tracks = self.named.source.audio.len();
+        self.recording().map_or(0, |(recording, _)| {
+            tracks.saturating_sub(recording.embedded_tracks)
+        })
+    }
+
+    /// The number of channels in [`Self::muted_tracks`].
+    pub(super) fn muted_channels(&self) -> u64 {
+        let muted = self.named.source.audio.iter().take(self.muted_tracks());
+        muted.map(|&count| u64::from(count)).sum()
+    }
+
     /// The recording that plays with this clip, and the part that overlaps it, in frames of the
     /// track.
     pub(super) fn recording(&self) -> Option<(&Recording, Overlap)> {
@@ -143,6 +156,7 @@ mod tests {
     fn check(start_ns: i64, (num, den): (u32, u32), expected: Option<(u64, u64, u64)>) {
         let recording = Recording {
             files: Vec::new(),
+            embedded_tracks: 0,
             sample_rate: 48_000,
             samples: 960_000,
             first_sample: 0,

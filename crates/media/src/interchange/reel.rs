@@ -19,7 +19,10 @@ pub enum Reel {
 }
 
 /// Maximum length of a reel name in an edit decision list (CMX 3600).
-const LENGTH: usize = 8;
+pub(super) const LENGTH: usize = 8;
+
+/// Maximum length in the variant that Media Composer calls `File_32`.
+pub(super) const LONG_LENGTH: usize = 32;
 
 /// The reel of a source that has none: the auxiliary input.
 const NO_REEL: &str = "AX";
@@ -34,7 +37,7 @@ const RESERVED: [&str; 5] = ["AX", "BARS", "BL", "BLACK", "BLK"];
 /// A reel in an edit decision list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Short {
-    /// The short name, 1 to 8 characters long.
+    /// The name in the event's reel column.
     pub(super) name: String,
     /// The full name, if it differs.
     pub(super) full: Option<String>,
@@ -62,7 +65,7 @@ impl Reel {
     pub fn names(&self) -> Vec<String> {
         let mut names = self.released_names(self.video_id().unwrap_or_default());
         names.extend(self.of_file().map(str::to_owned));
-        names.extend(Some(self.short().name).filter(|name| name != NO_REEL));
+        names.extend(Some(self.short(LENGTH).name).filter(|name| name != NO_REEL));
         names
     }
 
@@ -92,7 +95,7 @@ impl Reel {
 
     /// The name for edit decision lists. It doesn't depend on the other videos in the list, so that
     /// lists can be combined.
-    pub(super) fn short(&self) -> Short {
+    pub(super) fn short(&self, length_max: usize) -> Short {
         let full = match self {
             Self::OfFile(name) => one_line(name),
             Self::None { filename, .. } => {
@@ -101,7 +104,7 @@ impl Reel {
             }
         };
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
-        let fits = (1..=LENGTH).contains(&full.len())
+        let fits = (1..=length_max).contains(&full.len())
             && full.bytes().all(is_plain)
             && !RESERVED.contains(&full.to_ascii_uppercase().as_str());
         let (name, full) = match full {
@@ -139,7 +142,7 @@ mod tests {
     use super::*;
 
     fn check(reel: &Reel, name: &str, full: Option<&str>) {
-        let short = reel.short();
+        let short = reel.short(LENGTH);
         assert_eq!(short.name, name, "{reel:?}");
         assert_eq!(short.full.as_deref(), full, "{reel:?}");
     }
@@ -156,12 +159,15 @@ mod tests {
         let of_file = |name: &str| Reel::OfFile(name.to_owned());
         check(&of_file("B012R7XY"), "B012R7XY", None);
         check(&of_file("Tape-1"), "Tape-1", None);
-        let long = of_file("A001C003_240101_R1AB").short();
+        let long = of_file("A001C003_240101_R1AB").short(LENGTH);
         assert_eq!((long.name.len(), &long.name[..3]), (8, "RM_"));
         assert_eq!(long.full.as_deref(), Some("A001C003_240101_R1AB"));
         // Short names contain no spaces, because a space ends the reel field in an EDL.
-        assert!(!of_file("Tape 1").short().name.contains(' '));
-        assert_ne!(of_file("Tape 1").short(), of_file("Tape.1").short());
+        assert!(!of_file("Tape 1").short(LENGTH).name.contains(' '));
+        assert_ne!(
+            of_file("Tape 1").short(LENGTH),
+            of_file("Tape.1").short(LENGTH)
+        );
     }
 
     #[test]

@@ -33,7 +33,8 @@ const NLES: [Nle; 4] = [
     },
     Nle {
         name: "DaVinci Resolve",
-        requires: &["timecode", "frame_rate", "duration", "audio", "pictures"],
+        // Its manual asks for identical timecode, which a proxy of another duration doesn't have.
+        requires: &["name", "timecode", "frame_rate", "duration", "pictures"],
         how: "Put this file in a folder named Proxy next to the original, or right-click the clip and choose Link Proxy Media.",
     },
     Nle {
@@ -139,7 +140,7 @@ fn name(pair: &Pair<'_>) -> Rule {
         stem(pair.original_name) == stem(pair.proxy_name),
         pair.original_name.to_owned(),
         pair.proxy_name.to_owned(),
-        "The file names differ, so you need to locate the proxy manually.",
+        "The file names differ, so you need to rename the proxy or locate it manually.",
     )
 }
 
@@ -405,6 +406,17 @@ mod tests {
     }
 
     #[test]
+    fn resolve_requires_the_name_of_the_original() {
+        let rules = rules(&Pair {
+            original: &source(),
+            original_name: "C0001.MP4",
+            proxy: &proxy(source()),
+            proxy_name: "C0001-3fa9c2d1.mov",
+        });
+        assert_eq!(editors(&rules)[1].blocked_by, ["name"]);
+    }
+
+    #[test]
     fn equivalent_transfer_curves_match() {
         check(|made| made.facts.video.colour.transfer = 6, &[], &[]);
         check(
@@ -426,7 +438,7 @@ mod tests {
         check(
             |proxy| proxy.facts.audio.clear(),
             &["audio"],
-            &["Premiere Pro", "DaVinci Resolve", "Final Cut Pro"],
+            &["Premiere Pro", "Final Cut Pro"],
         );
         check(
             |proxy| proxy.facts.reel = Some("A001".to_owned()),

@@ -340,6 +340,7 @@ fn every_file_of_a_take_is_exported_or_named_in_a_warning() {
     let names = ["T01_Tr1.WAV", "T01_Tr2.WAV", "T01_Tr3.WAV"];
     source.recording = Some(Recording {
         files: names.map(|name| audio_file(name, vec![1])).into(),
+        embedded_tracks: 0,
         sample_rate: 48_000,
         samples: 48_000 * 60,
         first_sample: 480_000,
@@ -379,6 +380,7 @@ fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
     let mut source = source(25, 1, false);
     source.recording = Some(Recording {
         files: vec![audio_file("12A-3.wav", vec![2, 1])],
+        embedded_tracks: 0,
         sample_rate: 48_000,
         samples: 48_000 * 60,
         first_sample: 480_000,
@@ -452,6 +454,7 @@ fn every_marker_is_in_every_document_once() {
             | Format::AvidMarkers
             | Format::Csv
             | Format::Edl
+            | Format::EdlLongReels
             | Format::ResolveMarkers => (1, 1, ""),
         };
         let count = |marker: &str| text.matches(&format!("{what}{marker}")).count();
@@ -511,7 +514,8 @@ fn links_name_the_place_on_the_track() {
         }
     }
     assert_eq!(positions.len(), 5 + 1 + 2 + 8 + 2);
-    let links: Vec<_> = document
+    let links: Vec<_> = sequence
+        .unwrap()
         .descendants()
         .filter(|node| node.has_tag_name("link"))
         .collect();
@@ -527,6 +531,98 @@ fn links_name_the_place_on_the_track() {
             child(link, "clipindex").parse().unwrap(),
         );
         assert_eq!(positions[&child(link, "linkclipref")], found);
+    }
+}
+
+#[test]
+fn stereo_pairs_are_marked_as_in_files_from_premiere() {
+    for (audio, pairs) in [
+        (vec![2], 1),
+        (vec![2, 1, 2], 2),
+        (vec![1, 1], 0),
+        (vec![6], 0),
+    ] {
+        let mut sources = [source(25, 1, false)];
+        sources[0].audio = audio;
+        sources[0].clips.truncate(1);
+
+        // The first has the clip both in the sequence and in the bin.
+        for (format, copies) in [(Format::Fcp7xml, 2), (Format::PremiereMarkers, 1)] {
+            let text = text(format, &sources);
+            let count = |part: &str| text.matches(part).count();
+            assert_eq!(count("premiereTrackType=\"Stereo\""), 2 * pairs * copies);
+            assert_eq!(count("premiereChannelType=\"stereo\""), 2 * pairs * copies);
+            assert_eq!(count("<outputchannelindex>2<"), pairs * copies);
+            assert_eq!(text.contains(&format!("<groupindex>{pairs}<")), pairs > 0);
+        }
+    }
+}
+
+#[test]
+fn only_the_camera_is_muted_in_a_file_that_contains_its_recording() {
+    let mut sources = [source(25, 1, false)];
+    sources[0].audio = vec![2, 1];
+    sources[0].clips.truncate(1);
+    sources[0].recording = Some(Recording {
+        files: Vec::new(),
+        embedded_tracks: 1,
+        sample_rate: 48_000,
+        samples: 48_000,
+        first_sample: 0,
+        start_ns: 0,
+    });
+
+    let count = |format, part: &str| text(format, &sources).matches(part).count();
+    assert_eq!(count(Format::Fcp7xml, "<enabled>FALSE<"), 2);
+    assert_eq!(count(Format::Fcp7xml, r#"id="item-1-a3""#), 1);
+    assert_eq!(count(Format::Otio, r#""enabled": false"#), 1);
+    assert_eq!(count(Format::Fcpxml, "adjust-volume"), 0);
+    for component in [
+        r#"srcCh="1, 2" role="dialogue" active="0""#,
+        r#"srcCh="3" role="dialogue" active="1""#,
+    ] {
+        assert_eq!(count(Format::Fcpxml, component), 1);
+    }
+}
+
+#[test]
+fn a_timeline_has_the_size_of_its_first_video() {
+    let mut sources = [source(25, 1, false), source(25, 1, false)];
+    sources[0].kind = ItemKind::Audio;
+    sources[1].frame_format.size = samples::resolution(1280, 720);
+
+    let text = text(Format::Fcpxml, &sources);
+    assert!(text.contains(r#"id="r0" frameDuration="1/25s" width="1280""#));
+    assert!(text.contains(r#"<sequence format="r0""#) && !text.contains(r#""r1""#));
+}
+
+#[test]
+fn an_edl_can_keep_long_reel_names() {
+    let name = "A001C003_240101_R1AB";
+    let mut sources = [source(25, 1, false)];
+    sources[0].reel = Reel::OfFile(name.to_owned());
+
+    let text = text(Format::EdlLongReels, &sources);
+    assert!(text.contains(&format!("001  {name:<32} AA/V")) && !text.contains("RM_"));
+    assert_eq!(
+        read::parse(text).unwrap().cuts[0].reel.as_deref(),
+        Some(name)
+    );
+}
+
+#[test]
+fn ale_headings_with_the_same_first_14_characters_have_a_warning() {
+    for (other, is_warned) in [("location_notes_b", true), ("location_noted", false)] {
+        let mut sources = [source(25, 1, false)];
+        for name in ["location_notes_a", other] {
+            sources[0]
+                .logging
+                .fields
+                .insert(name.to_owned(), "1".to_owned());
+        }
+
+        let document = write(Format::Ale(ale::VideoFormat::DEFAULT), "t", &sources).unwrap();
+        assert_eq!(document.warnings.join(" ").contains(other), is_warned);
     }
 }
 
@@ -755,7 +851,7 @@ proptest! {
                 Format::Otio => {
                     serde_json::from_str::<serde_json::Value>(&text).unwrap();
                 }
-                Format::Edl => prop_assert_eq!(text.lines().count(), 2 + 3 * 5 + 3),
+                Format::Edl | Format::EdlLongReels => prop_assert_eq!(text.lines().count(), 2 + 3 * 5 + 3),
                 Format::ResolveMarkers => prop_assert_eq!(text.lines().count(), 2 + 3 * 3),
                 Format::Csv => prop_assert_eq!(text.lines().count(), 4 + 3),
             }

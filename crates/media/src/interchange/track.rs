@@ -43,9 +43,10 @@ pub(super) enum Item<'a> {
 }
 
 impl<'a> Track<'a> {
-    /// All subclips end to end, in the format of the first source; `None` without sources.
+    /// All subclips end to end, in the format of the first video; `None` without sources.
     pub(super) fn of(sources: &'a [Named<'a>]) -> Option<Self> {
-        let first = sources.first()?;
+        let video = sources.iter().find(|named| named.is_video());
+        let first = video.or_else(|| sources.first())?;
         let mut events = Vec::new();
         for (source, named) in sources.iter().enumerate() {
             events.extend(named.clips.iter().enumerate().map(|(index, clip)| Event {
@@ -68,7 +69,7 @@ impl<'a> Track<'a> {
             sources,
             events,
             clock: clock_from(first.clock().rate(), one_hour(first.clock())),
-            frame_format: first.source.frame_format.clone(),
+            frame_format: first.timeline_format(),
             frames: end,
             is_stringout: false,
         })
@@ -96,7 +97,7 @@ impl<'a> Track<'a> {
     pub(super) fn at_other_rate(&self) -> Option<&Named<'a>> {
         self.sources
             .iter()
-            .filter(|named| named.has_video() && !named.is_still())
+            .filter(|named| named.is_video())
             .find(|named| named.clock().rate() != self.clock.rate())
     }
 

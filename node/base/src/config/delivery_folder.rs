@@ -25,6 +25,19 @@ pub struct DeliveryFolder {
     pub preset: Option<String>,
     #[serde(default = "FileKind::all")]
     pub files: BTreeSet<FileKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name_conflicts: Option<NameConflicts>,
+}
+
+/// Where a proxy goes if another one already has its path.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NameConflicts {
+    /// `C0001-3fa9c2d1.mov`
+    #[default]
+    Suffix,
+    /// `C0001-3fa9c2d1/C0001.mov`, which keeps the name that NLEs relink by.
+    Folder,
 }
 
 /// Files that can be delivered.

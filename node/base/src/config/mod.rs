@@ -43,7 +43,7 @@ pub use backup::Backup;
 pub use bucket::Bucket;
 pub use cluster::Cluster;
 pub use delivery::{Delivery, Signature};
-pub use delivery_folder::{DeliveryFolder, FileKind};
+pub use delivery_folder::{DeliveryFolder, FileKind, NameConflicts};
 pub use http::Http;
 pub use in_place::InPlace;
 pub use ingest::Ingest;

@@ -32,12 +32,16 @@ pub(super) struct Options {
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
     /// Media folder on the editing machine. Each card's folder structure is kept under this folder,
-    /// and `{card}` is replaced with the card's name [default: file names without a folder].
+    /// and `{card}` is replaced with the card's name [default: file names, with folders only if
+    /// several files have the same name].
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
     /// Format of the Media Composer project that imports the ALE [default: 1080].
     #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
     ale_video_format: Option<String>,
+    /// Keep reel names of up to 32 characters in an EDL, instead of 8.
+    #[arg(long)]
+    long_reels: bool,
     /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
     #[arg(long)]
     bom: bool,
@@ -84,6 +88,7 @@ impl From<CommentArgs> for Args {
                 media: "originals".to_owned(),
                 media_folder: None,
                 ale_video_format: None,
+                long_reels: false,
                 bom: args.bom,
                 output: args.output,
                 force: args.force,
@@ -132,6 +137,9 @@ pub(super) async fn save(
             .clone()
             .map(|name| ("ale_video_format", name)),
     );
+    if args.long_reels {
+        query.push(("long_reels", "true".to_owned()));
+    }
     if args.bom {
         query.push(("bom", "true".to_owned()));
     }

@@ -32,7 +32,7 @@ use copy::RenderedFile;
 use desired::{DesiredFiles, Rules};
 use folder::{Folder, Location, is_full};
 use media::checksum::Algorithm;
-use node_base::config::FileKind;
+use node_base::config::{FileKind, NameConflicts};
 use node_base::delivery_journal::Journals;
 use node_base::delivery_journal::record::{Entry, File, Source, Subject, original_key};
 use node_base::runtime::{blocking, now};
@@ -82,6 +82,7 @@ pub struct Options {
     pub project: Option<String>,
     pub preset: Option<String>,
     pub files: BTreeSet<FileKind>,
+    pub name_conflicts: NameConflicts,
 }
 
 /// Why a file was not delivered.
@@ -372,9 +373,15 @@ impl Service {
             in_place.map(|one| one.video.id).collect()
         });
         let (desired, state) = (std::mem::take(&mut self.desired), Arc::clone(&self.state));
+        let conflicts = self.options.name_conflicts;
         let (plan, desired) = blocking(move || {
             let exists = folder::subfolder_test(&root);
-            let plan = plan::plan(&desired, lock(&state).journals.delivered(), &exists);
+            let plan = plan::plan(
+                &desired,
+                lock(&state).journals.delivered(),
+                conflicts,
+                &exists,
+            );
             (plan, desired)
         })
         .await;

@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
+use node_base::config::NameConflicts;
 use node_base::delivery_journal::record::{Delivered, File, Source, Subject};
 use protocol::id::{CardId, VideoId};
 use protocol::name::folded;
@@ -40,7 +41,12 @@ pub struct Plan {
 }
 
 /// Compares the desired files with the delivered ones. `exists` tells whether a folder exists.
-pub fn plan(desired: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str) -> bool) -> Plan {
+pub fn plan(
+    desired: &DesiredFiles,
+    delivered: &Delivered,
+    conflicts: NameConflicts,
+    exists: &dyn Fn(&str) -> bool,
+) -> Plan {
     let mut existing_files: Copies<'_> = BTreeMap::new();
     for (path, file) in delivered.files() {
         existing_files
@@ -55,7 +61,9 @@ pub fn plan(desired: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str)
     let mut missing: BTreeSet<Subject> = BTreeSet::new();
     let mut somewhere: BTreeSet<Subject> = BTreeSet::new();
     let mut writes = Vec::new();
-    for (subject, entry, target_stem) in assign_stems(desired, delivered, &existing_files, exists) {
+    for (subject, entry, target_stem) in
+        assign_stems(desired, delivered, &existing_files, conflicts, exists)
+    {
         let copies = existing_files.get(&subject).map_or(&[][..], Vec::as_slice);
         let mut there = copies
             .iter()
@@ -110,6 +118,7 @@ fn assign_stems<'a>(
     desired: &'a DesiredFiles,
     delivered: &Delivered,
     copies: &Copies<'_>,
+    conflicts: NameConflicts,
     exists: &dyn Fn(&str) -> bool,
 ) -> Vec<(Subject, &'a DesiredFile, String)> {
     let mut files: Vec<(Subject, &DesiredFile)> = desired.files().collect();
@@ -150,9 +159,20 @@ fn assign_stems<'a>(
     }
     let assign = |(subject, file, base, key): (Subject, &'a DesiredFile, String, String)| {
         let own = format!("{base}{}", file.stem);
-        let other = format!("{base}{}", names::distinct(&file.stem, &id(&subject)));
         let copies = copies.get(&subject).map_or(&[][..], Vec::as_slice);
         let is_at = |target: &str| copies.iter().any(|(path, _)| path_stem(path) == target);
+
+        let suffixed = format!("{base}{}", names::distinct(&file.stem, &id(&subject)));
+        let in_folder = format!("{suffixed}/{}", file.stem);
+        let prefers_folder =
+            conflicts == NameConflicts::Folder && matches!(subject, Subject::Proxy { .. });
+        // A change of the setting moves no delivered file.
+        let other = if is_at(&in_folder) || (prefers_folder && !is_at(&suffixed)) {
+            in_folder
+        } else {
+            suffixed
+        };
+
         let (must_yield, inherits) = match file.original {
             OriginalState::Uploaded => (false, false),
             OriginalState::InPlace => (false, vacated.contains(&key)),
@@ -168,21 +188,17 @@ fn assign_stems<'a>(
     located.into_iter().map(assign).collect()
 }
 
-/// Where an empty delivery folder with these `rules` would get the proxy of `video`: its subject,
-/// and its path without the extension. Assumes that the folders of in-place originals exist there.
-pub fn expected_proxy(
-    catalog: &Catalog,
-    rules: &Rules,
-    video: VideoId,
-) -> Option<(Subject, String)> {
+/// The write by which an empty delivery folder with these `rules` would get the proxy of `video`.
+/// Assumes that the folders of in-place originals exist there.
+pub fn expected_proxy(catalog: &Catalog, rules: &Rules, video: VideoId) -> Option<Write> {
     let mut desired = DesiredFiles::default();
     desired.update(catalog, rules, video);
     let is_in_place = catalog.video(video)?.in_place.is_some();
-    let writes = plan(&desired, &Delivered::default(), &|_| is_in_place).writes;
-    let write = writes
+    let (delivered, conflicts) = (Delivered::default(), NameConflicts::default());
+    let writes = plan(&desired, &delivered, conflicts, &|_| is_in_place).writes;
+    writes
         .into_iter()
-        .find(|write| matches!(write.subject, Subject::Proxy { .. }))?;
-    Some((write.subject, write.path_stem))
+        .find(|write| matches!(write.subject, Subject::Proxy { .. }))
 }
 
 const fn kind(subject: &Subject) -> u8 {
@@ -266,6 +282,7 @@ mod tests {
     struct World {
         desired: DesiredFiles,
         delivered: Delivered,
+        conflicts: NameConflicts,
     }
 
     impl World {
@@ -273,6 +290,7 @@ mod tests {
             Self {
                 desired: DesiredFiles::default(),
                 delivered: Delivered::default(),
+                conflicts: NameConflicts::default(),
             }
         }
 
@@ -355,7 +373,7 @@ mod tests {
 
         /// Carries out the plan, and returns the paths that were written and removed.
         fn deliver(&mut self) -> (Vec<String>, Vec<String>) {
-            let plan = plan(&self.desired, &self.delivered, &|path| {
+            let plan = plan(&self.desired, &self.delivered, self.conflicts, &|path| {
                 path == "Day 4: ext."
             });
             let mut written = Vec::new();
@@ -482,6 +500,27 @@ mod tests {
         world.add_file(5, Some(1), "C1", 104);
         world.check(&["A001/CLIP/Proxy/C1.mov"], &[]);
         world.check(&[], &[]);
+    }
+
+    #[test]
+    fn equal_names_can_get_folders_and_delivered_files_stay() {
+        let mut world = World::new();
+        world.add_file(1, None, "C1", 1);
+        world.add_file(2, None, "C1", 2);
+        world.settle();
+
+        world.conflicts = NameConflicts::Folder;
+        world.check(&[], &[]);
+        world.add_file(3, None, "C1", 3);
+        let folder = names::distinct("C1", &VideoId::from_uuid(uuid(3)).to_string());
+        let path = format!("Proxy/{folder}/C1.mov");
+        world.check(&[&path], &[]);
+
+        world.conflicts = NameConflicts::Suffix;
+        world.forget(1);
+        world.check(&[], &["Proxy/C1.mov"]);
+        world.add_file(3, None, "C1", 4);
+        world.check(&[&path], &[]);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use catalog::Command;
 use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, UserCommand};
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
-use node_base::config::FileKind;
+use node_base::config::{FileKind, NameConflicts};
 use node_base::delivery_journal::dir::Dir;
 use node_base::delivery_journal::record::{Entry, File, OnCard, Source, Subject};
 use node_base::delivery_journal::{self, Claim, Journals};
@@ -67,6 +67,7 @@ impl World {
             project: None,
             preset: None,
             files: [FileKind::Proxies].into(),
+            name_conflicts: NameConflicts::default(),
         };
         change(&mut options);
         let Cluster {

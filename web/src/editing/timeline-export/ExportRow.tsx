@@ -1,10 +1,12 @@
 // The rows of the export dialogs: the formats, grouped by NLE.
 
 import "./export.css";
-import { useState, type ReactNode } from "react";
+import { useId, useState, type ReactNode } from "react";
 import type { ExportFormat } from "../../api/types";
 import { download } from "../../lib/download";
 import { notify } from "../../ui/notify";
+import { Select } from "../../ui/Select";
+import { useSettings } from "../timeline-import/settings";
 import { AleFormatSelect, DEFAULT_ALE_FORMAT } from "./AleFormatSelect";
 import type { Exported, ExportParams } from "./api";
 import { EXPORT } from "./dialogStrings";
@@ -30,9 +32,19 @@ interface FormatRowsProps {
 
 export function FormatRows({ stem, disabled, request, onDone, onError }: FormatRowsProps) {
   const [aleFormat, setAleFormat] = useState(DEFAULT_ALE_FORMAT);
+  const [longReels, setLongReels] = useState("false");
+  const [media, setMedia] = useState("originals");
+  // The folder depends on the workstation, so the browser remembers it for every export dialog.
+  const [{ folder }, changeSettings] = useSettings();
+  const hint = useId();
+
   const exportAs = async (format: ExportFormat) => {
     try {
-      const params: ExportParams = format === "ale" ? { ale_video_format: aleFormat } : {};
+      const params: ExportParams = { media };
+      if (folder.trim()) params.media_folder = folder.trim();
+      if (format === "ale") params.ale_video_format = aleFormat;
+      if (format === "edl" && longReels === "true") params.long_reels = longReels;
+
       const { name, blob, remarks } = await request(format, params);
       download(blob, name ?? `${stem}.${format}`);
       if (remarks) notify(remarks);
@@ -54,6 +66,32 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
   );
   return (
     <>
+      <ExportRow name={EXPORT.linkTo}>
+        <Select
+          aria-label={EXPORT.linkTo}
+          value={media}
+          onChange={(event) => setMedia(event.currentTarget.value)}
+        >
+          <option value="originals">{EXPORT.originals}</option>
+          <option value="proxies">{EXPORT.proxies}</option>
+        </Select>
+      </ExportRow>
+      <ExportRow name={EXPORT.folder}>
+        <input
+          className="text-field"
+          value={folder}
+          maxLength={1000}
+          placeholder="/Volumes/SAN/{card}"
+          spellCheck="false"
+          autoComplete="off"
+          aria-label={EXPORT.folder}
+          aria-describedby={hint}
+          onChange={(event) => changeSettings({ folder: event.currentTarget.value })}
+        />
+        <span className="hint" id={hint}>
+          {EXPORT.folderHint}
+        </span>
+      </ExportRow>
       {NLES.map(([name, ...formats]) => (
         <ExportRow key={name} name={name}>
           {formats.map(button)}
@@ -62,6 +100,16 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
       <ExportRow name={EXPORT.others}>{OTHERS.map(button)}</ExportRow>
       <ExportRow name={EXPORT.aleFormat}>
         <AleFormatSelect value={aleFormat} onChange={setAleFormat} />
+      </ExportRow>
+      <ExportRow name={EXPORT.reels}>
+        <Select
+          aria-label={EXPORT.reels}
+          value={longReels}
+          onChange={(event) => setLongReels(event.currentTarget.value)}
+        >
+          <option value="false">{EXPORT.shortReels}</option>
+          <option value="true">{EXPORT.longReels}</option>
+        </Select>
       </ExportRow>
     </>
   );

@@ -4,11 +4,10 @@ import { useState, type ReactNode } from "react";
 import { PLAYER } from "../../playback/strings";
 import { StringoutTranscriptRows } from "../../transcript/ExportRows";
 import { Dialog } from "../../ui/Dialog";
-import { Select } from "../../ui/Select";
 import { SUBCLIPS } from "../subclips/strings";
 import { exportStringout } from "./api";
 import { EXPORT } from "./dialogStrings";
-import { ExportRow, FormatRows } from "./ExportRow";
+import { FormatRows } from "./ExportRow";
 
 interface StringoutExportDialogProps {
   stringout: { id: string; name: string; revision: string; item_count: number; gap_count: number };
@@ -18,7 +17,6 @@ interface StringoutExportDialogProps {
 }
 
 export default function StringoutExportDialog({ stringout, onClose, children }: StringoutExportDialogProps) {
-  const [media, setMedia] = useState("originals");
   // Shown in the dialog, which would cover a notification.
   const [error, setError] = useState<string | null>(null);
   const isEmpty = stringout.item_count === stringout.gap_count;
@@ -27,20 +25,10 @@ export default function StringoutExportDialog({ stringout, onClose, children }: 
       {children && <div>{children}</div>}
       <div>
         <p className="hint">{isEmpty ? EXPORT.stringoutEmpty : EXPORT.stringoutHint}</p>
-        <ExportRow name={EXPORT.linkTo}>
-          <Select
-            aria-label={EXPORT.linkTo}
-            value={media}
-            onChange={(event) => setMedia(event.currentTarget.value)}
-          >
-            <option value="originals">{EXPORT.originals}</option>
-            <option value="proxies">{EXPORT.proxies}</option>
-          </Select>
-        </ExportRow>
         <FormatRows
           stem={stringout.name}
           disabled={isEmpty}
-          request={(format, params) => exportStringout(stringout.id, format, { ...params, media })}
+          request={(format, params) => exportStringout(stringout.id, format, params)}
           onDone={onClose}
           onError={setError}
         />

@@ -280,7 +280,8 @@ pub fn footage_probe(video: &Video, kind: ItemKind) -> Option<&Probe> {
     probe.filter(|probe| video.is_media() && kind_of(probe) == kind)
 }
 
-fn kind_of(probe: &Probe) -> ItemKind {
+/// The kind of media in a file.
+pub fn kind_of(probe: &Probe) -> ItemKind {
     if probe.is_still() {
         ItemKind::Still
     } else if probe.is_audio() {

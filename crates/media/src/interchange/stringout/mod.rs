@@ -3,7 +3,6 @@
 #[cfg(test)]
 mod tests;
 
-use protocol::media::probe::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
@@ -36,11 +35,8 @@ impl Stringout {
     ) -> Result<Document, Error> {
         for source in &mut sources {
             keep_included_markers(source);
-            match source.kind {
-                ItemKind::Video => {}
-                // Final Cut reads an audio file's timecode from its metadata too.
-                ItemKind::Audio => source.timecode = TimecodeOrigin::Track,
-                ItemKind::Still => self.hold(source),
+            if source.kind == ItemKind::Still {
+                self.hold(source);
             }
         }
         let sources = named(&sources, format);
@@ -92,18 +88,10 @@ impl Stringout {
         for event in &mut track.events {
             (event.record, event.rate) = (self.items[event.clip.position], rate);
         }
-        let videos = sources
-            .iter()
-            .filter(|named| named.source.kind == ItemKind::Video);
+        let videos = sources.iter().filter(|named| named.is_video());
         Some(Track {
             clock: Self::clock(rate, videos.map(|named| *named.clock())),
-            frame_format: FrameFormat {
-                size,
-                pixel_aspect: (1, 1),
-                display: size,
-                field_order: "progressive".to_owned(),
-                colour: Colour::default(),
-            },
+            frame_format: FrameFormat::of_timeline(size),
             frames: self.items.last()?.end,
             is_stringout: true,
             ..track

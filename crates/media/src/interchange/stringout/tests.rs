@@ -136,6 +136,7 @@ fn synced_audio_is_conformed_with_its_item() {
             location: Location::Name("a.wav".to_owned()),
             audio: vec![1],
         }],
+        embedded_tracks: 0,
         sample_rate: 48_000,
         samples: 480_000,
         first_sample: 0,

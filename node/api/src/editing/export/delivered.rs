@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use catalog::Catalog;
-use media::interchange::Location;
 use node_base::config::DeliveryFolder;
 use node_base::delivery_journal::dir::Dir;
 use node_base::delivery_journal::record::{Source, Subject};
@@ -15,20 +14,16 @@ use node_publish::folder_delivery::plan::expected_proxy;
 use protocol::id::{ProxyId, VideoId};
 use tracing::debug;
 
+use super::Fallback;
 use super::model::Exported;
+use super::paths::Link;
 use crate::state::Api;
-
-/// How to refer to a delivered proxy if the request has no media folder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fallback {
-    FileName,
-    /// Its path on this node.
-    LocalPath,
-}
 
 /// A proxy in a delivery folder.
 #[derive(Debug)]
 struct Delivered {
+    /// Not the video's newest proxy if the folder gets another preset.
+    proxy: ProxyId,
     /// The delivery folder, if the file was found on this node.
     folder: Option<PathBuf>,
     /// Relative to the delivery folder.
@@ -39,8 +34,8 @@ struct Delivered {
 
 /// Points the exported proxies to their delivered files. The journals of this node's delivery
 /// folders have the real paths. For any other proxy, the delivery planner supplies the path.
-pub(crate) async fn locate(api: &Api, folder: &str, fallback: Fallback, exported: &mut [Exported]) {
-    let proxies = exported.iter().filter(|one| one.is_proxy);
+pub(super) async fn locate(api: &Api, fallback: Fallback, exported: &mut [Exported]) {
+    let proxies = exported.iter().filter(|one| one.proxy.is_some());
     let videos: BTreeSet<VideoId> = proxies.map(|one| one.video).collect();
     if videos.is_empty() {
         return;
@@ -52,7 +47,7 @@ pub(crate) async fn locate(api: &Api, folder: &str, fallback: Fallback, exported
         review_files.map(|proxy| proxy.id).collect()
     });
     let mut found = blocking(move || recorded(&folders, &videos, &review_files)).await;
-    for one in exported.iter_mut().filter(|one| one.is_proxy) {
+    for one in exported.iter_mut().filter(|one| one.proxy.is_some()) {
         let delivered = found.remove(&one.video).or_else(|| {
             api.catalog.read(|catalog| {
                 let mut deliveries = api.deliveries.iter();
@@ -60,29 +55,33 @@ pub(crate) async fn locate(api: &Api, folder: &str, fallback: Fallback, exported
             })
         });
         if let Some(delivered) = delivered {
-            delivered.name().clone_into(&mut one.source.filename);
-            one.source.location = delivered.location(folder, fallback);
+            one.proxy = Some(delivered.proxy);
+            one.link = delivered.link(one.video, fallback);
+            one.source.filename.clone_from(&one.link.name);
         }
     }
 }
 
 impl Delivered {
-    fn name(&self) -> &str {
-        self.path.rsplit('/').next().unwrap_or_default()
-    }
+    fn link(&self, video: VideoId, fallback: Fallback) -> Link {
+        let (card, inside) = self
+            .path
+            .split_once('/')
+            .filter(|_| self.is_on_card)
+            .unzip();
+        let folder = self
+            .folder
+            .as_ref()
+            .filter(|_| fallback == Fallback::LocalPath);
 
-    fn location(&self, media_folder: &str, fallback: Fallback) -> Location {
-        if !media_folder.is_empty() {
-            return match self.path.split_once('/').filter(|_| self.is_on_card) {
-                Some((card, inside)) => Location::within(media_folder, Some(card), inside),
-                None => Location::within(media_folder, None, &self.path),
-            };
-        }
-        match (&self.folder, fallback) {
-            (Some(folder), Fallback::LocalPath) => {
-                Location::Path(folder.join(&self.path).to_string_lossy().into_owned())
-            }
-            _ => Location::Name(self.name().to_owned()),
+        Link {
+            video,
+            blob: None,
+            name: self.path.rsplit('/').next().unwrap_or_default().to_owned(),
+            path: inside.unwrap_or(&self.path).to_owned(),
+            card: card.map(str::to_owned),
+            library_folder: None,
+            local: folder.map(|folder| folder.join(&self.path)),
         }
     }
 }
@@ -107,11 +106,15 @@ fn expected(catalog: &Catalog, delivery: &DeliveryFolder, video: VideoId) -> Opt
         preset: delivery.preset.clone(),
         files: delivery.files.clone(),
     };
-    let (subject, stem) = expected_proxy(catalog, &rules, video)?;
+    let write = expected_proxy(catalog, &rules, video)?;
+    let Source::Proxy { proxy, .. } = write.source else {
+        return None;
+    };
     Some(Delivered {
+        proxy,
         folder: None,
-        path: format!("{stem}.mov"),
-        is_on_card: subject.card().is_some(),
+        path: format!("{}.mov", write.path_stem),
+        is_on_card: write.subject.card().is_some(),
     })
 }
 
@@ -135,11 +138,13 @@ fn recorded(
         for (path, file) in journals.delivered().files() {
             if let Subject::Proxy { video, on } = &file.subject
                 && videos.contains(video)
-                && !matches!(file.source, Source::Proxy { proxy, .. } if review_files.contains(&proxy))
+                && let Source::Proxy { proxy, .. } = file.source
+                && !review_files.contains(&proxy)
                 // The journal lags behind a renamed folder.
                 && folder.join(path).exists()
             {
                 found.entry(*video).or_insert_with(|| Delivered {
+                    proxy,
                     folder: Some(folder.clone()),
                     path: path.to_owned(),
                     is_on_card: on.is_some(),
@@ -159,6 +164,7 @@ fn journals(folder: &Path) -> std::io::Result<Journals> {
 
 #[cfg(test)]
 mod tests {
+    use media::interchange::Location;
     use node_base::delivery_journal::record::{Entry, File, OnCard};
     use protocol::id::{BlobHash, CardId, GenerationId};
 
@@ -205,7 +211,9 @@ mod tests {
             assert!(recorded(&folders, &videos, &[ProxyId::LEAST].into()).is_empty());
             let found = recorded(&folders, &videos, &BTreeSet::new());
             assert_eq!(
-                found[&video].location(media_folder, Fallback::FileName),
+                found[&video]
+                    .link(video, Fallback::FileName)
+                    .location(media_folder),
                 Location::Path(format!("/Volumes/SAN/{path}"))
             );
         }

@@ -1,7 +1,9 @@
 //! Exports subclips and markers to an NLE (`/api/v1/export`, `/api/v1/videos/{id}/export`).
 
-pub(crate) mod delivered;
+mod delivered;
 pub(crate) mod model;
+mod paths;
+mod proxies;
 pub(crate) mod stringout;
 
 use axum::extract::State;
@@ -9,13 +11,13 @@ use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::users::Permission;
 use media::interchange::ale::VideoFormat;
-use media::interchange::{Document, Format};
+use media::interchange::{self, Document, Format, Stringout};
+use node_base::runtime::blocking;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
-use self::delivered::Fallback;
 use self::model::{Exported, MediaFiles};
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -42,22 +44,25 @@ const WARNINGS_BYTES_MAX: usize = 4000;
 pub(crate) struct ExportQuery {
     /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `ale`, `resolve-markers`,
     /// `premiere-markers` or `avid-markers`.
-    format: String,
+    pub(super) format: String,
     /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
     #[serde(default)]
     #[param(inline)]
-    media: MediaFiles,
+    pub(super) media: MediaFiles,
     /// The media folder on the editing workstation. Files from a camera card keep their card paths
     /// inside it, and `{card}` is replaced with the card's name.
     #[serde(default)]
-    media_folder: Option<String>,
+    pub(super) media_folder: Option<String>,
     /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
-    bom: bool,
+    pub(super) bom: bool,
     /// The format of the Media Composer project, for an `ale` export: `1080` (the default), `720`,
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
-    ale_video_format: Option<String>,
+    pub(super) ale_video_format: Option<String>,
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    #[serde(default)]
+    pub(super) long_reels: bool,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -83,6 +88,9 @@ pub(crate) struct MultiExportQuery {
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
     ale_video_format: Option<String>,
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    #[serde(default)]
+    long_reels: bool,
 }
 
 /// Export the subclips and markers of a video to an NLE
@@ -142,25 +150,103 @@ pub(crate) async fn of_many(
         media_folder: query.media_folder,
         bom: query.bom,
         ale_video_format: query.ale_video_format,
+        long_reels: query.long_reels,
     };
     export(&api, &query, &ids).await
 }
 
 async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
-    let format = format(&query.format, query.ale_video_format.as_deref())?;
-    let folder = folder(query.media_folder.as_deref())?;
-    let mut exported: Vec<Exported> = api.catalog.read(|catalog| {
-        let exported = |id: &VideoId| model::exported(catalog, query.media, folder, *id);
+    let request = Request::parse(query, Fallback::FileName)?;
+    let exported: Vec<Exported> = api.catalog.read(|catalog| {
+        let exported = |id: &VideoId| model::exported(catalog, query.media, *id);
         ids.iter().map(exported).collect::<Result<_, _>>()
     })?;
-    delivered::locate(api, folder, Fallback::FileName, &mut exported).await;
+
     let title = model::title(&exported).to_owned();
-    let bom = query.bom && format == Format::Csv;
-    document(format, &title, query.media, exported, bom)
+    Ok(request.write(api, &title, exported, None).await?)
+}
+
+/// The validated parameters of an export. Every route writes its document through it.
+#[derive(Debug)]
+pub(crate) struct Request<'a> {
+    format: Format,
+    media: MediaFiles,
+    /// Empty if the request has none.
+    media_folder: &'a str,
+    fallback: Fallback,
+    bom: bool,
+}
+
+/// How to refer to in-place media and delivered proxies if the request has no media folder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fallback {
+    FileName,
+    /// The file's path on this node.
+    LocalPath,
+}
+
+impl<'a> Request<'a> {
+    pub(crate) fn parse(query: &'a ExportQuery, fallback: Fallback) -> Result<Self, Error> {
+        let format = match format(&query.format, query.ale_video_format.as_deref())? {
+            Format::Edl if query.long_reels => Format::EdlLongReels,
+            format => format,
+        };
+
+        Ok(Self {
+            format,
+            media: query.media,
+            media_folder: folder(query.media_folder.as_deref())?,
+            fallback,
+            bom: query.bom && format == Format::Csv,
+        })
+    }
+
+    /// Finds and describes the file that each video links to, and responds with the document.
+    pub(crate) async fn write(
+        &self,
+        api: &Api,
+        title: &str,
+        mut exported: Vec<Exported>,
+        stringout: Option<Stringout>,
+    ) -> Result<Response, interchange::Error> {
+        exported.retain(|one| !one.source.is_empty());
+
+        if self.fallback == Fallback::LocalPath {
+            locate_in_place(api, &mut exported);
+        }
+        delivered::locate(api, self.fallback, &mut exported).await;
+        let unread = proxies::describe(api, &mut exported).await;
+        let equal_names = paths::assign(self.format, self.media_folder, &mut exported);
+
+        let Self { format, media, .. } = *self;
+        let name = title.to_owned();
+        let write = move || model::write(format, &name, media, exported, stringout.as_ref());
+        let mut document = blocking(write).await?;
+
+        // This warning comes first, because the header can be truncated.
+        if let Some(warning) = equal_names {
+            document.warnings.insert(0, warning);
+        }
+        document.warnings.extend(unread);
+        Ok(attachment(format, title, document, self.bom))
+    }
+}
+
+/// Adds the paths on this node to the links to in-place originals and recordings.
+fn locate_in_place(api: &Api, exported: &mut [Exported]) {
+    for one in exported {
+        let original = one.proxy.is_none().then_some(&mut one.link);
+        for link in original.into_iter().chain(&mut one.recorded) {
+            let video = api
+                .catalog
+                .read(|catalog| catalog.video(link.video).cloned());
+            link.local = video.and_then(|video| api.blobs.in_place_path(&video));
+        }
+    }
 }
 
 /// Parses the `format` and `ale_video_format` parameters.
-pub(crate) fn format(name: &str, ale_video_format: Option<&str>) -> Result<Format, Error> {
+fn format(name: &str, ale_video_format: Option<&str>) -> Result<Format, Error> {
     match (
         one_of("format", name, &Format::ALL, Format::as_str)?,
         ale_video_format,
@@ -191,7 +277,7 @@ fn one_of<T: Copy>(
 }
 
 /// Validates the `media_folder` parameter. Returns an empty string if it is missing.
-pub(crate) fn folder(param: Option<&str>) -> Result<&str, Error> {
+fn folder(param: Option<&str>) -> Result<&str, Error> {
     let folder = param.unwrap_or_default();
     if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
         return Err(Error::bad_query(
@@ -202,17 +288,6 @@ pub(crate) fn folder(param: Option<&str>) -> Result<&str, Error> {
 }
 
 /// Builds the download response with the exported document.
-pub(crate) fn document(
-    format: Format,
-    title: &str,
-    media: MediaFiles,
-    exported: Vec<Exported>,
-    bom: bool,
-) -> Result<Response, Error> {
-    let document = model::write(format, title, media, exported, None)?;
-    Ok(attachment(format, title, document, bom))
-}
-
 fn attachment(format: Format, title: &str, document: Document, bom: bool) -> Response {
     let Document { text, warnings } = document;
     let filename = format!("{title}.{}", format.ending());

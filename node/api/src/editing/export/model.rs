@@ -8,6 +8,7 @@
 
 use catalog::Catalog;
 use catalog::editing::proxy::{Proxy, Status};
+use catalog::editing::stringout::timeline::kind_of;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::read::markers::KnownComments;
@@ -15,13 +16,14 @@ use media::interchange::{
     self, Approval, AudioFile, Document, Format, FrameFormat, Location, Logging, Marker, Recording,
     Reel, Sequence, Source, Stringout, Subclip, TimecodeOrigin,
 };
-use protocol::id::{MarkerId, VideoId};
+use protocol::id::{MarkerId, ProxyId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::review_link::Decision;
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 use serde::Deserialize;
 
+use super::paths::Link;
 use crate::editing::error::EditError;
 use crate::view;
 
@@ -38,13 +40,17 @@ pub(crate) enum MediaFiles {
     Proxies,
 }
 
-/// A video prepared for export.
+/// A video prepared for export. [`super::Request::write`] sets the locations of its files.
 pub(crate) struct Exported {
     pub(crate) video: VideoId,
     pub(crate) source: Source,
     /// File name of the original.
     original: String,
-    pub(crate) is_proxy: bool,
+    /// The edit proxy that the export links to instead of the original.
+    pub(super) proxy: Option<ProxyId>,
+    pub(super) link: Link,
+    /// A link for each file of the source's recording.
+    pub(super) recorded: Vec<Link>,
     /// Number of files that the video is rendered from, unless the export names them all.
     files: usize,
 }
@@ -61,7 +67,7 @@ pub(crate) fn title(exported: &[Exported]) -> &str {
 }
 
 /// Writes the document, with a warning if a requested edit proxy is missing.
-pub(crate) fn write(
+pub(super) fn write(
     format: Format,
     title: &str,
     media: MediaFiles,
@@ -73,7 +79,7 @@ pub(crate) fn write(
         .into_iter()
         .map(|one| {
             let is_video = one.source.kind == ItemKind::Video;
-            let is_without = media == MediaFiles::Proxies && is_video && !one.is_proxy;
+            let is_without = media == MediaFiles::Proxies && is_video && one.proxy.is_none();
             (one.source, is_without.then_some(one.original))
         })
         .unzip();
@@ -94,7 +100,9 @@ pub(crate) fn write(
 
 /// Says what an NLE needs to play the originals of spanned recordings.
 fn spanned_warning(format: Format, exported: &[Exported]) -> Option<String> {
-    let spanned = exported.iter().filter(|one| one.files > 1 && !one.is_proxy);
+    let spanned = exported
+        .iter()
+        .filter(|one| one.files > 1 && one.proxy.is_none());
     let names: Vec<String> = spanned
         .map(|one| format!("{} ({} files)", one.original, one.files))
         .collect();
@@ -109,15 +117,13 @@ fn spanned_warning(format: Format, exported: &[Exported]) -> Option<String> {
 
 /// Collects a video with its subclips and markers, referring to the original by file name only.
 pub(crate) fn source(catalog: &Catalog, id: VideoId) -> Result<Source, EditError> {
-    exported(catalog, MediaFiles::Originals, "", id).map(|exported| exported.source)
+    exported(catalog, MediaFiles::Originals, id).map(|exported| exported.source)
 }
 
-/// Collects a video with all its subclips and markers. If `folder` is empty, the media is referred
-/// to by file name only.
+/// Collects a video with all its subclips and markers.
 pub(crate) fn exported(
     catalog: &Catalog,
     media: MediaFiles,
-    folder: &str,
     id: VideoId,
 ) -> Result<Exported, EditError> {
     let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
@@ -161,10 +167,13 @@ pub(crate) fn exported(
             position: 0,
         })
         .collect();
+
+    let link = Link::new(catalog, original, &filename, proxy.is_some());
+    let (recording, recorded) = recording(catalog, video).unzip();
     let source = Source {
-        location: location(catalog, folder, original, &filename),
+        location: Location::Name(filename.clone()),
         filename,
-        kind: ItemKind::Video,
+        kind: kind_of(probe),
         reel: reel(catalog, video, probe),
         clock,
         timecode: timecode_origin(probe, proxy.is_some()),
@@ -173,7 +182,7 @@ pub(crate) fn exported(
         frame_format: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
         audio: channels(video),
         sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
-        recording: recording(catalog, folder, video),
+        recording,
         clips,
         markers: markers(catalog, id),
         approvals: approvals(catalog, id),
@@ -189,7 +198,9 @@ pub(crate) fn exported(
         video: id,
         source,
         original: video.plain_filename(),
-        is_proxy: proxy.is_some(),
+        proxy: proxy.map(|proxy| proxy.id),
+        link,
+        recorded: recorded.unwrap_or_default(),
         files: if video.is_joined_take() {
             1
         } else {
@@ -208,7 +219,7 @@ fn channels(file: &Video) -> Vec<u16> {
 
 /// The external audio recording that is synced to a video, if any. A joined take is its own
 /// recording, so that the NLE gets all its files.
-fn recording(catalog: &Catalog, folder: &str, video: &Video) -> Option<Recording> {
+fn recording(catalog: &Catalog, video: &Video) -> Option<(Recording, Vec<Link>)> {
     let (id, videos, start_ns) = if video.is_joined_take() {
         (video.id, vec![video], 0)
     } else {
@@ -220,18 +231,25 @@ fn recording(catalog: &Catalog, folder: &str, video: &Video) -> Option<Recording
     let sample_rate = probe.audio.first()?.sample_rate;
     let samples = u128::from(probe.audio.first()?.duration_ns) * u128::from(sample_rate);
     let files = videos.into_iter().flat_map(|video| catalog.sources(video));
-    let files = files.map(|file| AudioFile {
-        location: location(catalog, folder, file, &file.filename),
-        filename: file.filename.clone(),
-        audio: channels(file),
+    let files = files.map(|file| {
+        let described = AudioFile {
+            location: Location::Name(file.filename.clone()),
+            filename: file.filename.clone(),
+            audio: channels(file),
+        };
+        (described, Link::new(catalog, file, &file.filename, false))
     });
-    Some(Recording {
-        files: files.collect(),
+    let (files, links): (Vec<AudioFile>, Vec<Link>) = files.unzip();
+
+    let recording = Recording {
+        files,
+        embedded_tracks: 0,
         sample_rate,
         samples: u64::try_from((samples + 500_000_000) / 1_000_000_000).unwrap_or(u64::MAX),
         first_sample: probe.found.recording.first_sample.unwrap_or(0),
         start_ns,
-    })
+    };
+    Some((recording, links))
 }
 
 pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> {
@@ -240,33 +258,6 @@ pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> 
         .filter(|proxy| proxy.preset.is_for_editing())
         .filter(|proxy| catalog.status_of_proxy(proxy) == Status::Ready);
     finished.last().map(AsRef::as_ref)
-}
-
-/// Locates a file in the media folder, keeping the relative path that it had on its card or
-/// external storage.
-fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> Location {
-    if folder.is_empty() {
-        return Location::Name(filename.to_owned());
-    }
-    let beside = |path: &str| match path.rsplit_once('/') {
-        Some((folder, _)) => format!("{folder}/{filename}"),
-        None => filename.to_owned(),
-    };
-    if let Some(sequence) = video
-        .sequence()
-        .filter(|it| it.origin.source_storage().is_some())
-    {
-        return Location::within(folder, None, &beside(&sequence.path()));
-    }
-    let Some(slot) = video.slots.first() else {
-        let location = video.in_place.as_deref();
-        let inside =
-            location.map_or_else(|| filename.to_owned(), |location| beside(&location.path));
-        return Location::within(folder, None, &inside);
-    };
-    let inside = beside(&slot.path);
-    let card = catalog.card(slot.card).map(|card| card.name.as_str());
-    Location::within(folder, card, &inside)
 }
 
 /// Returns where the exported file stores its timecode. An edit proxy has a timecode track whenever

@@ -7,14 +7,12 @@ use axum::extract::State;
 use axum::response::Response;
 use catalog::Catalog;
 use catalog::editing::stringout::timeline::{Timeline, TimelineId};
-use media::interchange::{self, Format, Stringout, Subclip};
-use node_base::runtime::blocking;
+use media::interchange::{self, Stringout, Subclip};
 use protocol::http::problem::Problem;
 use protocol::id::StringoutId;
 
-use super::ExportQuery;
-use super::delivered::{self, Fallback};
 use super::model::{self, Exported, MediaFiles};
+use super::{ExportQuery, Fallback, Request};
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
@@ -37,17 +35,14 @@ pub(crate) async fn export_stringout(
     Id(id): Id<StringoutId>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    let format = super::format(&query.format, query.ale_video_format.as_deref())?;
-    let media = query.media;
-    let folder = super::folder(query.media_folder.as_deref())?;
+    let request = Request::parse(&query, Fallback::FileName)?;
     // One read, so that no source can leave the project in between.
-    let (timeline, mut exported) = api.catalog.read(|catalog| {
+    let (timeline, exported) = api.catalog.read(|catalog| {
         let timeline = catalog.timeline(TimelineId::Stringout(id));
         let timeline = timeline.ok_or_else(|| Error::stringout_not_found(id))?;
-        let exported = sources(catalog, media, folder, &timeline)?;
+        let exported = sources(catalog, query.media, &timeline)?;
         Ok::<_, Error>((timeline, exported))
     })?;
-    delivered::locate(&api, folder, Fallback::FileName, &mut exported).await;
     let why_empty = if exported.is_empty() {
         "There is nothing to export. Add a video or subclip to the string-out first."
     } else {
@@ -57,21 +52,17 @@ pub(crate) async fn export_stringout(
         format: timeline.format,
         items: timeline.items.iter().map(|item| item.record).collect(),
     };
-    let title = timeline.name.clone();
-    let write = move || model::write(format, &title, media, exported, Some(&stringout));
-    let document = blocking(write).await.map_err(|error| match error {
+    let response = request.write(&api, &timeline.name, exported, Some(stringout));
+    response.await.map_err(|error| match error {
         interchange::Error::Empty => Error::conflict("nothing_to_export", why_empty),
         error => error.into(),
-    })?;
-    let bom = query.bom && format == Format::Csv;
-    Ok(super::attachment(format, &timeline.name, document, bom))
+    })
 }
 
 /// The videos of a timeline, with its items in place of their own subclips.
 fn sources(
     catalog: &Catalog,
     media: MediaFiles,
-    folder: &str,
     timeline: &Timeline,
 ) -> Result<Vec<Exported>, Error> {
     let mut videos = BTreeMap::new();
@@ -82,9 +73,8 @@ fn sources(
         let video = match videos.entry(shown.video) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
-                let mut video = model::exported(catalog, media, folder, shown.video)?;
+                let mut video = model::exported(catalog, media, shown.video)?;
                 video.source.clips.clear();
-                video.source.kind = shown.kind;
                 entry.insert(video)
             }
         };

@@ -3,17 +3,14 @@
 use axum::extract::State;
 use axum::response::Response;
 use catalog::access::users::Permission;
-use media::interchange::Location;
 use protocol::http::editing::timeline_import::ImportCuts;
 use protocol::http::problem::Problem;
-use protocol::id::VideoId;
 use serde::Deserialize;
 
 use super::sequence;
 use crate::access::permissions::Access;
-use crate::editing::export;
-use crate::editing::export::delivered::{self, Fallback};
 use crate::editing::export::model::MediaFiles;
+use crate::editing::export::{self, Fallback, Request};
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
@@ -44,6 +41,9 @@ pub(crate) struct ExportQuery {
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
     ale_video_format: Option<String>,
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    #[serde(default)]
+    long_reels: bool,
 }
 
 /// Export confirmed events as a new timeline
@@ -64,29 +64,26 @@ pub(crate) async fn write(
     Query(query): Query<ExportQuery>,
     Json(cuts): Json<ImportCuts>,
 ) -> Result<Response, Error> {
-    let format = export::format(&query.format, query.ale_video_format.as_deref())?;
-    let folder = export::folder(query.media_folder.as_deref())?;
+    let query = export::ExportQuery {
+        format: query.format,
+        media: query.media,
+        media_folder: query.media_folder,
+        bom: query.bom,
+        ale_video_format: query.ale_video_format,
+        long_reels: query.long_reels,
+    };
+    let request = Request::parse(&query, Fallback::LocalPath)?;
+
     let videos = sequence::by_video(&cuts.cuts)?;
     let mut exported = Vec::with_capacity(videos.len());
     for events in &videos {
         exported.push(api.catalog.read(|catalog| {
             access.check(catalog, Permission::Watch, events.video)?;
-            sequence::exported(catalog, query.media, folder, events, cuts.handles)
-                .map_err(Error::from)
+            sequence::exported(catalog, query.media, events, cuts.handles).map_err(Error::from)
         })?);
     }
-    let order: Vec<VideoId> = videos.iter().map(|events| events.video).collect();
-    if folder.is_empty() {
-        for (id, one) in order.iter().zip(&mut exported) {
-            let video = api.catalog.read(|catalog| catalog.video(*id).cloned());
-            let path = video.and_then(|video| api.blobs.in_place_path(&video));
-            if let Some(path) = path.filter(|_| !one.is_proxy) {
-                one.source.location = Location::Path(path.to_string_lossy().into_owned());
-            }
-        }
-    }
-    delivered::locate(&api, folder, Fallback::LocalPath, &mut exported).await;
+
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
-    export::document(format, title, query.media, exported, query.bom)
+    Ok(request.write(&api, title, exported, None).await?)
 }

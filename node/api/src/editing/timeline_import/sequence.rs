@@ -53,11 +53,10 @@ pub(super) fn by_video(cuts: &[ImportCut]) -> Result<Vec<VideoEvents<'_>>, EditE
 pub(super) fn exported(
     catalog: &Catalog,
     media: MediaFiles,
-    folder: &str,
     events: &VideoEvents<'_>,
     handles: u64,
 ) -> Result<Exported, EditError> {
-    let mut exported = model::exported(catalog, media, folder, events.video)?;
+    let mut exported = model::exported(catalog, media, events.video)?;
     let source = Source::in_catalog(catalog, events.video)?;
     let list = &mut exported.source;
     let clips = events.cuts.iter().map(|(position, cut)| {

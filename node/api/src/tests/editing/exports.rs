@@ -4,6 +4,7 @@ use axum::http::{Method, StatusCode};
 use protocol::http::Page;
 use protocol::http::editing::marker_import::{MarkerList, MarkerOutcome};
 use protocol::http::editing::subclip::{Clip, CutOutcome, SubclipImport};
+use protocol::media::probe::{Probe, VideoTrack};
 
 use crate::tests::*;
 
@@ -47,6 +48,134 @@ async fn exports_include_media_paths_and_warnings() {
     ] {
         let answer = node.get(&format!("{at}/export?{wrong}")).await;
         answer.check_problem(400, "bad_query");
+    }
+}
+
+/// Adds a file with a subclip, and with a comment outside it.
+async fn marked(node: &Node, number: u8, name: &str, probe: Probe) -> VideoId {
+    let (video, _) = fixture::probed_as(&node.catalog, number.into(), name, &[number], probe).await;
+
+    for (kind, body) in [
+        ("clips", r#"{"name":"a","in_frame":10,"out_frame":40}"#),
+        ("markers", r#"{"in_frame":5}"#),
+    ] {
+        let path = format!("/api/v1/videos/{video}/{kind}");
+        let answer = node.json(Method::POST, &path, body).await;
+        assert_eq!(answer.status, StatusCode::CREATED);
+    }
+    video
+}
+
+/// Returns the document and its warnings.
+async fn exported(node: &Node, videos: &[VideoId], format: &str) -> (String, String) {
+    let ids: Vec<String> = videos.iter().map(ToString::to_string).collect();
+    let path = format!("/api/v1/export?videos={}&format={format}", ids.join(","));
+
+    let answer = node.get(&path).await;
+    assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+    let text = String::from_utf8(answer.body.to_vec()).unwrap();
+    (text, answer.header("reelmesh-remarks").to_owned())
+}
+
+fn audio_probe(timecode_source: &str) -> Probe {
+    let mut probe = fixture::probe();
+    probe.video = VideoTrack::plain(probe.video.frame_rate, 2_002_000_000);
+    timecode_source.clone_into(&mut probe.timecode.as_mut().unwrap().source);
+    probe
+}
+
+#[tokio::test]
+async fn subclips_of_audio_files_are_exported_without_video() {
+    let node = Node::new().await;
+    for (number, name, source) in [
+        (1, "a.wav", "bext"),
+        (2, "b.flac", "tag"),
+        (3, "c.mov", "tmcd"),
+    ] {
+        let audio = marked(&node, number, name, audio_probe(source)).await;
+
+        for (format, present, absent) in [
+            ("fcpxml", r#"start="107999892/30000s""#, "hasVideo"),
+            ("fcpxml-resolve", r#"width="1920""#, r#"format="r1""#),
+            ("fcp7xml", "<width>1920<", "-v\""),
+            ("premiere-markers", "<width>1920<", "-v\""),
+            ("edl", " AA    C ", "AA/V"),
+            ("ale", "\tA1A2\t", "VA1"),
+        ] {
+            let (text, _) = exported(&node, &[audio], format).await;
+            assert!(text.contains(present) && !text.contains(absent), "{text}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_export_describes_the_tracks_of_a_proxy_with_synced_audio() {
+    let node = Node::new().await;
+    let mut silent = fixture::probe();
+    silent.audio.clear();
+    let video = marked(&node, 1, "a.mxf", silent).await;
+    node.play(video).await;
+    let recording = marked(&node, 2, "12A.WAV", audio_probe("bext")).await;
+    node.play(recording).await;
+
+    let sync = format!("videos/{video}/synced-sound/{recording}");
+    let proxies = format!("videos/{video}/proxies");
+    let preset = r#"{"codec":"prores_lt","synced_sound":true}"#;
+    for (method, path, body) in [
+        (Method::PUT, sync.as_str(), r#"{"start_ns":0}"#),
+        (Method::PUT, "presets/synced", preset),
+        (Method::POST, proxies.as_str(), r#"{"preset":"synced"}"#),
+    ] {
+        let answer = node.json(method, &format!("/api/v1/{path}"), body).await;
+        assert!(answer.status.is_success(), "{:?}", answer.body);
+    }
+    // The fixture's proxy has one stereo track, like the recording.
+    fixture::render(&node.catalog, video, &node.outbox()).await;
+    node.publish_until(|catalog| {
+        catalog
+            .proxies_of_video(video)
+            .all(|proxy| proxy.rendered.is_some())
+    })
+    .await;
+
+    for (format, present, muted) in [
+        ("fcp7xml", "<channelcount>2<", "<enabled>"),
+        ("fcpxml", r#"audioChannels="2""#, "-96dB"),
+        ("otio", r#""A1""#, "enabled"),
+    ] {
+        let (text, _) = exported(&node, &[video], format).await;
+        assert!(text.contains("12A.WAV"), "{text}");
+
+        let (text, _) = exported(&node, &[video], &format!("{format}&media=proxies")).await;
+        assert!(text.contains(present), "{text}");
+        assert!(!text.contains("12A.WAV") && !text.contains(muted), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn different_videos_never_link_to_one_file() {
+    const WARNING: &str = "Different files have the same name";
+
+    let node = Node::new().await;
+    let first = marked(&node, 1, "reel1.mp4", fixture::probe()).await;
+    let second = marked(&node, 2, "reel1.mp4", fixture::probe()).await;
+
+    for (format, has_paths) in [
+        ("otio", true),
+        ("fcp7xml", true),
+        ("fcpxml", true),
+        ("ale&media_folder=/san", true),
+        ("ale", false),
+        ("edl&long_reels=true", false),
+    ] {
+        let (text, warnings) = exported(&node, &[first, second], format).await;
+        assert!(warnings.starts_with(WARNING), "{format}: {warnings}");
+        for video in [first, second] {
+            assert_eq!(text.contains(&format!("{video}/reel1.mp4")), has_paths);
+        }
+
+        let (_, warnings) = exported(&node, &[first], format).await;
+        assert!(!warnings.contains(WARNING), "{format}: {warnings}");
     }
 }
 

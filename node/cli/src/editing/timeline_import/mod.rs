@@ -25,6 +25,7 @@ use media::interchange::ale::VideoFormat;
 const AT_ONCE: usize = 200;
 
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each one is a flag")]
 pub(crate) struct Args {
     /// Timeline file to import: EDL, ALE, FCPXML, FCP 7 XML, OTIO, or a CSV file with columns such
     /// as File, In and Out.
@@ -69,6 +70,9 @@ pub(crate) struct Args {
     /// Format of the Media Composer project that imports the ALE [default: 1080].
     #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
     ale_video_format: Option<String>,
+    /// Keep reel names of up to 32 characters in an EDL, instead of 8.
+    #[arg(long)]
+    long_reels: bool,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -259,6 +263,9 @@ async fn write(
             .clone()
             .map(|name| ("ale_video_format", name)),
     );
+    if args.long_reels {
+        query.push(("long_reels", "true".to_owned()));
+    }
     let (document, warnings) = client
         .post_for_document("/imports/list", &query, request, export::WARNINGS_HEADER)
         .await?;
