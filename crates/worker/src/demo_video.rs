@@ -5,6 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, bail};
 use gst::prelude::*;
+use protocol::media::elements::SVG;
 use protocol::media::{FrameRange, FrameRate};
 
 use crate::video::frame_range::{self, FrameNumbering, Timing};
@@ -102,7 +103,7 @@ fn description(seconds: u32) -> String {
             format!(
                 "videotestsrc num-buffers={frames} {pattern} \
                  ! video/x-raw,width=1920,height=1080,framerate={RATE}/1,pixel-aspect-ratio=1/1 \
-                 ! videoconvert ! rsvgoverlay data=\"{}\" \
+                 ! videoconvert ! {} \
                  ! videoconvert ! video/x-raw,format=I420,colorimetry=bt709 ! queue ! scenes.",
                 caption(text, number + 1)
             )
@@ -124,13 +125,17 @@ fn description(seconds: u32) -> String {
     )
 }
 
-/// A caption on a bar, as SVG.
+/// The element that draws a caption on a bar. Without it, the demo has no captions.
 fn caption(text: &str, number: usize) -> String {
+    if !crate::installed::has(SVG) {
+        return "identity".to_owned();
+    }
+
     format!(
-        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1920 1080'>\
+        "{SVG} data=\"<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1920 1080'>\
          <rect x='110' y='850' width='1700' height='130' rx='18' fill='#0b0f14' fill-opacity='0.82'/>\
          <text x='160' y='935' font-family='DejaVu Sans' font-size='56' fill='#f2f4f7'>{text}</text>\
          <text x='1760' y='935' text-anchor='end' font-family='DejaVu Sans' font-size='40' \
-         fill='#8fa3b8'>{number} of 4</text></svg>"
+         fill='#8fa3b8'>{number} of 4</text></svg>\""
     )
 }

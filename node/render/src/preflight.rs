@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use node_base::runtime::blocking;
+use protocol::media::elements::{Needs, Requirement};
 use protocol::worker::Encoder;
 use tracing::debug;
 
@@ -14,7 +15,7 @@ use crate::process::{self, Launcher};
 #[derive(Debug, Clone)]
 pub struct Preflight {
     pub(crate) sandbox: String,
-    pub(crate) software: Vec<Encoder>,
+    pub(crate) hardware: Hardware,
 }
 
 /// Why this machine can't render.
@@ -30,6 +31,10 @@ pub enum Error {
         "this machine has no working H.264 encoder. Install gstreamer1.0-plugins-ugly and gstreamer1.0-libav"
     )]
     NoEncoder,
+    #[error(
+        "this machine lacks the GStreamer element {0}, which all rendering needs. Install GStreamer's base, good, bad, ugly and libav plugins"
+    )]
+    MissingElement(&'static str),
 }
 
 /// Tests the sandbox and the software encoders, and writes the plug-in registry.
@@ -55,19 +60,30 @@ pub async fn preflight(
         Err(error @ process::Error::Ended { .. }) => return Err(Error::Sandbox(error)),
         Err(error) => return Err(error.into()),
     };
-    let mut software = hardware?.software;
-    if is_cached && !software.contains(&Encoder::X264) {
+    let mut hardware = hardware?;
+    if is_cached && check(&hardware).is_err() {
         // GStreamer doesn't retry a plug-in that failed to load, even if its library is there now.
         launcher.rescan().await?;
-        software = Hardware::test(&launcher, false).await?.software;
+        hardware = Hardware::test(&launcher, false).await?;
     }
-    if !software.contains(&Encoder::X264) {
-        return Err(Error::NoEncoder);
-    }
+    check(&hardware)?;
+
     if let Some(cache) = &cache {
         copy(&registry, cache).await;
     }
-    Ok(Preflight { sandbox, software })
+    Ok(Preflight { sandbox, hardware })
+}
+
+fn check(hardware: &Hardware) -> Result<(), Error> {
+    let unmet = Requirement::unmet(&hardware.missing_elements);
+    if let Some(requirement) = Needs::default().first_of(&unmet) {
+        return Err(Error::MissingElement(requirement.element));
+    }
+    if !hardware.software.contains(&Encoder::X264) {
+        return Err(Error::NoEncoder);
+    }
+
+    Ok(())
 }
 
 /// Makes `to` a copy of `from`, atomically. Returns whether that succeeded.

@@ -1104,8 +1104,12 @@ fn worker(flag: Option<&str>) -> ExitCode {
     }
     let what = match (&request.task, what.strip_prefix("probes, ")) {
         (Task::Hardware { .. }, _) => {
-            let (software, gpus) = (vec![Encoder::X264], Vec::new());
-            say(&Event::Done(Output::Hardware { software, gpus }));
+            say(&Event::Done(Output::Hardware {
+                software: vec![Encoder::X264],
+                gpus: Vec::new(),
+                failures: Vec::new(),
+                missing_elements: Vec::new(),
+            }));
             return ExitCode::SUCCESS;
         }
         (Task::Probe, Some(_)) => {

@@ -78,6 +78,10 @@ pub struct StatusReport {
     /// `None` if whisper.cpp is not installed.
     #[since(4)]
     pub speech_engine: Option<SpeechEngine>,
+    /// The GStreamer elements of [`crate::media::elements`] that it lacks.
+    #[since(5)]
+    #[serde(default)]
+    pub missing_elements: Vec<String>,
 }
 
 /// A node's installation of whisper.cpp.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use protocol::failure::Failure;
 use protocol::id::VideoId;
+use protocol::media::elements;
 use protocol::upload::card;
 
 use super::job::{Job, Kind};
@@ -54,10 +55,12 @@ impl Catalog {
         id: VideoId,
         failure: &Failure,
     ) -> bool {
+        let is_undecodable = UNDECODABLE.contains(&failure.code.as_str())
+            || (failure.code == elements::MISSING && self.level().uses_proxy_without_element());
         let found = self
             .videos
             .get(&id)
-            .filter(|video| video.probe.is_none() && UNDECODABLE.contains(&failure.code.as_str()));
+            .filter(|video| video.probe.is_none() && is_undecodable);
         let Some(found) = found else { return false };
         let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
         let is_tried = |proxy: &VideoId| found.shown_from == Some(*proxy);

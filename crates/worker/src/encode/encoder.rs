@@ -213,6 +213,8 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
 /// SVT-AV1 preset and CRF for small, medium and large frames. With SVT-AV1 2.3, the SSIM is at most
 /// 0.002 below that of x264.
 const AV1_SETTINGS: [(u32, u32); 3] = [(10, 30), (12, 25), (12, 27)];
+/// The highest bit rate that SVT-AV1 supports.
+const AV1_KBPS_MAX: u32 = 100_000;
 
 /// The preset and the CRF of SVT-AV1 for `rendition`.
 pub(super) fn av1_settings(rendition: &Rendition) -> (u32, u32) {
@@ -224,10 +226,16 @@ fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> Strin
     let keyint_max = keys.max.saturating_mul(4).max(8);
     let (preset, quality) = av1_settings(rendition);
     format!(
-        "svtav1enc name={} preset={preset} crf={quality} max-bitrate={} intra-period-length={keyint_max} parameters-string=\"lp=1\" ! av1parse ! video/x-av1,stream-format=obu-stream,alignment=tu",
+        "svtav1enc name={} preset={preset} crf={quality} intra-period-length={keyint_max} parameters-string=\"{}\" ! av1parse ! video/x-av1,stream-format=obu-stream,alignment=tu",
         Pipeline::encoder(index),
-        rendition.video_kbps,
+        av1_parameters(rendition.video_kbps),
     )
+}
+
+/// SVT-AV1's own options for one thread and at most `kbps`. The element ignores its `max-bitrate`
+/// in CRF mode, and the library's default overshoot exceeds the limit by 30 %.
+pub(super) fn av1_parameters(kbps: u32) -> String {
+    format!("lp=1:mbr={}:mbr-overshoot-pct=10", kbps.min(AV1_KBPS_MAX))
 }
 
 /// The size class of a rendition: 0 for small, 1 for medium and 2 for large frames.

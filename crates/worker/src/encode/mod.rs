@@ -3,4 +3,5 @@
 pub mod av1;
 pub mod encoder;
 pub mod gop;
+pub(crate) mod keyframe_request;
 pub(crate) mod short_gop;

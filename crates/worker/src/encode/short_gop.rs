@@ -12,7 +12,7 @@ use protocol::failure::Failure;
 use protocol::media::{FrameRange, Rendition};
 use protocol::worker::Encoder;
 
-use super::encoder::{LOOK_AHEAD, av1_settings};
+use super::encoder::{LOOK_AHEAD, av1_parameters, av1_settings};
 use super::gop::SegmentGrid;
 use crate::ladder::pipeline::KeyframeInterval;
 use crate::pipeline::{Pipeline, Running};
@@ -22,8 +22,6 @@ use crate::pipeline::{Pipeline, Running};
 const BUFFER_MS: u64 = 850;
 /// Number of frames from which SVT-AV1 needs no correction.
 const AV1_FRAMES: u32 = 8;
-/// The highest `max-bitrate` that SVT-AV1 accepts.
-const AV1_KBPS_MAX: u32 = 100_000;
 
 /// Adjusts the software encoders of `renditions` if `frames` end with a short GOP. Call this before
 /// `running` starts.
@@ -53,7 +51,7 @@ pub(crate) fn compensate(
             let crf = crf * (gop.end + 1) / (gop.end + 5);
             let kbps = rendition.video_kbps.saturating_mul(AV1_FRAMES) / gop.end;
             encoder.set_property_from_str("crf", &crf.to_string());
-            encoder.set_property_from_str("max-bitrate", &kbps.min(AV1_KBPS_MAX).to_string());
+            encoder.set_property("parameters-string", av1_parameters(kbps));
         }
     }
     Ok(())

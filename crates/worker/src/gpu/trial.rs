@@ -18,6 +18,7 @@ use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
 use super::{advice, plan, visible};
 use crate::cpu_wait::Timeout;
 use crate::encode::encoder::{self, RateControl};
+use crate::installed;
 use crate::ladder::pipeline::KeyframeInterval;
 use crate::ladder::{is_sync_sample, request_keyframes};
 use crate::pipeline::{Pipeline, Running};
@@ -86,18 +87,32 @@ pub(crate) fn run(gpus: bool, progress: &mut dyn FnMut(u64, u64)) -> Output {
         },
     };
     // The encoders are tested concurrently, because a new worker's first job waits for them.
-    let passed = std::thread::scope(|scope| {
+    let results = std::thread::scope(|scope| {
         let av1 = scope.spawn(|| Trial { tick: &mut || {} }.software(Encoder::SvtAv1));
-        [
-            (Encoder::X264, trial.software(Encoder::X264)),
-            (Encoder::SvtAv1, av1.join().unwrap_or(false)),
-        ]
+        let x264 = trial.software(Encoder::X264);
+        let av1 = av1
+            .join()
+            .unwrap_or_else(|_| Some(Err("the test crashed".to_owned())));
+        [(Encoder::X264, x264), (Encoder::SvtAv1, av1)]
     });
-    let software = passed.into_iter().filter(|(_, has_passed)| *has_passed);
-    let software = software.map(|(kind, _)| kind).collect();
+
+    let mut software = Vec::new();
+    let mut failures = Vec::new();
+    for (kind, result) in results {
+        match result {
+            Some(Ok(())) => software.push(kind),
+            Some(Err(error)) => failures.push((kind, error)),
+            None => {}
+        }
+    }
+
     let devices = if gpus { devices::find() } else { Vec::new() };
-    let gpus = devices.iter().map(|device| trial.gpu(device)).collect();
-    Output::Hardware { software, gpus }
+    Output::Hardware {
+        software,
+        gpus: devices.iter().map(|device| trial.gpu(device)).collect(),
+        failures,
+        missing_elements: installed::missing(),
+    }
 }
 
 /// Runs test pipelines. Errors are clauses that say what went wrong.
@@ -106,11 +121,11 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    fn software(&mut self, kind: Encoder) -> bool {
-        let element = kind.software_element().unwrap_or_default();
-        if gst::ElementFactory::find(element).is_none() {
-            return false;
-        }
+    /// Returns `None` if the encoder is not installed.
+    fn software(&mut self, kind: Encoder) -> Option<Result<(), String>> {
+        let element = kind
+            .software_element()
+            .filter(|name| installed::has(name))?;
         let codec = match kind {
             Encoder::SvtAv1 => VideoCodec::Av1,
             _ => VideoCodec::H264,
@@ -119,7 +134,7 @@ impl Trial<'_> {
             encoder::software(0, &rendition(codec), KeyframeInterval::fixed(GOP_FRAMES), 1);
         let result = self.encode("I420", &elements, codec);
         let failed = |error: &String| crate::log(&format!("{element} failed its test: {error}"));
-        result.inspect_err(failed).is_ok()
+        Some(result.inspect_err(failed))
     }
 
     fn gpu(&mut self, device: &Device) -> Gpu {

@@ -35,6 +35,7 @@ pub(crate) fn element_name(format: &str) -> String {
 
 /// The element for one track of a file.
 pub(crate) fn element(format: &str, path: &str, track: u32) -> Result<gst::Element, Failure> {
+    crate::installed::require(&element_name(format))?;
     gst::ElementFactory::make(&element_name(format))
         .property("location", path)
         .property("track", track)

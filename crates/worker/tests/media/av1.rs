@@ -1,7 +1,7 @@
 //! Tests AV1 renditions.
 //!
-//! If SVT-AV1 is not installed, libaom stands in for it, since these tests cover how the worker
-//! handles the encoder's output.
+//! Debian 13 has SVT-AV1. Elsewhere libaom stands in for it, which covers how the worker handles an
+//! encoder's output. Without either, the tests check that the failure names the element.
 
 use std::sync::LazyLock;
 
@@ -13,17 +13,33 @@ use protocol::media::{FrameRange, VideoCodec};
 use protocol::worker::{Encoder, Output, Task};
 
 use super::render::{
-    difference, grey_frames_by, joined, ladder, probe, render, rendered, with_keyframes,
+    difference, ffmpeg, grey_frames_by, joined, ladder, probe, render, rendered, with_keyframes,
 };
 
 const ELEMENT: &str = "svtav1enc";
 
-fn register() {
-    gst::init().expect("GStreamer is installed");
-    if gst::ElementFactory::find(ELEMENT).is_none() {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Installed {
+    Real,
+    StandIn,
+    Neither,
+}
+
+fn register() -> Installed {
+    static INSTALLED: LazyLock<Installed> = LazyLock::new(|| {
+        gst::init().expect("GStreamer is installed");
+        if gst::ElementFactory::find(ELEMENT).is_some() {
+            return Installed::Real;
+        }
+        if gst::ElementFactory::find("av1enc").is_none() {
+            return Installed::Neither;
+        }
+
         let kind = StandIn::static_type();
         gst::Element::register(None, ELEMENT, gst::Rank::NONE, kind).expect("a new name");
-    }
+        Installed::StandIn
+    });
+    *INSTALLED
 }
 
 glib::wrapper! {
@@ -47,7 +63,7 @@ impl ObjectImpl for Libaom {
     fn properties() -> &'static [glib::ParamSpec] {
         static PROPERTIES: LazyLock<Vec<glib::ParamSpec>> = LazyLock::new(|| {
             let number = |name| glib::ParamSpecUInt::builder(name).build();
-            let names = ["preset", "crf", "max-bitrate", "intra-period-length"];
+            let names = ["preset", "crf", "intra-period-length"];
             let text = glib::ParamSpecString::builder("parameters-string").build();
             names.into_iter().map(number).chain([text]).collect()
         });
@@ -96,16 +112,73 @@ impl BinImpl for Libaom {}
 
 #[test]
 fn an_encoder_of_av1_passes_its_trial() {
-    register();
+    let has_av1 = register() != Installed::Neither;
     let trial = Task::Hardware { gpus: false };
     let found = render(std::path::Path::new("/"), std::path::Path::new("/"), trial);
-    let (software, gpus) = (vec![Encoder::X264, Encoder::SvtAv1], Vec::new());
-    assert_eq!(found, Ok(Output::Hardware { software, gpus }));
+    let Ok(Output::Hardware {
+        software,
+        failures,
+        missing_elements,
+        ..
+    }) = found
+    else {
+        panic!("{found:?}");
+    };
+
+    assert!(failures.is_empty(), "{failures:?}");
+    assert!(software.contains(&Encoder::X264));
+    assert_eq!(software.contains(&Encoder::SvtAv1), has_av1);
+    assert_eq!(
+        missing_elements.iter().any(|name| name == "av1dec"),
+        gst::ElementFactory::find("av1dec").is_none()
+    );
+}
+
+#[test]
+fn svt_av1_follows_irregular_cuts_and_the_bit_rate() {
+    if register() != Installed::Real {
+        return;
+    }
+
+    for (name, codec) in [
+        ("a.mp4", "libx264 -preset ultrafast"),
+        ("a.mov", "prores"),
+        ("a.mkv", "mjpeg -q:v 2"),
+    ] {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let input = folder.path().join(name);
+        let noise = "testsrc2=s=320x180:r=25:d=4,noise=alls=30:allf=t";
+        ffmpeg(
+            &["-f", "lavfi", "-i", noise],
+            &format!("-c:v {codec}"),
+            &input,
+        );
+        let source = probe(&input).expect("readable");
+
+        let mut task = ladder(&source, FrameRange { start: 0, end: 100 });
+        task.renditions.truncate(1);
+        task.renditions[0].codec = VideoCodec::Av1;
+        task.renditions[0].video_kbps = 300;
+        task.cuts = vec![0, 20, 53, 70];
+        task.keys = task.cuts.clone();
+        let output = folder.path().join("output");
+        let manifest = rendered(&input, &output, &Task::Ladder(task)).expect(name);
+
+        let segments = &manifest.tracks[0].segments;
+        let frames: Vec<_> = segments.iter().map(|segment| segment.frames).collect();
+        assert_eq!(frames, [20, 33, 17, 30], "{name}");
+        let bytes: u64 = segments
+            .iter()
+            .map(|segment| segment.object.size_bytes)
+            .sum();
+        let kbps = bytes * 8 / 4000;
+        assert!((200..=345).contains(&kbps), "{name}: {kbps} kbit/s");
+    }
 }
 
 #[test]
 fn renditions_in_av1_have_the_frames_and_cuts_of_the_others() {
-    register();
+    let installed = register();
     let input = with_keyframes("bframes=2").file();
     let source = probe(&input).expect("readable");
     let mut task = ladder(&source, FrameRange { start: 0, end: 100 });
@@ -119,7 +192,16 @@ fn renditions_in_av1_have_the_frames_and_cuts_of_the_others() {
         .sort_by_key(|rendition| std::cmp::Reverse(rendition.resolution));
     let folder = tempfile::tempdir().expect("a temporary folder");
     // The verification compares frames, times and cuts of all renditions.
-    let manifest = rendered(&input, folder.path(), &Task::Ladder(task)).expect("rendered");
+    let result = rendered(&input, folder.path(), &Task::Ladder(task));
+    if installed == Installed::Neither {
+        assert_eq!(
+            result.unwrap_err(),
+            "missing_plugin: no element \"svtav1enc\""
+        );
+        return;
+    }
+
+    let manifest = result.expect("rendered");
     let codecs: Vec<&str> = manifest
         .tracks
         .iter()

@@ -122,6 +122,8 @@ pub struct Rendering {
     pub is_cpu_busy: watch::Sender<bool>,
     /// Set by the renderer.
     pub speech_engine: watch::Sender<Option<SpeechEngine>>,
+    /// Set by the renderer.
+    pub missing_elements: watch::Sender<Vec<String>>,
     /// Load that other programs put on each GPU, in thousandths by GPU id. Read by the renderer.
     pub gpu_load: watch::Sender<BTreeMap<String, u16>>,
     /// Set while the node must hand back its jobs and accept no more. A change is reported at once.
@@ -393,6 +395,9 @@ impl Service {
         vitals.hold = *self.rendering.hold.borrow();
         vitals.is_cpu_busy = *self.rendering.is_cpu_busy.borrow();
         vitals.speech_engine = *self.rendering.speech_engine.borrow();
+        vitals
+            .missing_elements
+            .clone_from(&self.rendering.missing_elements.borrow());
         vitals.started_with.clone_from(&self.started_with);
         vitals.archives = archive_reports::fit(self.archives.read());
         vitals

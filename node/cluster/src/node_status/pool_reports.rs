@@ -24,8 +24,8 @@ pub(super) fn restrict(report: &mut StatusReport) {
     }
 }
 
-/// Leaves out the GPUs and speeds of pool workers once `reports` take half of `max_bytes`, so that
-/// every worker's basic report fits. The leader, which schedules, has the complete reports.
+/// Leaves out the GPUs, speeds and elements of pool workers once `reports` take half of `max_bytes`,
+/// so that every worker's basic report fits. The leader, which schedules, has the complete reports.
 pub(super) fn fit(reports: &mut [StatusReport], max_bytes: usize) {
     if !reports.iter().any(|report| report.node.is_pool_worker()) {
         return;
@@ -37,6 +37,7 @@ pub(super) fn fit(reports: &mut [StatusReport], max_bytes: usize) {
         if report.node.is_pool_worker() && total_bytes > max_bytes / 2 {
             report.gpus = Vec::new();
             report.throughputs = Vec::new();
+            report.missing_elements = Vec::new();
         }
     }
 }

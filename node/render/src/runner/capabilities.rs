@@ -1,4 +1,4 @@
-//! Detects this node's capabilities: its software encoders and GPUs.
+//! Detects this node's capabilities: its GStreamer elements, software encoders and GPUs.
 
 use std::collections::BTreeSet;
 
@@ -25,6 +25,9 @@ pub struct Hardware {
     pub software: Vec<Encoder>,
     /// Includes unusable GPUs.
     pub gpus: Vec<Gpu>,
+    /// The installed software encoders that failed, with the reason as a clause.
+    pub failures: Vec<(Encoder, String)>,
+    pub missing_elements: Vec<String>,
 }
 
 impl Hardware {
@@ -70,7 +73,19 @@ impl Hardware {
         let stop = CancellationToken::new();
         let clocks = TimeLimits::of(&request.task);
         let reason = match launcher.run(&request, clocks, |_| {}, &stop).await {
-            End::Done(Output::Hardware { software, gpus }) => return Ok(Self { software, gpus }),
+            End::Done(Output::Hardware {
+                software,
+                gpus,
+                failures,
+                missing_elements,
+            }) => {
+                return Ok(Self {
+                    software,
+                    gpus,
+                    failures,
+                    missing_elements,
+                });
+            }
             End::Failed(failure) => format!("{} {}", failure.message, failure.detail),
             End::Done(_) | End::Stopped => "it returned an unexpected result".to_owned(),
         };

@@ -404,17 +404,25 @@ impl Service {
         self.device_files = device_files();
         let preflight = self.preflight.take();
         let defers_gpus = preflight.is_some();
-        let Hardware { software, gpus } = if let Some(preflight) = preflight {
+        let hardware = if let Some(preflight) = preflight {
             self.sandbox = preflight.sandbox;
-            Hardware {
-                software: preflight.software,
-                gpus: Vec::new(),
-            }
+            preflight.hardware
         } else {
             let launcher = &self.context.launcher;
             self.sandbox = launcher.level().await?.to_string();
             Hardware::test(launcher, self.options.hardware).await?
         };
+        let Hardware {
+            software,
+            gpus,
+            missing_elements,
+            ..
+        } = hardware;
+
+        self.options
+            .status
+            .missing_elements
+            .send_replace(missing_elements);
         self.resources.encoder = software.contains(&Encoder::X264).then_some(Encoder::X264);
         self.software = software;
         self.context

@@ -1,24 +1,24 @@
-//! Checks the worker sandbox, the encoders and the GPUs, with the workers that renders use.
-
-use std::path::Path;
+//! Checks the worker sandbox, the GStreamer elements, the encoders and the GPUs.
 
 use node_base::config::{self, Config};
 use node_cluster::node_status::sample::Share;
 use node_render::Hardware;
 use node_render::gpu::status;
-use node_render::process::{End, Launcher, TimeLimits};
+use node_render::process::Launcher;
 use node_render::sandbox::Confinement;
 use protocol::gpu::Gpu;
 use protocol::http::cluster::node as body;
 use protocol::legacy::readiness::Problem;
-use protocol::worker::{Encoder, Request, Task};
+use protocol::media::elements::{self, Purpose, Requirement};
+use protocol::worker::Encoder;
 use tempfile::TempDir;
-use tokio_util::sync::CancellationToken;
 
 use super::{CheckResult, failed, ok, speech, warning};
 use crate::app::start::render;
 
 const INSTALL_GSTREAMER: &str = "install GStreamer with its base, good, bad, ugly and libav plugins; in a source checkout, `scripts/setup.sh run` installs them";
+const INSTALL_ELEMENT: &str = "install its plugin and restart the node; until then, only other nodes take the jobs that need it";
+const INSTALL_RAW_DECODER: &str = "install a decoder on this machine (see docs/reference/rendering.md), or remove the format from render.raw";
 
 /// Variables that can hide GPUs from the trial.
 const VISIBLE_DEVICES: [&str; 3] = [
@@ -71,7 +71,8 @@ fn broken(error: &dyn std::fmt::Display) -> CheckResult {
     failed(format!("cannot run a worker: {error}"), INSTALL_GSTREAMER)
 }
 
-/// Returns the result for the encoders, and named ones for each GPU and the speech engine.
+/// Returns the result for the encoders, and named ones for each missing element, each GPU and the
+/// speech engine.
 pub(super) async fn check(
     config: &Config,
     node: &config::Node,
@@ -106,7 +107,11 @@ pub(super) async fn check(
         speech::check(config, &trial.launcher).await,
     );
     let others = gpus.into_iter().map(|gpu| ("gpu", gpu)).chain([engine]);
-    (check_encoders(config, &trial).await, others.collect())
+    let missing = trial.hardware.missing_elements.iter();
+    let missing = missing.filter_map(|element| check_missing(element, &config.render.raw));
+    let others = missing.map(|result| ("element", result)).chain(others);
+
+    (check_encoders(config, &trial), others.collect())
 }
 
 /// Describes a GPU as the API does.
@@ -130,14 +135,51 @@ fn check_gpu(described: &body::Gpu, node_warnings: &[String]) -> CheckResult {
     }
 }
 
-async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
-    let Hardware { software, gpus } = &trial.hardware;
-    if software.is_empty() {
+/// The result for an element that is not installed; `None` if it reads a camera raw format that is
+/// not among `raw_formats`.
+fn check_missing(element: &str, raw_formats: &[String]) -> Option<CheckResult> {
+    let requirement = Requirement::all().find(|requirement| requirement.element == element)?;
+    let seen = format!(
+        "the GStreamer element {} is missing",
+        elements::describe(element)
+    );
+
+    match requirement.purpose {
+        Purpose::Always => Some(failed(seen, INSTALL_GSTREAMER)),
+        Purpose::CameraRaw(format) => {
+            let is_used = raw_formats
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(format));
+            is_used.then(|| failed(seen, INSTALL_RAW_DECODER))
+        }
+        _ => Some(warning(seen, INSTALL_ELEMENT)),
+    }
+}
+
+/// Says why `encoder` didn't pass its trial.
+fn encoder_problem(failures: &[(Encoder, String)], encoder: Encoder) -> String {
+    let element = encoder.software_element().unwrap_or_default();
+    match failures.iter().find(|(kind, _)| *kind == encoder) {
+        Some((_, reason)) => format!("{element} failed its test ({reason})"),
+        None => format!("{element} is not installed"),
+    }
+}
+
+fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
+    let Hardware {
+        software,
+        gpus,
+        failures,
+        missing_elements,
+    } = &trial.hardware;
+    if !software.contains(&Encoder::X264) {
+        let problem = encoder_problem(failures, Encoder::X264);
         return failed(
-            "no software encoder works on this machine",
+            format!("no software encoder works on this machine: {problem}"),
             INSTALL_GSTREAMER,
         );
     }
+
     let mut names: Vec<String> = gpus
         .iter()
         .filter_map(|gpu| gpu.encoder.as_ref())
@@ -151,18 +193,22 @@ async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
         trial.sandbox
     );
     if config.render.av1 && !software.contains(&Encoder::SvtAv1) {
+        let problem = encoder_problem(failures, Encoder::SvtAv1);
         return warning(
-            format!(
-                "{seen}; none of these encoders supports AV1, so this node cannot create AV1 renditions"
-            ),
-            "install the GStreamer element svtav1enc (in gstreamer1.0-plugins-bad on Debian 13) on every machine that renders, or set render.av1 to false",
+            format!("{seen}; {problem}, so this node cannot create AV1 renditions"),
+            "install or update the GStreamer elements svtav1enc, av1parse and av1dec (in gstreamer1.0-plugins-bad on Debian 13) on every machine that renders, or set render.av1 to false",
         );
     }
+
+    let unmet = Requirement::unmet(missing_elements);
     for format in &config.render.raw {
-        if !reads_raw(&trial.launcher, trial.scratch.path(), format).await {
+        let is_missing = unmet.iter().any(|requirement| {
+            matches!(requirement.purpose, Purpose::CameraRaw(name) if name.eq_ignore_ascii_case(format))
+        });
+        if is_missing {
             return failed(
                 format!("no GStreamer decoder is installed for the camera raw format {format}"),
-                "install a decoder on this machine (see docs/reference/rendering.md), or remove the format from render.raw",
+                INSTALL_RAW_DECODER,
             );
         }
         seen = format!("{seen}; decodes camera raw: {format}");
@@ -170,34 +216,34 @@ async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
     ok(seen)
 }
 
-/// Whether the worker has a GStreamer element that reads this camera raw format.
-async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
-    let (clip, output) = (scratch.join("clip"), scratch.join("output"));
-    let text = |path: &Path| path.to_string_lossy().into_owned();
-    if std::fs::write(&clip, "no clip").is_err() || std::fs::create_dir_all(&output).is_err() {
-        return false;
-    }
-    let request = Request {
-        input: text(&clip),
-        parts: Vec::new(),
-        filename: format!("clip.{format}"),
-        output: text(&output),
-        task: Task::Probe,
-        gpu: None,
-    };
-    let clocks = TimeLimits::of(&request.task);
-    let stop = CancellationToken::new();
-    // Without such an element, the worker treats the file as an ordinary container and fails with
-    // `not_media`.
-    match launcher.run(&request, clocks, |_| {}, &stop).await {
-        End::Failed(failure) => failure.code != "not_media",
-        _ => true,
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::Outcome;
     use super::*;
+
+    #[test]
+    fn a_missing_element_is_named_with_what_needs_it() {
+        let check = |element| check_missing(element, &["braw".to_owned()]);
+        assert_eq!(
+            check("textrender").unwrap().1,
+            "the GStreamer element textrender (needed for burn-ins and slates) is missing"
+        );
+        assert_eq!(check("dvdemux").unwrap().0, Outcome::Warning);
+        assert_eq!(check("jpegenc").unwrap().0, Outcome::Failed);
+        assert_eq!(check("camera_raw_braw").unwrap().0, Outcome::Failed);
+        assert!(check("camera_raw_r3d").is_none());
+    }
+
+    #[test]
+    fn an_encoder_that_failed_its_trial_is_not_called_missing() {
+        let failures = [(Encoder::SvtAv1, "it hangs".to_owned())];
+        let problem = |encoder| encoder_problem(&failures, encoder);
+        assert_eq!(
+            problem(Encoder::SvtAv1),
+            "svtav1enc failed its test (it hangs)"
+        );
+        assert_eq!(problem(Encoder::X264), "x264enc is not installed");
+    }
 
     #[test]
     fn a_gpu_that_the_node_has_disabled_is_not_called_available() {

@@ -11,7 +11,7 @@ use protocol::time::Timestamp;
 
 use super::obstacle::{Rules, disk_obstacle, standing_obstacle};
 use super::pool::{self, Samples};
-use super::view::{NodeView, View};
+use super::view::{NodeView, View, WaitingJob};
 use crate::Catalog;
 use crate::cluster::pool::Pool;
 use crate::render::job::Class;
@@ -94,6 +94,11 @@ impl Backlog {
         let workers = || nodes.values().filter(|node| node.pool == Some(position));
         // Otherwise a pool without the engine would start workers that stay idle.
         let has_engine = workers().any(|node| node.speech_engine.is_some());
+        // New workers are expected to have the same elements as the current ones.
+        let has_elements = |job: &WaitingJob| {
+            let mut workers = workers().peekable();
+            workers.peek().is_none() || workers.any(|node| node.missing_for(job).is_none())
+        };
         let mut backlog = Self {
             full: workers().map(|node| node.id).collect(),
             ..Self::default()
@@ -108,6 +113,7 @@ impl Backlog {
                     // Light jobs don't justify a machine if a node with the original can run them.
                     if job.not_before <= rules.now
                         && rules.pool_obstacle(position, like).is_none()
+                        && has_elements(like)
                         && (class >= Class::Bulk || !rules.holder_can_run(like))
                     {
                         startable += 1;

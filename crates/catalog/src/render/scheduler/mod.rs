@@ -18,6 +18,7 @@ mod duplicate;
 pub mod estimate;
 mod history;
 pub mod lease;
+mod needs;
 mod node_choice;
 mod obstacle;
 mod on_demand;

@@ -8,7 +8,7 @@ use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
 use super::view::{Load, NodeView, View, WaitingJob};
-use crate::render::job::Class;
+use crate::render::job::{Class, Work};
 
 /// Default for the disk space that a node keeps free, if it does not report a value.
 const DISK_RESERVE_DEFAULT_BYTES: u64 = 512 << 20;
@@ -41,6 +41,8 @@ pub(super) enum Obstacle {
     /// The job failed there, and another node may succeed.
     FailedThere,
     Held(Hold),
+    /// The job needs this GStreamer element.
+    MissingElement(&'static str),
     /// The original is on external storage that the node does not mount.
     NotAtStorage,
     /// The job needs the whole catalogue, and the node has only its own work.
@@ -162,6 +164,7 @@ impl<'a> Rules<'a> {
                 let is_awaited = !job.class.is_on_demand()
                     && self.returns_soon(other)
                     && !other.lacks_engine_for(job)
+                    && other.missing_for(job).is_none()
                     && !self.excludes(&other.site, job);
                 (or_barred || !other.barred.contains_key(&job.work))
                     && (self.lasting_obstacle(other, job).is_none() || is_awaited)
@@ -234,6 +237,11 @@ impl<'a> Rules<'a> {
         {
             return Some(Obstacle::CannotEncodeAv1);
         }
+        if let Some(element) = node.missing_for(job)
+            && !self.is_impossible_probe(job)
+        {
+            return Some(Obstacle::MissingElement(element));
+        }
         if job.needs_replica && !node.has_replica {
             return Some(Obstacle::NoReplica);
         }
@@ -244,6 +252,19 @@ impl<'a> Rules<'a> {
             return Some(Obstacle::NotAtStorage);
         }
         disk_obstacle(node, 0, job)
+    }
+
+    /// Whether `job` is a probe for which every rendering node lacks an element. It runs anyway and
+    /// fails, so that its video gets an error or its camera proxy, and doesn't block the queue.
+    fn is_impossible_probe(self, job: &WaitingJob) -> bool {
+        let is_able = |node: &NodeView| {
+            node.can_encode
+                && node.slots > 0
+                && (node.is_fresh(self.now) || self.returns_soon(node))
+                && node.pool.is_none_or(|pool| job.pools.contains(&pool))
+                && node.missing_for(job).is_none()
+        };
+        job.work == Work::Probe && !self.view.nodes.values().any(is_able)
     }
 
     /// Whether `node` went offline so recently that it may just be restarting. A pool worker never

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use protocol::cluster::node_status::StatusReport;
 use protocol::cluster::throughput::Processor;
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
+use protocol::media::elements::Needs;
 use protocol::time::{Span, Timestamp};
 
 use super::node_choice::{Candidate, Chooser};
@@ -231,13 +232,23 @@ pub fn on_demand_obstacle(
         let holders = nodes.iter().filter(is_holder);
         holders.filter(move |node| node.is_fresh(now))
     };
+
+    let mut needs = Needs::default();
+    if let Some(probe) = &video.probe {
+        needs.add_video(probe);
+    }
+    let missing_element = |node: &NodeView| {
+        let requirement = needs.first_of(&node.unmet)?;
+        Some(Obstacle::MissingElement(requirement.element))
+    };
+
     // Other nodes can't fetch an original that has not been hashed yet.
     let obstacles = || {
         nodes
             .iter()
             .filter(|node| !footage.is_unread() || is_holder(node))
             .filter(|node| !is_excluded(excluded, &node.site, online_holders()))
-            .map(|node| standing_obstacle(node, now))
+            .map(|node| standing_obstacle(node, now).or_else(|| missing_element(node)))
     };
     let location = footage.in_place.as_deref();
     let sentence = if holders.is_empty()
@@ -252,6 +263,13 @@ pub fn on_demand_obstacle(
         return None;
     } else if obstacles().any(|it| matches!(it, Some(Obstacle::Paused(_) | Obstacle::Held(_)))) {
         "All nodes that can render are paused."
+    } else if let Some(Obstacle::MissingElement(element)) = obstacles()
+        .flatten()
+        .find(|obstacle| matches!(obstacle, Obstacle::MissingElement(_)))
+    {
+        return Some(format!(
+            "No online node has the GStreamer element {element}."
+        ));
     } else {
         "No online node has render slots and a working encoder."
     };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId};
+use protocol::media::elements;
 use protocol::time::Timestamp;
 
 use super::dry_run;
@@ -182,7 +183,7 @@ fn pool_sentence(
         }
         None => {}
     }
-    let mut states: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut states: BTreeMap<String, usize> = BTreeMap::new();
     for obstacle in &obstacles {
         *states.entry(worker_state(obstacle)).or_default() += 1;
     }
@@ -211,8 +212,11 @@ fn pool_obstacle_sentence(name: &str, obstacle: PoolObstacle) -> String {
 }
 
 /// Describes a pool worker that has `obstacle`, worded to follow a number.
-const fn worker_state(obstacle: &Obstacle) -> &'static str {
-    match obstacle {
+fn worker_state(obstacle: &Obstacle) -> String {
+    let state = match obstacle {
+        Obstacle::MissingElement(element) => {
+            return format!("without the GStreamer element {element}");
+        }
         Obstacle::SlotsBusy { .. } => "busy",
         Obstacle::Paused(_) | Obstacle::Held(Hold::Paused) => "paused",
         Obstacle::Draining | Obstacle::Held(Hold::ShuttingDown) => "shutting down",
@@ -229,7 +233,8 @@ const fn worker_state(obstacle: &Obstacle) -> &'static str {
         | Obstacle::NoReplica
         | Obstacle::NoSlots
         | Obstacle::Pool(_) => "unavailable",
-    }
+    };
+    state.to_owned()
 }
 
 /// Explains the placement of the job's last attempt; `None` if the job is queued or has no
@@ -358,6 +363,12 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
         }
         Obstacle::FailedThere => {
             format!("The job failed on node {name} and is waiting for another node.")
+        }
+        Obstacle::MissingElement(element) => {
+            let element = elements::describe(element);
+            format!(
+                "Node {name} lacks the GStreamer element {element}; install it and restart the node."
+            )
         }
         Obstacle::NotAtStorage => {
             format!("Node {name} cannot read the folder that contains the original.")

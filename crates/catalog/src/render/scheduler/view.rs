@@ -12,12 +12,13 @@ use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::VideoCodec;
+use protocol::media::elements::{Needs, Requirement};
 use protocol::time::{Span, Timestamp};
 use protocol::worker::Encoder;
 
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
-use super::{OnDemandView, duplicate, pool};
+use super::{OnDemandView, duplicate, needs, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
@@ -116,6 +117,8 @@ pub struct WaitingJob {
     pub is_unread: bool,
     /// A software encoder that it needs in addition to the one that every rendering node has.
     pub extra_encoder: Option<Encoder>,
+    /// Decides which GStreamer elements its node must have.
+    pub needs: Needs,
     /// See [`Catalog::reads_origin`].
     pub reads_origin: bool,
     /// Whether only a node with the whole catalogue can run it.
@@ -207,6 +210,8 @@ pub struct NodeView {
     pub can_encode: bool,
     /// Names of its working encoders.
     pub encoders: Vec<String>,
+    /// The GStreamer elements that it has reported as missing.
+    pub unmet: Vec<Requirement>,
     /// Time of its last report; `None` if there was none since this leader took over.
     pub seen_at: Option<Timestamp>,
     /// Free space on the disk of the data folder; `None` if unknown.
@@ -388,6 +393,9 @@ impl NodeView {
             draining: node.draining,
             can_encode: !node.encoders.is_empty(),
             encoders: node.encoders.clone(),
+            unmet: report.map_or_else(Vec::new, |report| {
+                Requirement::unmet(&report.missing_elements)
+            }),
             // The node's clock may be ahead of the leader's.
             seen_at: report.map(|report| report.at.min(now)),
             disk_free_bytes: report
@@ -445,6 +453,12 @@ impl NodeView {
 
     pub(super) fn lacks_engine_for(&self, job: &WaitingJob) -> bool {
         job.work == Work::Speech && self.speech_engine.is_none()
+    }
+
+    /// An element that `job` needs and this node lacks.
+    pub(super) fn missing_for(&self, job: &WaitingJob) -> Option<&'static str> {
+        let requirement = job.needs.first_of(&self.unmet)?;
+        Some(requirement.element)
     }
 
     pub(super) fn family(&self, processor: Processor) -> EncoderFamily {
@@ -771,6 +785,7 @@ impl WaitingJob {
                 .flatten(),
             is_unread: video.is_some_and(Video::is_unread),
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
+            needs: needs::of(catalog, job),
             reads_origin: catalog.reads_origin(job),
             needs_replica: catalog.needs_replica(job),
             pools: catalog

@@ -144,6 +144,17 @@ fn a_rendition_keeps_its_encoder_family_while_a_node_has_it() {
 }
 
 #[test]
+fn a_segment_goes_to_a_node_that_has_its_demuxer() {
+    let mut farm = Farm::new(2);
+    farm.load(1, TOP, 150, 0);
+    let mut reports = reports(&farm);
+    reports.get_mut(&NodeId(1)).unwrap().missing_elements = vec!["qtdemux".to_owned()];
+
+    farm.schedule(&reports);
+    assert_eq!(node_of(&farm, 150), Some(NodeId(2)));
+}
+
+#[test]
 fn viewers_are_told_why_nothing_can_be_rendered() {
     let farm = Farm::new(2);
     let why = |change: fn(&mut StatusReport)| {
@@ -152,6 +163,10 @@ fn viewers_are_told_why_nothing_can_be_rendered() {
         on_demand_obstacle(farm.catalog(), &reports, video_id(1), at_ms(0))
     };
     assert_eq!(why(|_| {}), None);
+    assert_eq!(
+        why(|report| report.missing_elements = vec!["qtdemux".to_owned()]).unwrap(),
+        "No online node has the GStreamer element qtdemux."
+    );
     assert_eq!(
         why(|report| report.rest = Some(PauseReason::OffHours)).unwrap(),
         "All nodes that can render are paused."

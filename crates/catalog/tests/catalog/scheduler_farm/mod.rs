@@ -1,6 +1,7 @@
 //! Tests scheduling on a farm: pools, unhealthy and slow nodes, and links between sites.
 
 mod duplicates;
+mod elements;
 mod offline;
 mod pools;
 mod publishing;

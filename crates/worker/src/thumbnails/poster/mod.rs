@@ -3,14 +3,13 @@
 mod after_seek;
 mod padding;
 pub mod pipeline;
+mod webp;
 
 use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
 use gst_video::prelude::*;
-use image::ExtendedColorType;
-use image::codecs::webp::WebPEncoder;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::manifest::{Manifest, Still};
 use protocol::media::poster::POSITIONS_PERMILLE;
@@ -45,12 +44,6 @@ impl Format {
             Self::Jpeg(_) => "jpg",
             Self::WebP(_) => "webp",
         }
-    }
-
-    /// Whether `webpenc` can't encode `size`, so that [`lossless_webp`] must.
-    fn needs_lossless_webp(self, size: Resolution) -> bool {
-        let is_supported = |side| (16..=16_383).contains(side);
-        matches!(self, Self::WebP(_)) && ![size.width, size.height].iter().all(is_supported)
     }
 
     /// Caps and encoder. JFIF has one colour space, full-range BT.601; WebP has limited-range
@@ -372,8 +365,8 @@ pub(crate) fn encode(
     resolution: Resolution,
     format: Format,
 ) -> Result<Vec<u8>, Failure> {
-    let is_lossless = format.needs_lossless_webp(resolution);
-    let encoder = if is_lossless {
+    let is_built_in = matches!(format, Format::WebP(_)) && !webp::has_element_for(resolution);
+    let encoder = if is_built_in {
         "video/x-raw,format=RGBA".to_owned()
     } else {
         format.element()
@@ -425,8 +418,8 @@ pub(crate) fn encode(
     let image = buffer
         .map_readable()
         .map_err(|error| internal(&error.to_string()))?;
-    if is_lossless {
-        return lossless_webp(&image, resolution);
+    if is_built_in {
+        return webp::encode(&image, resolution);
     }
     Ok(image.to_vec())
 }
@@ -438,14 +431,6 @@ fn is_limited_bt601(frame: &gst::Sample) -> bool {
         colours.matrix() == gst_video::VideoColorMatrix::Bt601
             && colours.range() != gst_video::VideoColorRange::Range0_255
     })
-}
-
-fn lossless_webp(rgba: &[u8], size: Resolution) -> Result<Vec<u8>, Failure> {
-    let mut file = Vec::new();
-    WebPEncoder::new_lossless(&mut file)
-        .encode(rgba, size.width, size.height, ExtendedColorType::Rgba8)
-        .map_err(|error| internal(&error.to_string()))?;
-    Ok(file)
 }
 
 #[cfg(test)]

@@ -2,8 +2,10 @@
 
 mod burn_in;
 mod canvas;
+mod file_name;
 mod logo;
 mod painter;
+mod pango;
 mod placeholders;
 mod slate;
 mod subtitles;
@@ -17,6 +19,7 @@ use protocol::media::probe::{Geometry, VideoTrack};
 use protocol::preset::Lut;
 use protocol::subclip::Clock;
 
+pub(crate) use self::file_name::burn_name;
 pub(crate) use self::painter::Painter;
 
 /// Applies `grade`, and then `lut` with trilinear interpolation, to `frame`, which is 16-bit ARGB.
@@ -175,41 +178,9 @@ const fn glyph(byte: u8) -> [u8; ROWS] {
     }
 }
 
-/// SVG with a line of text at the upper edge of `area`, for frames of `size`.
-pub(crate) fn text_overlay(area: TextArea, size: Resolution, text: &str) -> String {
-    let letters = text.chars().filter(|letter| !letter.is_control());
-    let plain = text::escaped(&letters.take(200).collect::<String>());
-    let [left, top, width, height] = area.rectangle(size.width, size.height);
-    let centre = left + width / 2;
-    // In thousandths. The text has its nominal size in a frame of 960x540 pixels.
-    let scale = (width * 1000 / 960).min(height * 1000 / 180);
-    let sign = if area.geometry.mirrored { "-" } else { "" };
-    let Resolution { width, height } = size;
-    format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\">\
-         <text transform=\"matrix({sign}{scale}e-3 0 0 {scale}e-3 {centre} {top})\" y=\"36\" \
-         text-anchor=\"middle\" font-family=\"DejaVu Sans\" font-size=\"22\" \
-         fill=\"#ebebeb\" stroke=\"#101010\" stroke-width=\"4\" paint-order=\"stroke\">{plain}</text></svg>"
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn markup_in_a_file_name_is_escaped() {
-        let video = crate::ladder::pipeline::tests::probe().video;
-        let text = text_overlay(
-            TextArea::of(&video),
-            video.coded,
-            "a</text><script>&\u{7}\"",
-        );
-        assert!(
-            text.contains("a&lt;/text&gt;&lt;script&gt;&amp;&quot;</text>"),
-            "{text}"
-        );
-    }
 
     #[test]
     fn all_glyphs_differ() {

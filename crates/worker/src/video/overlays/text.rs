@@ -1,13 +1,11 @@
-//! Rasterises lines of text with librsvg, once, so that each frame only has to blend them.
+//! Rasterises lines of text once, so that each frame only has to blend them.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 
-use gst::prelude::*;
 use protocol::failure::Failure;
 
 use super::canvas::{Canvas, Rect, Yuv};
-use crate::pipeline::{Pipeline, Running, internal};
+use super::pango::Line;
 
 /// Maximum width of a line in pixels. Cairo's limit is 32,767.
 const WIDTH_MAX: usize = 16_384;
@@ -30,6 +28,29 @@ impl Raster {
             height,
         };
         canvas.paint(rect, |x, y| (colour, self.coverage[y * width + x]));
+    }
+
+    /// Grows the ink, and the raster itself, by `radius` pixels on every side.
+    pub(super) fn dilated(&self, radius: usize) -> Self {
+        let width = self.width + 2 * radius;
+        let height = self.height + 2 * radius;
+        let mut coverage = vec![0_u8; width * height];
+
+        let pixels = self.coverage.iter().copied().enumerate();
+        for (index, ink) in pixels.filter(|(_, ink)| *ink > 0) {
+            let (left, top) = (index % self.width, index / self.width);
+            for y in top..=top + 2 * radius {
+                for pixel in &mut coverage[y * width + left..][..=2 * radius] {
+                    *pixel = ink.max(*pixel);
+                }
+            }
+        }
+
+        Self {
+            width,
+            height,
+            coverage,
+        }
     }
 
     /// The column after the last one that has ink.
@@ -78,6 +99,11 @@ impl Font {
 
     pub(super) const fn line_height(self) -> usize {
         self.size * 3 / 2
+    }
+
+    /// The distance from the top of a line to its baseline.
+    pub(super) const fn baseline(self) -> usize {
+        self.size * 11 / 10
     }
 
     /// Rasterises `text`. If it is wider than `width`, its middle is replaced with an ellipsis.
@@ -167,7 +193,7 @@ impl Font {
 
     /// Rasterises `text` if it is at most `width` pixels wide.
     fn within(self, text: &str, width: usize) -> Result<Option<Raster>, Failure> {
-        // librsvg reports no metrics here, so a bar after the text marks where the text ends. The
+        // There are no font metrics here, so a bar after the text marks where the text ends. The
         // margin is wider than any gap between letters, so text that is too long always reaches it.
         let width = width.min(WIDTH_MAX);
         let most = width.min(2 * self.size * text.chars().count());
@@ -177,41 +203,18 @@ impl Font {
     }
 
     fn rasterise(self, text: &str, width: usize) -> Result<Raster, Failure> {
-        let (size, height) = (self.size, self.line_height());
-        let weight = if self.is_bold { "bold" } else { "normal" };
-        let svg = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\">\
-             <text xml:space=\"preserve\" y=\"{}\" font-family=\"DejaVu Sans\" font-size=\"{size}\" \
-             font-weight=\"{weight}\" fill=\"#fff\">{}</text></svg>",
-            size * 11 / 10,
-            escaped(text),
-        );
-        let text = format!(
-            "appsrc name={} format=time caps=video/x-raw,format=BGRA,width={width},height={height},framerate=1/1 ! rsvgoverlay name={} ! appsink name={} sync=false async=false wait-on-eos=false",
-            Pipeline::SOURCE,
-            Pipeline::NAME_OVERLAY,
-            Pipeline::sink(0),
-        );
-        let running = Running::build(&Pipeline { text })?;
-        let overlay = running.element(Pipeline::NAME_OVERLAY)?;
-        overlay.set_property("data", svg);
-        let source = running.element(Pipeline::SOURCE)?.downcast();
-        let source: gst_app::AppSrc = source.map_err(|_| internal("the text has no appsrc"))?;
-        running.play()?;
-        let transparent = gst::Buffer::from_mut_slice(vec![0_u8; 4 * width * height]);
-        source
-            .push_buffer(transparent)
-            .and_then(|_| source.end_of_stream())
-            .map_err(|error| internal(&format!("text cannot be drawn: {error}")))?;
-        running.run(|| true)?;
-        let sample = running.sink(0)?.try_pull_sample(gst::ClockTime::ZERO);
-        let buffer = sample.as_ref().and_then(|sample| sample.buffer());
-        let pixels = buffer.and_then(|buffer| buffer.map_readable().ok());
-        let pixels = pixels.ok_or_else(|| internal("text was not drawn"))?;
+        let height = self.line_height();
+        let line = Line {
+            size: self.size,
+            is_bold: self.is_bold,
+            width,
+            height,
+            baseline: self.baseline(),
+        };
         Ok(Raster {
             width,
             height,
-            coverage: pixels.chunks_exact(4).map(|bgra| bgra[3]).collect(),
+            coverage: line.draw(text)?,
         })
     }
 }
@@ -221,7 +224,7 @@ impl Font {
 pub(super) fn missing_letter(text: impl Iterator<Item = char>) -> Result<Option<char>, Failure> {
     let font = Font::new(40, false)?;
     let draw = |letter: char| font.rasterise(&letter.to_string(), 3 * font.size);
-    // librsvg doesn't report missing glyphs, but draws a box around their code. These code points
+    // Pango doesn't report missing glyphs, but draws a box around their code. These code points
     // are unassigned, so they give the boxes for four and for six digits.
     let boxes = [draw('\u{378}')?, draw('\u{50000}')?];
     let mut blocks: BTreeSet<u32> = BTreeSet::new();
@@ -249,21 +252,6 @@ fn printable(text: &str) -> Vec<char> {
         .collect();
     letters.dedup_by(|one, other| (*one, *other) == (' ', ' '));
     letters
-}
-
-/// Escapes `text` for the content of an XML element.
-pub(super) fn escaped(text: &str) -> String {
-    let mut escaped = String::new();
-    for letter in text.chars() {
-        let _ = match letter {
-            '<' => escaped.write_str("&lt;"),
-            '>' => escaped.write_str("&gt;"),
-            '&' => escaped.write_str("&amp;"),
-            '"' => escaped.write_str("&quot;"),
-            letter => escaped.write_char(letter),
-        };
-    }
-    escaped
 }
 
 #[cfg(test)]
