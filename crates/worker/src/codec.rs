@@ -169,8 +169,7 @@ impl VideoCodec {
         }
     }
 
-    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads; that of
-    /// H.264 has at least two.
+    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads.
     pub fn elements(&self, threads: u16) -> String {
         let mut text = String::new();
         if !self.parser.is_empty() {
@@ -181,9 +180,7 @@ impl VideoCodec {
         }
         text.push_str(self.decoder);
         if self.has_threads {
-            // When H.264 starts at a non-IDR keyframe, libav allocates and frees frames for the
-            // missing references. Without frame threads, gst-libav loses the keyframe with them.
-            let threads = threads.max(if self.name == "h264" { 2 } else { 1 });
+            let threads = threads.max(1);
             let _ = write!(text, " max-threads={threads}");
         }
         if self.decoder.starts_with("avdec_") {

@@ -54,6 +54,13 @@ pub fn trust_index() {
     TRUSTS_INDEX.store(true, Ordering::Relaxed);
 }
 
+/// For tests: makes this process call `replacement` with its H.264 and HEVC decoders, instead of
+/// working around the race of their threads.
+#[doc(hidden)]
+pub fn replace_race_workaround(replacement: fn(&gst::Element)) {
+    video::decoders::RACE_WORKAROUND.get_or_init(|| replacement);
+}
+
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
 ///
 /// # Errors
@@ -184,7 +191,12 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             let probe = span::complete_probe(request, probe::run(request)?);
             return Ok(Output::Probe(Box::new(probe)));
         }
-        Task::Ladder(task) => ladder::run(task, gpu, &request.input, &output, &mut progress)?,
+        // After a failure on a GPU, the node tries software first.
+        Task::Ladder(task) => {
+            fallback::run_piece(gpu.is_none(), &output, &mut progress, &|progress| {
+                ladder::run(task, gpu, &request.input, &output, progress)
+            })?
+        }
         Task::Audio(task) => audio::run(task, &request.input, &output, &mut progress)?,
         Task::Stills(task) => {
             thumbnails::poster::run(task, &request.input, &output, &mut progress)?
@@ -199,7 +211,11 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             &output,
             &mut progress,
         )?,
-        Task::StringoutPiece(task) => stringout::run(task, &request.input, &output, &mut progress)?,
+        Task::StringoutPiece(task) => {
+            fallback::run_piece(true, &output, &mut progress, &|progress| {
+                stringout::run(task, &request.input, &output, progress)
+            })?
+        }
         Task::StringoutAudio(task) => {
             audio::stringout::encode(task, &request.input, &output, &mut progress)?
         }

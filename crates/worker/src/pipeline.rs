@@ -197,6 +197,7 @@ impl Running {
             skip_deblocking::install(&decoder)?;
         }
         decoder_pool::install(&pipeline);
+        crate::video::decoders::prepare(&pipeline);
         crate::gpu::setup::apply(&pipeline);
         audio_decoders::keep_in_sync(&pipeline);
         crate::input::dvd_pcm::align_groups(&pipeline);

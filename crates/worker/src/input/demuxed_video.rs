@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
 use protocol::failure::Failure;
+use protocol::media::fallback::RenderPath;
 use protocol::media::probe::Probe;
 use protocol::media::programme::Programme;
 
@@ -68,7 +69,22 @@ pub(super) fn check_frames(running: &Running, probe: &Probe) -> Result<DecoderCh
     };
     let numbering = Numbering::new(method, probe.video.frame_rate);
     let has_lead_in = probe.found.lead_in.skips_frames();
-    DecoderCheck::install(running, numbering, expected, has_lead_in)
+    let coded = coded_pad(running, path, is_packetised(&probe.container))?;
+    DecoderCheck::install(running, &coded, numbering, expected, has_lead_in)
+}
+
+/// The pad that passes each frame that the source has. A parser can drop intact frames, so its
+/// output counts only if the entry's buffers aren't frames, or if `path` is the last one.
+pub(super) fn coded_pad(
+    running: &Running,
+    path: RenderPath,
+    is_framed: bool,
+) -> Result<gst::Pad, Failure> {
+    let entry = running.element(Pipeline::ENTRY)?.static_pad("src");
+    let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
+
+    let parsed = parser_output(&entry).filter(|_| !is_framed || path == RenderPath::Recovery);
+    Ok(parsed.unwrap_or(entry))
 }
 
 /// The source pad of the parser that follows `entry`, if there is one.

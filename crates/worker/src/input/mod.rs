@@ -138,9 +138,7 @@ impl<'a> Input<'a> {
         if let Some(index) = self.index()?
             && let Some(feed) = SampleFeed::of(self, &index, frames)?
         {
-            let running = self.open_feed(description, feed)?;
-            uncoded_frames::install(&running, self.probe)?;
-            return Ok(running);
+            return self.open_feed(description, feed);
         }
         if let Some(atom) = self.atom()? {
             let caps = atom.caps.parse();
@@ -167,6 +165,7 @@ impl<'a> Input<'a> {
             )?;
         }
         demuxed_video::install(&running, self.probe)?;
+        uncoded_frames::repeat_qtrle(&running, self.probe)?;
         Ok(running)
     }
 
@@ -186,7 +185,10 @@ impl<'a> Input<'a> {
 
     fn open_feed(self, description: &Pipeline, mut feed: SampleFeed) -> Result<Running, Failure> {
         feed.path = self.probe.render_path();
-        Running::with_feed(description, feed)
+        let running = Running::with_feed(description, feed)?;
+        uncoded_frames::repeat_mpeg4(&running, self.probe)?;
+        uncoded_frames::repeat_qtrle(&running, self.probe)?;
+        Ok(running)
     }
 
     /// Whether a whole MXF file or transport stream is read by our own parser, which continues

@@ -13,6 +13,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::{FrameRange, FrameRate};
 
+use super::demuxed_video::coded_pad;
 use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
 use super::{Index, Input, video_caps};
@@ -248,7 +249,8 @@ impl SampleFeed {
             Method::Ranks(index)
         };
         let numbering = Numbering::new(method, self.rate);
-        DecoderCheck::install(running, numbering, expected, !self.starts_closed)
+        let coded = coded_pad(running, self.path, true)?;
+        DecoderCheck::install(running, &coded, numbering, expected, !self.starts_closed)
     }
 
     /// Feeds `running` from a separate thread, which ends with the pipeline.

@@ -1,7 +1,7 @@
-//! Repeats the previous frame for each frame of an MP4 or MOV file that is not coded.
+//! Repeats the previous frame for each frame that is not coded.
 //!
-//! The index counts such a frame, but the MPEG-4 decoder outputs nothing for it, and that of
-//! `qtrle` gives it the previous frame's timestamp.
+//! The index counts such a frame, but decoders output nothing for it. In GStreamer 1.22, that of
+//! `qtrle` outputs it with the previous frame's timestamp.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -12,26 +12,20 @@ use protocol::media::probe::Probe;
 
 use super::demuxed_video::mpeg4_counter;
 use crate::audio::lock;
-use crate::pipeline::{Pipeline, Running, internal};
+use crate::ladder::pad;
+use crate::pipeline::{Pipeline, Running};
+
+/// A smaller frame of `qtrle` means that nothing has changed.
+const QTRLE_CHANGE_MIN_BYTES: usize = 8;
 
 /// Prepares `running`, whose entry gets the samples of the file with `probe`.
-pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
-    let pad = |element, name| {
-        let pad = running.element(element)?.static_pad(name);
-        pad.ok_or_else(|| internal("an element has no pad"))
-    };
-    if probe.video.codec == "qtrle" {
-        restamp(
-            &pad(Pipeline::ENTRY, "src")?,
-            &pad(Pipeline::DECODED, "sink")?,
-        );
-    }
+pub(super) fn repeat_mpeg4(running: &Running, probe: &Probe) -> Result<(), Failure> {
     if probe.video.codec != "mpeg4" {
         return Ok(());
     }
     let uncoded = Arc::new(Mutex::new(BTreeSet::new()));
     let (found, counter) = (Arc::clone(&uncoded), Mutex::new(None));
-    pad(Pipeline::ENTRY, "src")?.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+    pad(running, Pipeline::ENTRY, "src")?.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         if let Some((buffer, caps)) = info.buffer().zip(pad.current_caps())
             && let Ok(bytes) = buffer.map_readable()
         {
@@ -44,10 +38,10 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
         }
         gst::PadProbeReturn::Ok
     });
-    let output = pad(Pipeline::DECODED, "src")?;
+    let output = pad(running, Pipeline::DECODED, "src")?;
     let previous = Mutex::new(None::<gst::Buffer>);
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
-    pad(Pipeline::DECODED, "sink")?.add_probe(types, move |_, info| {
+    pad(running, Pipeline::DECODED, "sink")?.add_probe(types, move |_, info| {
         let is_end = info
             .event()
             .is_some_and(|it| it.type_() == gst::EventType::Eos);
@@ -74,18 +68,43 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Gives each frame of a decoder without delay the timestamp of its latest input.
-fn restamp(coded: &gst::Pad, decoded: &gst::Pad) {
-    let latest = Arc::new(Mutex::new(None));
-    let at_input = Arc::clone(&latest);
-    coded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        *lock(&at_input) = info.buffer().and_then(|buffer| buffer.pts());
-        gst::PadProbeReturn::Ok
+/// Makes unchanged frames of `qtrle` bypass the decoder of `running`. It has no delay,
+/// so its latest output is the frame to repeat.
+pub(super) fn repeat_qtrle(running: &Running, probe: &Probe) -> Result<(), Failure> {
+    if probe.video.codec != "qtrle" {
+        return Ok(());
+    }
+
+    let latest = Arc::new(Mutex::new(None::<gst::Buffer>));
+    let at_output = Arc::clone(&latest);
+    pad(running, Pipeline::DECODED, "sink")?.add_probe(
+        gst::PadProbeType::BUFFER,
+        move |_, info| {
+            *lock(&at_output) = info.buffer().cloned();
+            gst::PadProbeReturn::Ok
+        },
+    );
+
+    let output = pad(running, Pipeline::DECODED, "src")?;
+    let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
+    pad(running, Pipeline::ENTRY, "src")?.add_probe(types, move |_, info| {
+        let Some(coded) = info.buffer() else {
+            if info.event().map(|event| event.type_()) == Some(gst::EventType::Segment) {
+                *lock(&latest) = None;
+            }
+            return gst::PadProbeReturn::Ok;
+        };
+        let held = lock(&latest).clone();
+        let Some(mut copy) = held.filter(|_| coded.size() < QTRLE_CHANGE_MIN_BYTES) else {
+            return gst::PadProbeReturn::Ok;
+        };
+
+        let fields = copy.make_mut();
+        fields.set_pts(coded.pts());
+        fields.set_duration(coded.duration());
+        fields.unset_flags(gst::BufferFlags::DISCONT);
+        info.flow_res = output.push(copy);
+        gst::PadProbeReturn::Handled
     });
-    decoded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if let Some(buffer) = info.buffer_mut() {
-            buffer.make_mut().set_pts(*lock(&latest));
-        }
-        gst::PadProbeReturn::Ok
-    });
+    Ok(())
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::FrameRange;
+use protocol::media::manifest::SeamFrame;
 use protocol::media::probe::Probe;
 
 use super::{pad, pipeline};
@@ -13,7 +14,7 @@ use crate::container::frame_header::INTRA_CODECS;
 use crate::cpu_wait::Timeout;
 use crate::input::Input;
 use crate::pipeline::{Pipeline, Running, internal};
-use crate::verify::decoder_check::{DecoderCheck, Findings, OVERLAP};
+use crate::verify::decoder_check::{DecoderCheck, OVERLAP};
 use crate::video::constant_rate::{self, FrameSchedule};
 use crate::video::frame_range::{self, FrameNumbering, Timing};
 
@@ -87,17 +88,17 @@ impl Decoding {
         Ok((running, decoding))
     }
 
-    /// The damage and the seam frames. Call this when the pipeline's sinks have ended.
-    pub(crate) fn findings(&self) -> Findings {
+    /// The seam frames. Call this when the pipeline's sinks have ended.
+    pub(crate) fn seams(&self) -> Vec<SeamFrame> {
         let Some(check) = &self.check else {
-            return Findings::default();
+            return Vec::new();
         };
         // The gate can end the encoders' input while the decoder still works on the overlap.
         let mut timeout = Timeout::after(OVERLAP_TIMEOUT);
         while check.awaits_seam() && !timeout.has_expired() {
             std::thread::sleep(Duration::from_millis(2));
         }
-        check.findings()
+        check.seams()
     }
 
     /// Call this after the pipeline has ended. For a variable frame rate, it returns the stored frame

@@ -28,7 +28,6 @@ use crate::encode::short_gop;
 use crate::input::sample_reader::{has_idr, nal_length_bytes};
 use crate::subtitles::captions;
 use crate::thumbnails::sprites::SpriteCapture;
-use crate::verify::decoder_check::Findings;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
 use cmaf::{Coding, Colour, Media, Sample};
@@ -117,7 +116,7 @@ pub(super) fn run_pipeline(
         progress(done.min().unwrap_or(0).min(total), total);
         true
     })?;
-    let Findings { damage, seams } = decoding.findings();
+    let seams = decoding.seams();
     drop(running);
     let frame_map = decoding.finish()?;
     let mut captions = BTreeMap::new();
@@ -136,7 +135,6 @@ pub(super) fn run_pipeline(
         frame_map,
         tracks,
         captions,
-        damage,
         seams,
         sheets: cells.map_or_else(|| Ok(Vec::new()), |cells| sheets(&cells, output))?,
         ..Manifest::default()

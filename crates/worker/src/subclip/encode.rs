@@ -112,6 +112,7 @@ pub(super) fn encode_video(
     let mut stream = scratch.stream()?;
     copy::write(&layout, files, &mut stream, &mut |_, _| ())?;
     let input = scratch.path(&stream.finish("pictures", copy::extension(copy::brand(task)))?);
+    crate::fallback::count_from_in_point();
     let (manifest, fingerprints) = ladder::run_pipeline(
         &ladder.task,
         &ladder.pipeline,

@@ -1,6 +1,7 @@
 //! Checks the output of a decoder: its order, its error flags, and the frames at a piece's seams.
 //!
-//! It also repeats frames in place of lost ones, if the render path allows that.
+//! It also repeats frames in place of lost ones, if the render path allows that and the source is
+//! damaged there.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,9 +14,11 @@ use protocol::media::manifest::SeamFrame;
 use protocol::media::{FrameRange, FrameRate};
 
 use super::decoder_errors;
+use super::evidence::{Coded, Evidence};
 use super::fingerprint::Fingerprint;
-use super::frame_order::{Expected, FrameOrder, Mismatch};
+use super::frame_order::{Expected, FrameOrder, Mismatch, Start};
 use crate::audio::lock;
+use crate::fallback::{self, Threads};
 use crate::input::check::Refusal;
 use crate::input::numbering::Numbering;
 use crate::pipeline::{Pipeline, Running, internal};
@@ -32,13 +35,6 @@ const DAMAGE_MAX: usize = 1000;
 #[derive(Debug, Clone)]
 pub(crate) struct DecoderCheck(Arc<Mutex<State>>);
 
-/// What a [`DecoderCheck`] has found.
-#[derive(Debug, Default)]
-pub(crate) struct Findings {
-    pub(crate) damage: Vec<FrameRange>,
-    pub(crate) seams: Vec<SeamFrame>,
-}
-
 #[derive(Debug)]
 struct State {
     numbering: Numbering,
@@ -50,22 +46,36 @@ struct State {
     previous: Option<gst::Buffer>,
     /// The number of decoder errors so far; `None` while they can be about frames before the start.
     errors: Option<u64>,
+    /// The same number with rejected data; `None` while it can be about references before a seek.
+    complaints: Option<u64>,
+    /// The count of discarded frames before the latest keyframe. Those affect no further output.
+    discarded: u64,
+    /// Has its own lock, because the input can arrive on another thread while the output blocks.
+    evidence: Arc<Mutex<Evidence>>,
+    threads: Option<Threads>,
+    damage: Vec<FrameRange>,
+    /// Whether a frame since the latest keyframe is damaged. The next ones can refer to it.
+    is_gop_damaged: bool,
     has_seams: bool,
-    findings: Findings,
+    seams: Vec<SeamFrame>,
     has_ended: bool,
 }
 
 impl DecoderCheck {
-    /// Installs the check in `running`. With `has_lead_in`, the decoder also gets frames whose
-    /// references are missing, and which aren't shown.
+    /// Installs the check in `running`, where the source's frames pass `coded`. With `has_lead_in`,
+    /// the decoder also gets frames whose references are missing, and which aren't shown.
     pub(crate) fn install(
         running: &Running,
+        coded: &gst::Pad,
         numbering: Numbering,
         expected: Expected,
         has_lead_in: bool,
     ) -> Result<Self, Failure> {
         let pad = running.element(Pipeline::DECODED)?.static_pad("src");
         let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
+
+        decoder_errors::listen();
+        let has_all_references = !has_lead_in || expected.start == Start::File;
         let check = Self(Arc::new(Mutex::new(State {
             rate: numbering.rate(),
             is_gate_closed: watch_gate(running),
@@ -73,10 +83,18 @@ impl DecoderCheck {
             order: FrameOrder::new(expected),
             previous: None,
             errors: Some(decoder_errors::count()).filter(|_| !has_lead_in),
+            complaints: has_all_references.then(decoder_errors::count_with_rejections),
+            discarded: decoder_errors::discarded(),
+            evidence: watch_input(coded),
+            threads: fallback::threads(),
+            damage: Vec::new(),
+            is_gop_damaged: false,
             has_seams: false,
-            findings: Findings::default(),
+            seams: Vec::new(),
             has_ended: false,
         })));
+        fallback::report_damage_of(&check);
+
         let (shared, failure_slot) = (check.clone(), running.failure_slot());
         let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
         pad.add_probe(types, move |pad, info| {
@@ -124,9 +142,32 @@ impl DecoderCheck {
             .map_err(|mismatch| state.failure(mismatch))
     }
 
-    pub(crate) fn findings(&self) -> Findings {
-        std::mem::take(&mut lock(&self.0).findings)
+    pub(crate) fn seams(&self) -> Vec<SeamFrame> {
+        std::mem::take(&mut lock(&self.0).seams)
     }
+
+    /// The frames that were repeated or concealed, or that can refer to such a frame.
+    pub(crate) fn damage(&self) -> Vec<FrameRange> {
+        lock(&self.0).damage.clone()
+    }
+}
+
+fn watch_input(coded: &gst::Pad) -> Arc<Mutex<Evidence>> {
+    let evidence = Arc::new(Mutex::new(Evidence::default()));
+    let shared = Arc::clone(&evidence);
+    coded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+        if let Some(buffer) = info.buffer() {
+            let frame = if buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {
+                Coded::Delta
+            } else {
+                let discarded = decoder_errors::discarded();
+                Coded::Key { discarded }
+            };
+            lock(&shared).input(buffer.pts().map(gst::ClockTime::nseconds), frame);
+        }
+        gst::PadProbeReturn::Ok
+    });
+    evidence
 }
 
 /// Returns a flag that is set when the gate of `running` ends the stream. The pad's own flag won't
@@ -149,6 +190,12 @@ impl State {
     /// Takes a decoded frame, and returns whether it is shown.
     fn take(&mut self, pad: &gst::Pad, buffer: &mut gst::Buffer) -> Result<bool, Mismatch> {
         let pts = buffer.pts().map(gst::ClockTime::nseconds);
+        let is_corrupt = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
+        let coded = lock(&self.evidence).output(pts);
+        if !is_corrupt && let Some(Coded::Key { discarded }) = coded {
+            self.discarded = discarded;
+        }
+
         let Some(frame) = self.numbering.number(pts) else {
             return Ok(false);
         };
@@ -156,15 +203,26 @@ impl State {
             self.record_seam(pad, buffer, frame);
             return Ok(false);
         }
-        let is_corrupt = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
+
         let step = self.order.push(frame, is_corrupt)?;
+        // A discarded frame before the range leaves no gap, but this one can refer to it.
+        if step.is_shown && self.can_race() && decoder_errors::discarded() > self.discarded {
+            return Err(Mismatch::Lost(frame));
+        }
+
+        self.check_cause(frame, &step.lost, is_corrupt);
         self.fill(pad, step.lost, Some(buffer));
         self.record_seam(pad, buffer, frame);
+
+        self.is_gop_damaged &= coded == Some(Coded::Delta);
         if step.is_shown {
             let errors = decoder_errors::count();
             // The decoder works a few frames ahead, so an error appears slightly early.
             if self.errors.replace(errors).is_some_and(|it| it < errors) || is_corrupt {
                 self.order.expected.is_damaged = true;
+                self.is_gop_damaged = true;
+            }
+            if self.is_gop_damaged {
                 self.record_damage(frame..frame + 1);
             }
             if self.numbering.replaces_timestamps() {
@@ -183,6 +241,9 @@ impl State {
             gst::EventType::Eos if !std::mem::replace(&mut self.has_ended, true) => {
                 if !self.is_gate_closed.load(Ordering::Relaxed) {
                     let lost = self.order.end()?;
+                    lock(&self.evidence).output(Some(u64::MAX));
+                    self.check_cause(lost.start, &lost, false);
+                    self.order.check_losses()?;
                     self.fill(pad, lost, None);
                 }
                 self.previous = None;
@@ -192,11 +253,29 @@ impl State {
         Ok(())
     }
 
+    fn can_race(&self) -> bool {
+        self.threads == Some(Threads::Planned)
+    }
+
+    /// Rejects the loss of the frames `lost` before `frame`, unless the source is damaged there.
+    fn check_cause(&mut self, frame: u64, lost: &Range<u64>, is_corrupt: bool) {
+        let complaints = decoder_errors::count_with_rejections();
+        let before = self.complaints.replace(complaints);
+        let has_error = before.is_some_and(|before| before < complaints);
+        let count = lost.end - lost.start;
+        let cause = lock(&self.evidence).cause(frame, count, has_error || is_corrupt);
+
+        if count > 0 && self.numbering.is_exact() && !cause.is_damage(self.can_race()) {
+            self.order.reject_loss(lost.start);
+        }
+    }
+
     /// Shows the previous frame, or else `next`, in place of the frames `lost`.
     fn fill(&mut self, pad: &gst::Pad, lost: Range<u64>, next: Option<&gst::Buffer>) {
         if lost.is_empty() || !self.numbering.is_exact() {
             return;
         }
+        self.is_gop_damaged = true;
         self.record_damage(lost.clone());
         let source = self.previous.as_ref().or(next);
         let Some((source, peer)) = source.zip(pad.peer()).filter(|_| self.order.fills()) else {
@@ -221,7 +300,7 @@ impl State {
     fn record_damage(&mut self, frames: Range<u64>) {
         let start = self.numbering.output_frame(frames.start);
         let end = self.numbering.output_frame(frames.end - 1) + 1;
-        let damage = &mut self.findings.damage;
+        let damage = &mut self.damage;
         let is_full = damage.len() >= DAMAGE_MAX;
         match damage.last_mut() {
             Some(last) if is_full || start <= last.end + self.rate.frames_in_ms(1000) => {
@@ -234,15 +313,11 @@ impl State {
     fn record_seam(&mut self, pad: &gst::Pad, buffer: &gst::BufferRef, frame: u64) {
         let Range { start, end } = self.order.expected.frames;
         let is_near = frame < start + OVERLAP || frame + SHARED >= end;
-        let is_new = self
-            .findings
-            .seams
-            .last()
-            .is_none_or(|last| last.frame < frame);
+        let is_new = self.seams.last().is_none_or(|last| last.frame < frame);
         if self.has_seams && is_near && is_new && (start..end + OVERLAP).contains(&frame) {
             let cells = Fingerprint::at_pad(pad, buffer).map(Fingerprint::cells);
             let seam = cells.map(|cells| SeamFrame { frame, cells });
-            self.findings.seams.extend(seam);
+            self.seams.extend(seam);
         }
     }
 
@@ -251,7 +326,15 @@ impl State {
             Mismatch::Lost(frame) => {
                 let frame = self.numbering.first_gap().unwrap_or(frame);
                 let at_ms = self.rate.frame_to_ns(self.numbering.output_frame(frame)) / 1_000_000;
-                return Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}"));
+                let mut failure =
+                    Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}"));
+                if self.order.has_rejected_loss() && !self.can_race() {
+                    let time = protocol::time::clock(at_ms);
+                    failure.message = format!(
+                        "The decoder skipped frames around {time}, although no damage was found there. Export the video with another codec and upload the new file."
+                    );
+                }
+                return failure;
             }
             Mismatch::Order(frame) => format!("the decoder's order differs near frame {frame}"),
             Mismatch::Incomplete(frame) => {

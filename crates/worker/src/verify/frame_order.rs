@@ -11,7 +11,7 @@ use std::ops::Range;
 use protocol::media::fallback::RenderPath;
 
 /// A frame that is this far behind can't be late because of reordering, so it is lost.
-const REORDERED_MAX: u64 = 16;
+pub(super) const REORDERED_MAX: u64 = 16;
 /// Number of frames that a decoder can output after the last one. libav repeats the last frame of
 /// some MPEG-4 streams.
 const SURPLUS_MAX: u64 = 2;
@@ -67,6 +67,8 @@ pub(crate) struct FrameOrder {
     pub(crate) expected: Expected,
     next: u64,
     first_lost: Option<u64>,
+    /// The first lost frame at which the source isn't shown to be damaged.
+    first_unexplained: Option<u64>,
     /// The highest frame so far, and the last one that followed a gap. Both can precede the range.
     latest: Option<u64>,
     after_gap: Option<u64>,
@@ -79,6 +81,7 @@ impl FrameOrder {
             next: expected.frames.start,
             expected,
             first_lost: None,
+            first_unexplained: None,
             latest: None,
             after_gap: None,
             surplus: 0,
@@ -111,6 +114,10 @@ impl FrameOrder {
         if is_late && !is_explained {
             return Err(Mismatch::Order(frame));
         }
+        if is_late && self.expected.path == RenderPath::Recovery {
+            // The frame wasn't lost: the source has the wrong time for it.
+            self.first_unexplained = None;
+        }
         self.surplus += u64::from(frame >= frames.end);
         let lost = self.lose(frame.min(frames.end))?;
         self.next += u64::from(is_shown);
@@ -133,6 +140,17 @@ impl FrameOrder {
             return Err(Mismatch::Surplus(self.surplus));
         }
         Ok(lost)
+    }
+
+    /// Forbids replacing the lost frame `frame`, on any path. The failure follows once the frame
+    /// can't just be late.
+    pub(crate) fn reject_loss(&mut self, frame: u64) {
+        self.first_unexplained.get_or_insert(frame);
+    }
+
+    /// Whether a loss fails only because the source isn't shown to be damaged.
+    pub(crate) const fn has_rejected_loss(&self) -> bool {
+        self.first_unexplained.is_some() && self.tolerates_loss()
     }
 
     /// Checks that no frame was lost so far, unless another can replace it.
@@ -163,7 +181,9 @@ impl FrameOrder {
     }
 
     fn intolerable_loss(&self) -> Option<u64> {
-        self.first_lost.filter(|_| !self.tolerates_loss())
+        self.first_lost
+            .filter(|_| !self.tolerates_loss())
+            .or(self.first_unexplained)
     }
 }
 

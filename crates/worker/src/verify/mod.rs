@@ -1,7 +1,8 @@
 //! Verification of encoded frames against the source.
 
 pub(crate) mod decoder_check;
-mod decoder_errors;
+pub(crate) mod decoder_errors;
+pub(crate) mod evidence;
 pub(crate) mod fingerprint;
 pub(crate) mod frame_check;
 pub(crate) mod frame_order;

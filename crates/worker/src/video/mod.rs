@@ -4,6 +4,7 @@ pub(crate) mod colour;
 pub(crate) mod conform;
 pub(crate) mod constant_rate;
 pub(crate) mod decoder_pool;
+pub(crate) mod decoders;
 pub(crate) mod ffv1;
 pub(crate) mod frame_map;
 pub(crate) mod frame_range;

@@ -7,6 +7,7 @@ use protocol::http as body;
 use protocol::media::fallback::RenderPath;
 use protocol::subclip::Clock;
 
+use super::damage;
 use super::job::job_permille;
 use super::sequence::frame_number;
 use super::video::{cdn_prefix, error, is_seekable, plays};
@@ -24,6 +25,7 @@ pub(crate) fn clip(
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
     let seekable = video.filter(|video| is_seekable(catalog, video));
     let file = clip.rendered.and_then(|id| catalog.generation(id));
+    let files: Option<&Generation> = file.map(AsRef::as_ref);
     let status = catalog.status_of_clip(clip);
     let job = clip
         .rendering
@@ -63,6 +65,9 @@ pub(crate) fn clip(
         size_bytes: file.map(|file| size_bytes(file)),
         created_at: clip.created_at,
         error: clip.failure.as_ref().map(error),
+        warnings: video.map_or_else(Vec::new, |video| {
+            damage::of_output(catalog, video, clip.frames, files.as_slice())
+        }),
     }
 }
 

@@ -9,6 +9,7 @@
 pub(crate) mod archive;
 mod card;
 pub(crate) mod clip;
+mod damage;
 mod identity;
 pub(crate) mod job;
 mod node;

@@ -2,11 +2,13 @@
 
 use catalog::Catalog;
 use catalog::editing::proxy::{self, Proxy};
+use catalog::render::generation::Generation;
 use protocol::http as body;
 use protocol::http::editing::proxy::ProxyStatus;
 use protocol::id::VideoId;
 
 use super::clip::size_bytes;
+use super::damage::{self, ALL_FRAMES};
 use super::job::job_permille;
 use super::video::error;
 use crate::state::LiveStats;
@@ -24,6 +26,13 @@ pub(crate) fn proxy(
         .rendering
         .and_then(|id| catalog.job_of_proxy(proxy.video, id));
     let preset = &proxy.preset;
+
+    let files: Option<&Generation> = file.map(AsRef::as_ref);
+    let mut warnings = video.map_or_else(Vec::new, |video| {
+        damage::of_output(catalog, video, ALL_FRAMES, files.as_slice())
+    });
+    warnings.extend(subtitle_warning(catalog, proxy));
+
     body::editing::proxy::Proxy {
         id: proxy.id,
         video_id: proxy.video,
@@ -41,7 +50,7 @@ pub(crate) fn proxy(
         filename: video.map_or_else(String::new, |video| proxy_file_name(video, proxy)),
         slate: preset.slate_frames() > 0,
         outdated: catalog.is_proxy_outdated(proxy),
-        warnings: subtitle_warning(catalog, proxy).into_iter().collect(),
+        warnings,
         size_bytes: file.map(|file| size_bytes(file)),
         created_at: proxy.created_at,
         error: proxy.failure.as_ref().map(error),

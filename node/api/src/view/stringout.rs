@@ -12,6 +12,7 @@ use protocol::http::editing::subclip::ClipStatus;
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
+use super::damage;
 use super::stills::thumbnails;
 use super::video::{error, stored};
 use crate::playback::hls_audio_sync::peaks_url;
@@ -31,7 +32,12 @@ pub(crate) fn summary(
     needed: &BTreeSet<TimelineId>,
 ) -> body::Stringout {
     let timeline = catalog.timeline_of(stringout);
-    let (status, progress_permille, error) = match catalog.render_state(&timeline) {
+    let state = catalog.render_state(&timeline);
+    let warnings = match &state {
+        RenderState::Ready(rendered) => damage::of_timeline(catalog, &timeline, &rendered.pieces),
+        _ => damage::of_timeline(catalog, &timeline, &[]),
+    };
+    let (status, progress_permille, error) = match state {
         RenderState::Ready(_) => (ClipStatus::Ready, 1000, None),
         _ if !needed.contains(&timeline.id) => (ClipStatus::Virtual, 0, None),
         RenderState::Failed(failure) => (ClipStatus::Failed, 0, Some(error(&failure))),
@@ -62,6 +68,7 @@ pub(crate) fn summary(
         status,
         progress_permille,
         error,
+        warnings,
         created_at: stringout.created_at,
         updated_at: stringout.updated_at,
         deleted_at: stringout.trashed.map(|it| it.deleted_at),

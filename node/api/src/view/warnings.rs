@@ -2,11 +2,9 @@
 
 use catalog::Catalog;
 use catalog::library::video::Video;
-use catalog::render::generation::Generation;
 use catalog::sequence::Sequence;
 use protocol::name::unescape_marks;
 use protocol::sequence::{Difference, FrameNumber, OddFrame};
-use protocol::subclip::Clock;
 
 use super::sequence;
 
@@ -24,7 +22,7 @@ pub(super) fn current(catalog: &Catalog, video: &Video) -> Vec<String> {
     let mut warnings: Vec<String> = archived(video).into_iter().collect();
     if let Some(generation) = sequence::shown_generation(catalog, video) {
         warnings.extend(generation.omission_warnings().map(str::to_owned));
-        warnings.extend(damage(video, generation));
+        warnings.extend(super::damage::of_video(video, generation));
     }
     warnings.extend(sequence::warnings(catalog, video));
     if video.grade.is_some() && video.probe.as_ref().is_some_and(|probe| probe.video.hdr) {
@@ -68,47 +66,4 @@ fn odd_frame(frame: &OddFrame, typical: FrameNumber) -> String {
     });
     let (number, names) = (frame.number, names.collect::<Vec<_>>().join(", "));
     format!("Frame {number} differs from frame {typical}, whose header is used, in: {names}.")
-}
-
-/// The warning that locates the damage that the pieces of `generation` have found.
-fn damage(video: &Video, generation: &Generation) -> Option<String> {
-    const LISTED: usize = 5;
-    let probe = video.probe.as_deref()?;
-    let rate = probe.video.frame_rate;
-    let clock = Clock::of(probe).filter(|_| probe.timecode.is_some());
-    let time = |frame: u32| protocol::time::clock(rate.frame_to_ns(frame.into()) / 1_000_000);
-    let timecodes = |first: u32, last: u32| match &clock {
-        None => String::new(),
-        Some(clock) if first == last => format!(" (timecode {})", clock.at(first.into())),
-        Some(clock) => format!(
-            " (timecode {} to {})",
-            clock.at(first.into()),
-            clock.at(last.into())
-        ),
-    };
-    let mut spans: Vec<String> = generation
-        .damage()
-        .map(|(first, last)| match (time(first), time(last)) {
-            (from, to) if from == to => format!("at {from}{}", timecodes(first, last)),
-            (from, to) => format!("between {from} and {to}{}", timecodes(first, last)),
-        })
-        .collect();
-    spans.dedup();
-    let more = if spans.len() > LISTED {
-        " and later"
-    } else {
-        ""
-    };
-    spans.truncate(LISTED);
-    let audio = if probe.audio.is_empty() {
-        ""
-    } else {
-        ", and the audio can be silent"
-    };
-    let spans = spans.join(", ");
-    (!spans.is_empty()).then(|| {
-        format!(
-            "The original is damaged {spans}{more}. Frames there are repeated or incomplete{audio}."
-        )
-    })
 }

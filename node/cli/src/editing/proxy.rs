@@ -8,9 +8,10 @@ use protocol::id::{ProxyId, VideoId};
 
 use super::download::Target;
 use super::preset;
+use super::subclip::print_warnings;
 use crate::client::Client;
 use crate::output::{self, Folder, Interrupt, Part, interruptible};
-use crate::progress::{confirm, print_notice};
+use crate::progress::confirm;
 use crate::{Error, Kind, Shared, examples, table};
 
 /// Time between two polls while a proxy renders.
@@ -136,7 +137,7 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
     if proxy.status == ProxyStatus::Ready {
         report = Some(client.fetch(&format!("/proxies/{id}/report"), &[]).await?);
     }
-    print_warnings(&proxy);
+    print_warnings(&proxy.filename, &proxy.warnings);
     let mut value = crate::json!(proxy);
     value["report"] = crate::json!(report);
     let fields: Vec<_> = HEAD.into_iter().zip(row(&proxy)).collect();
@@ -180,9 +181,9 @@ async fn download(
     target: &Target,
 ) -> Result<(), Error> {
     let proxy: Proxy = client.fetch(&format!("/proxies/{id}"), &[]).await?;
+    print_warnings(&proxy.filename, &proxy.warnings);
     let proxy = client.wait_until_rendered(proxy).await?;
     let source = format!("/proxies/{id}/download");
-    print_warnings(&proxy);
     let name = output::plain_name(&proxy.filename);
     let file = target.save(client, &source, &name).await?;
     if shared.json {
@@ -280,13 +281,6 @@ fn print_report(report: &Report) {
     }
 }
 
-fn print_warnings(proxy: &Proxy) {
-    for warning in &proxy.warnings {
-        let text = format!("Warning: {}: {warning}", proxy.filename);
-        print_notice(&table::printable(&text));
-    }
-}
-
 /// Formats a proxy as one line of text, or as JSON.
 fn describe(shared: &Shared, proxy: &Proxy) -> String {
     if shared.json {
@@ -346,15 +340,21 @@ impl Client {
     async fn make_proxy(&self, video: VideoId, new: &NewProxy) -> Result<(Proxy, bool), Error> {
         let path = format!("/videos/{video}/proxies");
         let (proxy, is_new): (Proxy, bool) = self.create(&path, new).await?;
-        print_warnings(&proxy);
+        print_warnings(&proxy.filename, &proxy.warnings);
         Ok((proxy, is_new))
     }
 
-    /// Waits until the proxy is rendered.
+    /// Waits until the proxy is rendered, and prints the warnings that it gets meanwhile.
     async fn wait_until_rendered(&self, mut proxy: Proxy) -> Result<Proxy, Error> {
+        let known = proxy.warnings.clone();
         loop {
             match proxy.status {
-                ProxyStatus::Ready => return Ok(proxy),
+                ProxyStatus::Ready => {
+                    let mut added = proxy.warnings.clone();
+                    added.retain(|warning| !known.contains(warning));
+                    print_warnings(&proxy.filename, &added);
+                    return Ok(proxy);
+                }
                 ProxyStatus::Failed => {
                     let message = proxy.error.map(|error| error.message);
                     let message =

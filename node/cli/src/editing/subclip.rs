@@ -236,6 +236,7 @@ async fn show(shared: &Shared, id: ClipId) -> Result<(), Error> {
         ("created", table::time(clip.created_at)),
         ("url", url(&client, &clip).await),
     ];
+    print_warnings(&clip.name, &clip.warnings);
     table::details(shared, &clip, &fields);
     Ok(())
 }
@@ -262,6 +263,13 @@ async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Er
         );
     }
     Ok(())
+}
+
+/// Prints the `warnings` of the subclip, proxy or string-out `name` to standard error.
+pub(super) fn print_warnings(name: &str, warnings: &[String]) {
+    for warning in warnings {
+        print_notice(&table::printable(&format!("Warning: {name}: {warning}")));
+    }
 }
 
 /// The subclip's address in the web UI.
@@ -372,11 +380,14 @@ impl Client {
         self.send_json(Method::POST, &path, new).await
     }
 
-    /// Waits until the subclip is rendered.
+    /// Waits until the subclip is rendered, and prints its warnings.
     pub(crate) async fn rendered(&self, mut clip: Clip) -> Result<Clip, Error> {
         loop {
             match clip.status {
-                ClipStatus::Ready => return Ok(clip),
+                ClipStatus::Ready => {
+                    print_warnings(&clip.name, &clip.warnings);
+                    return Ok(clip);
+                }
                 ClipStatus::Failed | ClipStatus::Virtual => {
                     let message = clip.error.map(|error| error.message);
                     let message = message.unwrap_or_else(|| {
@@ -431,6 +442,7 @@ mod tests {
             size_bytes: None,
             created_at: Timestamp::default(),
             error: None,
+            warnings: Vec::new(),
         };
         let id = "00000000-0000-0000-0000-000000000001";
         assert_eq!(

@@ -51,7 +51,8 @@ pub struct Proxy {
     /// requested. Request the proxy again to get a current one.
     #[serde(default)]
     pub outdated: bool,
-    /// Why the file may lack something that its preset asks for, in full sentences.
+    /// The lost or damaged frames that the file contains, and why it may lack something that its
+    /// preset asks for, in full sentences.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -49,6 +49,9 @@ pub struct Stringout {
     pub progress_permille: u16,
     /// Why rendering failed; `null` if it did not fail.
     pub error: Option<VideoError>,
+    /// The lost or damaged frames that its items contain, in full sentences.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     /// When it was moved to the trash; `null` if it isn't there.

@@ -61,6 +61,9 @@ pub struct Clip {
     pub created_at: Timestamp,
     /// Why rendering the file failed; `null` if it did not fail.
     pub error: Option<VideoError>,
+    /// The lost or damaged frames that it contains, in full sentences.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A subclip in the list of all subclips. The other fields are those of its video.

@@ -13,6 +13,7 @@ import { usePageTitle } from "../../lib/hooks";
 import { hasPointerFocus } from "../../lib/pointerFocus";
 import { Link } from "../../lib/router";
 import { TABS } from "../../playback/video-page/strings";
+import { Warnings } from "../../playback/video-page/Warnings";
 import { StringoutDecisions } from "../../review/approvals/DecisionList";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
@@ -100,6 +101,7 @@ function Panel({ workspace }: { workspace: Workspace }) {
   };
   return (
     <aside className="panel surround" aria-label={S.panel}>
+      <Warnings video={workspace.stringout} />
       <StringoutDecisions approvals={workspace.stringout.verdicts} />
       <div className="panel-head">
         <div className="tabs" role="tablist" aria-label={S.panel} onKeyDown={onKeyDown}>

@@ -274,6 +274,11 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
           <span>{PLAYER.frames(clip.duration_frames)}</span>
         </span>
         {clip.error && <span className="bad">{clip.error.message}</span>}
+        {clip.warnings?.map((warning) => (
+          <span key={warning} className="warn">
+            {warning}
+          </span>
+        ))}
       </div>
       <Chip tone={tone} icon={icon}>
         {SUBCLIPS.states[clip.status]}

@@ -1,11 +1,11 @@
-// The warnings about a video, above the tabs.
+// The warnings about a video or a string-out, above the tabs.
 
 import type { Video } from "../../api/types";
 import { warningsOf } from "../../library/warnings";
 import { Icon } from "../../ui/Icon";
 import { VIDEO } from "./strings";
 
-export function Warnings({ video }: { video: Video }) {
+export function Warnings({ video }: { video: Partial<Pick<Video, "warnings">> }) {
   const warnings = warningsOf(video);
   if (warnings.length === 0) return null;
   return (

@@ -340,7 +340,11 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         match first {
             Some(first) => assert!((17..=24).contains(&first.start), "{name}: {first:?}"),
             // matroskademux skips the damaged block, which the probe notices.
-            None => assert!(warns(&case.probe, "damaged at 0:00:00"), "{name}"),
+            None => {
+                assert!(warns(&case.probe, "damaged at 0:00:00"), "{name}");
+                let (first, last) = case.probe.found.damage.expect(name);
+                assert!((first..=last).contains(&21), "{name}: {first} to {last}");
+            }
         }
     }
 }

@@ -22,6 +22,7 @@ use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::editing::subclip::print_warnings;
 use crate::output::interruptible;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -210,6 +211,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ("updated", table::time(one.updated_at)),
         ("url", format!("{base}/stringouts/{}", one.id)),
     ];
+    print_warnings(&one.name, &one.warnings);
     table::details(shared, &one, &fields);
     if !shared.json && !one.items.is_empty() {
         println!();

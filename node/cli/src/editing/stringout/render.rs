@@ -10,6 +10,7 @@ use protocol::http::library::video::Video;
 use super::find;
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::editing::subclip::print_warnings;
 use crate::output::{self, Part};
 use crate::progress::{Bars, Progress, print_notice};
 use crate::{Error, Kind, Shared, table};
@@ -59,6 +60,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
     let rendered = wait(client, stringout, &progress).await;
     progress.clear();
     let stringout = rendered?;
+    print_warnings(&stringout.name, &stringout.warnings);
     let say = |text: String| {
         if !shared.json {
             output::report(file, text);

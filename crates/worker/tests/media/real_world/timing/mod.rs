@@ -1,6 +1,7 @@
 //! Streams that start or end mid-GOP, dropped frames and unusual frame rates.
 
 mod cut_off;
+mod decoders;
 mod dropped_frames;
 mod fields;
 mod frame_rates;

@@ -190,6 +190,18 @@ impl Output {
     }
 }
 
+/// The frame numbers that ffmpeg decodes from each of `files`.
+pub(super) fn frame_numbers(files: &[&Path]) -> Vec<Vec<u8>> {
+    let jobs: Vec<_> = files
+        .iter()
+        .map(|file| (*file, VIDEO_STREAM, BARS))
+        .collect();
+    convert_all(&jobs)
+        .iter()
+        .map(|bars| numbers(bars))
+        .collect()
+}
+
 /// The frame numbers in a video that was converted with [`BARS`].
 fn numbers(frames: &[u8]) -> Vec<u8> {
     let number = |bars: &[u8]| {
