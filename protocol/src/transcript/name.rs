@@ -3,6 +3,7 @@
 //! `apply` attaches files by these rules, so a change needs a new format level.
 
 use super::speech;
+use crate::format_level::FormatLevel;
 use crate::name::folded;
 
 /// Maximum length of a language tag, as RFC 5646 recommends.
@@ -60,13 +61,15 @@ pub struct Reading {
     pub label: Option<&'static str>,
 }
 
-/// The ways to parse the name of a subtitle file, starting with the longest video name.
-pub fn readings(name: &str) -> Vec<Reading> {
+/// The ways to parse the name of a subtitle file, starting with the longest video name. A later
+/// format level only appends readings.
+pub fn readings(name: &str, level: FormatLevel) -> Vec<Reading> {
     let mut reading = Reading {
         video: folded(name.rsplit_once('.').map_or(name, |(stem, _)| stem)),
         ..Reading::default()
     };
     let mut all = vec![reading.clone()];
+    let mut is_before_hi = false;
     for _ in 0..QUALIFIERS {
         let Some((rest, last)) = reading.video.rsplit_once('.') else {
             break;
@@ -75,9 +78,20 @@ pub fn readings(name: &str) -> Vec<Reading> {
             "forced" => reading.label = Some("Forced"),
             "sdh" | "cc" => reading.label = Some("SDH"),
             "default" => {}
-            _ => match language(last).filter(|_| reading.language.is_none()) {
-                Some(tag) => reading.language = Some(tag),
-                None => break,
+            // `hi` is Hindi by itself, and means hearing-impaired beside a language.
+            "hi" if reading.language.is_some() && level.reads_hi_as_sdh() => {
+                reading.label = Some("SDH")
+            }
+            _ => match language(last) {
+                Some(tag) if reading.language.is_none() => {
+                    reading.language = Some(tag);
+                    is_before_hi = last == "hi";
+                }
+                Some(tag) if is_before_hi && level.reads_hi_as_sdh() => {
+                    (reading.language, reading.label) = (Some(tag), Some("SDH"));
+                    is_before_hi = false;
+                }
+                _ => break,
             },
         }
         reading.video = rest.to_owned();
@@ -136,6 +150,10 @@ mod tests {
             ("INT.EN.vtt", "int", Some("en"), None),
             ("a.b.zh_hant.vtt", "a.b", Some("zh-Hant"), None),
             ("INT.en-gb.forced.srt", "int", Some("en-GB"), Some("Forced")),
+            ("INT.hi.srt", "int", Some("hi"), None),
+            ("INT.pl.hi.srt", "int", Some("pl"), Some("SDH")),
+            ("INT.hi.pl.vtt", "int", Some("pl"), Some("SDH")),
+            ("INT.hi.hi.srt", "int", Some("hi"), Some("SDH")),
             ("Dr.No.de.srt", "dr.no", Some("de"), None),
         ] {
             let expected = Reading {
@@ -144,7 +162,7 @@ mod tests {
                 label,
             };
             assert!(is_subtitle_file(name));
-            assert_eq!(readings(name).pop(), Some(expected));
+            assert_eq!(readings(name, FormatLevel::NEWEST).pop(), Some(expected));
         }
         assert!(!is_subtitle_file("srt") && !is_language_tag("en\"") && !is_language_tag("en-"));
     }

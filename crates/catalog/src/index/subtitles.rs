@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::transcript::name;
 
@@ -19,7 +20,7 @@ pub(crate) struct SubtitleIndex {
 }
 
 impl SubtitleIndex {
-    /// The subtitle files in the project of `video` whose names match it.
+    /// The subtitle files in the project of `video` whose names match it at any format level.
     pub(crate) fn named_after(&self, video: &Video) -> impl Iterator<Item = VideoId> {
         let project = video.project;
         let names = name::video_names(&video.filename);
@@ -34,7 +35,7 @@ impl SubtitleIndex {
         }
         if let Some(old) = old.filter(|it| it.has_subtitle_text()) {
             self.files.remove(&old.id);
-            for it in name::readings(old.subtitle_name()) {
+            for it in name::readings(old.subtitle_name(), FormatLevel::NEWEST) {
                 unlink(&mut self.by_video_name, &(old.project, it.video), &old.id);
             }
         }
@@ -48,7 +49,7 @@ impl SubtitleIndex {
         }
         if new.has_subtitle_text() {
             self.files.insert(new.id);
-            for it in name::readings(new.subtitle_name()) {
+            for it in name::readings(new.subtitle_name(), FormatLevel::NEWEST) {
                 link(&mut self.by_video_name, (new.project, it.video), new.id);
             }
         }

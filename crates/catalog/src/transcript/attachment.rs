@@ -152,7 +152,11 @@ impl Catalog {
         let own = shown.iter().map(|(it, _)| *it).find(|it| it.file == file);
         let language = match self.transcripts.attachments.get(&(video, file)) {
             Some(known) => language.or_else(|| known.language.clone()),
-            None => language.or_else(|| name::readings(found.subtitle_name()).pop()?.language),
+            None => language.or_else(|| {
+                name::readings(found.subtitle_name(), self.level())
+                    .pop()?
+                    .language
+            }),
         };
         if own.is_some_and(|it| it.basis == Basis::Request && it.language == language) {
             return Ok(Reply::Already);

@@ -99,7 +99,8 @@ impl<'a> Matcher<'a> {
     }
 
     fn nearest(&mut self, file: &Video, scopes: &[Scope<'a>]) -> Result<Match, Unattached> {
-        let (catalog, readings) = (self.catalog, name::readings(file.subtitle_name()));
+        let catalog = self.catalog;
+        let readings = name::readings(file.subtitle_name(), catalog.level());
         for scope in scopes {
             for reading in &readings {
                 let entry = self.by_name.entry((file.project, reading.video.clone()));
@@ -310,7 +311,10 @@ impl Catalog {
         for file in old.into_iter().chain(new) {
             if file.is_media() {
                 let index = &self.index.videos.subtitles;
-                context.subtitle_files.extend(index.named_after(file));
+                let named = index
+                    .named_after(file)
+                    .filter(|id| self.is_named_after(*id, file));
+                context.subtitle_files.extend(named);
             } else if file.is_subtitle_file() {
                 context.subtitle_files.insert(file.id);
                 for attachment in self.attachments_of_file(file.id) {
@@ -318,6 +322,16 @@ impl Catalog {
                 }
             }
         }
+    }
+
+    /// Whether an entry of the index also applies at the current format level.
+    fn is_named_after(&self, subtitles: VideoId, video: &Video) -> bool {
+        self.level().reads_hi_as_sdh()
+            || self.video(subtitles).is_none_or(|file| {
+                let readings = name::readings(file.subtitle_name(), self.level());
+                name::video_names(&video.filename)
+                    .any(|name| readings.iter().any(|reading| reading.video == name))
+            })
     }
 
     /// Queues the subtitle files of a card that has just become complete.

@@ -146,7 +146,11 @@ impl Catalog {
                     blob,
                     size_bytes: file.size_bytes,
                 });
-            let reading = name::readings(file.subtitle_name()).pop();
+            // `Dr.No.hi.srt` has no label if it is attached as Hindi.
+            let readings = name::readings(file.subtitle_name(), self.level());
+            let reading = readings.into_iter().max_by_key(|reading| {
+                reading.language.is_some() && reading.language == attachment.language
+            });
             all.push(TranscriptInfo {
                 id: TranscriptId::File(file.id),
                 language: attachment.language.clone(),

@@ -13,6 +13,7 @@ use protocol::media::manifest::Subtitles;
 use super::language;
 use super::names;
 use super::playlist::{END, Lists};
+use super::transcript::attribute;
 
 /// Group id of the subtitles.
 pub(super) const GROUP: &str = "subtitles";
@@ -56,18 +57,71 @@ pub(super) fn write(text: &mut String, tracks: &[Subtitles]) {
     }
 }
 
-/// The names and languages of the subtitles that a multivariant playlist has listed so far.
+/// The language tag for an unknown language. Apple's authoring specification requires a tag.
+const UNDETERMINED: &str = "und";
+
+/// Players select subtitles by their language and their kind.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Full,
+    /// Only for foreign dialogue and signs.
+    Forced,
+    /// For the deaf and hard of hearing.
+    Sdh,
+}
+
+impl Kind {
+    /// The kind that a label such as `English (SDH)` declares.
+    fn of_label(label: &str) -> Self {
+        let label = label.to_lowercase();
+        let has = |words: &[&str]| {
+            label
+                .split(|letter: char| !letter.is_alphanumeric())
+                .any(|word| words.contains(&word))
+        };
+
+        if has(&["non", "not", "without"]) {
+            Self::Full
+        } else if has(&["sdh", "cc", "captions"]) {
+            Self::Sdh
+        } else if has(&["forced"]) && !has(&["full"]) {
+            Self::Forced
+        } else {
+            Self::Full
+        }
+    }
+
+    const fn attributes(self) -> &'static str {
+        match self {
+            Self::Full => "FORCED=NO",
+            Self::Forced => "FORCED=YES",
+            Self::Sdh => {
+                "FORCED=NO,CHARACTERISTICS=\"public.accessibility.transcribes-spoken-dialog,public.accessibility.describes-music-and-sound\""
+            }
+        }
+    }
+}
+
+/// The subtitles that a multivariant playlist has listed so far.
 #[derive(Debug, Default)]
 pub(super) struct Entries {
     names: Vec<String>,
-    languages: Vec<String>,
+    /// The language and kind of each.
+    choices: Vec<(String, Kind)>,
 }
 
 impl Entries {
-    /// Records an entry that is in the playlist.
-    pub(super) fn reserve(&mut self, name: Option<&str>, tag: Option<&str>) {
-        self.names.extend(name.map(str::to_owned));
-        self.languages.extend(tag.map(str::to_owned));
+    /// Records the entry on a `line` of the playlist.
+    pub(super) fn reserve(&mut self, line: &str) {
+        let kind = [Kind::Forced, Kind::Sdh]
+            .into_iter()
+            .find(|kind| line.contains(kind.attributes()));
+        let tag = attribute(line, "LANGUAGE").unwrap_or(UNDETERMINED);
+
+        self.names
+            .extend(attribute(line, "NAME").map(str::to_owned));
+        self.choices
+            .push((tag.to_owned(), kind.unwrap_or(Kind::Full)));
     }
 
     /// Writes the next entry. It is not selected by default.
@@ -80,6 +134,7 @@ impl Entries {
     ) {
         let tag = code.and_then(language::tag);
         let number = self.names.len() + 1;
+        let kind = Kind::of_label(label.unwrap_or_default());
         let label = label.map(quotable);
         let mut name = match (label.filter(|label| !label.is_empty()), &tag) {
             (Some(label), _) => label,
@@ -90,24 +145,21 @@ impl Entries {
         while self.names.contains(&name) {
             let _ = write!(name, " ({number})");
         }
-        let _ = write!(
-            text,
-            "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"{GROUP}\",NAME=\"{name}\""
-        );
-        if let Some(tag) = &tag {
-            let _ = write!(text, ",LANGUAGE=\"{tag}\"");
-        }
-        // Mark only the first track of each language as `AUTOSELECT`, so that selecting by language
-        // is unambiguous.
-        let auto = tag
-            .as_ref()
-            .is_some_and(|tag| !self.languages.contains(tag));
+
+        // Only the first track of each language and kind is `AUTOSELECT` (RFC 8216, 4.3.4.1.1). One
+        // that declares neither can be a drone's flight data.
+        let is_declared = tag.is_some() || kind != Kind::Full;
+        let choice = (tag.unwrap_or_else(|| UNDETERMINED.to_owned()), kind);
+        let is_automatic = is_declared && !self.choices.contains(&choice);
         let _ = writeln!(
             text,
-            ",DEFAULT=NO,AUTOSELECT={},FORCED=NO,URI=\"{uri}\"",
-            if auto { "YES" } else { "NO" },
+            "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"{GROUP}\",NAME=\"{name}\",LANGUAGE=\"{}\",DEFAULT=NO,AUTOSELECT={},{},URI=\"{uri}\"",
+            choice.0,
+            if is_automatic { "YES" } else { "NO" },
+            kind.attributes(),
         );
-        self.reserve(Some(&name), tag.as_deref());
+        self.names.push(name);
+        self.choices.push(choice);
     }
 }
 
@@ -168,6 +220,22 @@ mod tests {
     }
 
     #[test]
+    fn forced_and_sdh_tracks_do_not_replace_the_full_subtitles() {
+        let mut text = String::new();
+        let labels = ["English (Forced)", "SDH", "English", "Non-forced"];
+        write(
+            &mut text,
+            &labels.map(|label| track(Some("en"), Some(label), &[1])),
+        );
+
+        let lines: Vec<&str> = text.lines().collect();
+        assert!(lines[0].contains("AUTOSELECT=YES,FORCED=YES,URI"));
+        assert!(lines[1].contains("AUTOSELECT=YES,FORCED=NO,CHARACTERISTICS="));
+        assert!(lines[2].contains("AUTOSELECT=YES,FORCED=NO,URI"));
+        assert!(lines[3].contains("AUTOSELECT=NO,FORCED=NO,URI"));
+    }
+
+    #[test]
     fn names_are_unique_and_cannot_break_out() {
         let mut text = String::new();
         let tracks = [
@@ -181,7 +249,7 @@ mod tests {
         assert_eq!(lines.len(), 4);
         assert!(lines[0].contains("NAME=\"English\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=YES"));
         assert!(lines[1].contains("NAME=\"a bc\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=NO"));
-        assert!(lines[2].contains("NAME=\"Subtitles 3\",DEFAULT=NO"));
+        assert!(lines[2].contains("NAME=\"Subtitles 3\",LANGUAGE=\"und\",DEFAULT=NO"));
         assert!(lines[3].contains("NAME=\"English (4)\""));
     }
 }

@@ -131,7 +131,7 @@ pub fn multivariant(master: &str, tracks: &[Track]) -> String {
             if is_replaced(line) {
                 continue;
             }
-            entries.reserve(attribute(line, "NAME"), attribute(line, "LANGUAGE"));
+            entries.reserve(line);
         } else if line.starts_with(VARIANT) {
             for track in std::mem::take(&mut unwritten) {
                 let uri = format!("{stem}{INFIX}{}.m3u8", track.key);
@@ -148,7 +148,7 @@ pub fn multivariant(master: &str, tracks: &[Track]) -> String {
 }
 
 /// The value of a quoted attribute other than the first.
-fn attribute<'a>(line: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn attribute<'a>(line: &'a str, name: &str) -> Option<&'a str> {
     let (_, rest) = line.rsplit_once(&format!(",{name}=\""))?;
     rest.split('"').next()
 }
@@ -191,9 +191,9 @@ mod tests {
         };
         let variant =
             "#EXT-X-STREAM-INF:BANDWIDTH=1,SUBTITLES=\"subtitles\"\n../../720p/full.m3u8\n";
-        let master = format!("{}{}{variant}", stored("English", 0), stored("SDH", 1));
+        let master = format!("{}{}{variant}", stored("English", 0), stored("Director", 1));
         let tracks = [
-            track("track-2", "SDH", Some(1)),
+            track("track-2", "Director", Some(1)),
             track("speech", "Eng\"lish\n", None),
         ];
         let added = |name: &str, key: &str| {
@@ -201,7 +201,7 @@ mod tests {
                 "{ENTRY}GROUP-ID=\"subtitles\",NAME=\"{name}\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=NO,FORCED=NO,URI=\"../../720p/full.text-{key}.m3u8\"\n"
             )
         };
-        let (kept, corrected) = (stored("English", 0), added("SDH", "track-2"));
+        let (kept, corrected) = (stored("English", 0), added("Director", "track-2"));
         let speech = added("English (3)", "speech");
         assert_eq!(
             multivariant(&master, &tracks),

@@ -104,6 +104,16 @@ pub(super) fn read(text: &str, range_ms: &Range<u64>) -> Vec<Cue> {
     parts.into_iter().map(cue).collect()
 }
 
+/// Replaces the SubStation codes for a no-break space and a line break, which converters leave in
+/// the text. A line with a Windows path stays as it is.
+pub(super) fn unescape(line: &str) -> String {
+    let mut words = line.split([' ', '"', '(', '>']);
+    if words.any(|word| matches!(word.as_bytes(), [_, b':', b'\\', ..] | [b'\\', b'\\', ..])) {
+        return line.to_owned();
+    }
+    line.replace("\\h", "\u{a0}").replace("\\N", "\n")
+}
+
 /// `text` without its markup.
 pub(super) fn plain(text: &str) -> String {
     let mut part = Part::default();
@@ -156,7 +166,9 @@ fn tag(inside: &str) -> Option<Token<'_>> {
     }
     let is_end = inside.starts_with('/');
     let inside = inside.trim_matches('/').trim_end();
-    let (name, value) = inside.split_once([' ', '\t']).unwrap_or((inside, ""));
+    let (name, value) = inside
+        .split_once(char::is_whitespace)
+        .unwrap_or((inside, ""));
     let name = name.split('.').next()?.to_ascii_lowercase();
     Some(match (name.as_str(), value) {
         ("v", _) if !is_end => Token::Voice(value),

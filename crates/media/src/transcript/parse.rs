@@ -33,6 +33,8 @@ pub enum Error {
         "the text on line {0} has no times; an SRT or WebVTT subtitle needs a line such as 00:01:02,500 --> 00:01:04,000"
     )]
     MissingTimes(usize),
+    #[error("its format is {0}; convert it to SRT or WebVTT")]
+    OtherFormat(&'static str),
 }
 
 /// A cue whose text still has its markup.
@@ -53,9 +55,15 @@ struct Line<'a> {
 
 /// Parses an SRT or WebVTT file in any encoding. `language` helps to detect a code page.
 pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
+    // The disk format code follows the code page number (EBU Tech 3264).
+    if matches!(bytes, [_, _, _, b'S', b'T', b'L', _, _, b'.', b'0', ..]) {
+        return Err(Error::OtherFormat("EBU STL"));
+    }
+
     let language = language.and_then(language::tag);
     let text = text::decode(bytes, Legacy::detect(bytes, language.as_deref()))?;
-    let mut blocks = blocks(&text)?;
+    let mut blocks =
+        blocks(&text).map_err(|error| other_format(&text).map_or(error, Error::OtherFormat))?;
     unroll(&mut blocks);
     let cues = merge(read(&blocks));
     if cues.is_empty() {
@@ -72,6 +80,24 @@ pub fn parse_segments<'a>(segments: impl IntoIterator<Item = &'a [u8]>) -> Resul
         cues.extend(read(&blocks(&text)?));
     }
     Ok(merge(cues))
+}
+
+/// Recognises other subtitle formats by their first lines.
+fn other_format(text: &str) -> Option<&'static str> {
+    const SIGNATURES: [(&str, &str); 8] = [
+        ("[script info]", "SubStation Alpha (SSA or ASS)"),
+        ("scenarist_scc", "Scenarist SCC"),
+        ("maccaption_mcc", "MacCaption MCC"),
+        ("w3.org/ns/ttml", "TTML"),
+        ("/ttaf1", "TTML"),
+        ("<tt ", "TTML"),
+        ("<sami>", "SAMI"),
+        ("$fontname", "Spruce STL"),
+    ];
+    let head = text[..text.floor_char_boundary(4096)].to_ascii_lowercase();
+    SIGNATURES
+        .into_iter()
+        .find_map(|(signature, name)| head.contains(signature).then_some(name))
 }
 
 fn lines(text: &str) -> Vec<Line<'_>> {
@@ -102,11 +128,12 @@ fn blocks(text: &str) -> Result<Vec<Block<'_>>, Error> {
     // The first cue shows whether cues have numbers, and whether blank lines follow them.
     let is_numbered = cue_number(first).is_some();
     let is_double_spaced = is_numbered && lines.get(1).is_some_and(|line| line.is_after_blank);
+    let is_unpadded = has_unpadded_times(&lines);
     let (mut blocks, mut is_comment) = (Vec::<Block<'_>>::new(), false);
     for (index, line) in lines.iter().enumerate() {
         if line.is_times {
             blocks.push(Block {
-                range_ms: times(line)?,
+                range_ms: times(line, is_unpadded)?,
                 lines: Vec::new(),
             });
             is_comment = false;
@@ -114,7 +141,10 @@ fn blocks(text: &str) -> Result<Vec<Block<'_>>, Error> {
         }
         if is_vtt && line.is_after_blank {
             let keyword = line.text.split_whitespace().next().unwrap_or_default();
-            is_comment = index == 0 || ["WEBVTT", "NOTE", "STYLE", "REGION"].contains(&keyword);
+            is_comment = blocks.is_empty()
+                || keyword.starts_with("::cue")
+                || line.text.starts_with("Region: id=")
+                || ["WEBVTT", "NOTE", "STYLE", "REGION"].contains(&keyword);
         }
         let number = cue_number(line.text);
         let is_identifier = match lines.get(index + 1).filter(|next| next.is_times) {
@@ -160,12 +190,41 @@ pub(super) fn looks_like_times(line: &str) -> bool {
     }
 }
 
-fn times(line: &Line<'_>) -> Result<Range<u64>, Error> {
+/// Whether no field of any time has leading zeros, as in older Microsoft Teams transcripts. There,
+/// `0:0:2.90` is 2 seconds and 90 milliseconds.
+fn has_unpadded_times(lines: &[Line<'_>]) -> bool {
+    let ranges = lines
+        .iter()
+        .filter(|line| line.is_times)
+        .filter_map(|line| split_arrow(line.text));
+    let mut has_short_field = false;
+    for (start, rest) in ranges {
+        for time in [start, rest.split(' ').next().unwrap_or(rest)] {
+            let fields: Vec<&str> = time.split([':', '.', ',']).collect();
+            let is_padded = fields
+                .iter()
+                .any(|field| field.len() > 1 && field.starts_with('0'));
+            if is_padded || fields.len() != 4 {
+                return false;
+            }
+            has_short_field |= fields[1].len() == 1 || fields[2].len() == 1;
+        }
+    }
+    has_short_field
+}
+
+fn times(line: &Line<'_>, is_unpadded: bool) -> Result<Range<u64>, Error> {
     let parsed = split_arrow(line.text).and_then(|(start, rest)| {
         let (end, settings) = rest.split_at(rest.find(char::is_alphabetic).unwrap_or(rest.len()));
         // Coordinates and cue settings have the form `name:value`. Other text must not be lost.
         let are_settings = settings.split_whitespace().all(|it| it.contains(':'));
-        let time = |text: &str| time(&text.replace(char::is_whitespace, ""));
+        let time = |text: &str| {
+            let text = text.replace(char::is_whitespace, "");
+            match text.split_once([',', '.']) {
+                Some((clock, ms)) if is_unpadded => time(&format!("{clock}.{ms:0>3}")),
+                _ => time(&text),
+            }
+        };
         time(start).zip(time(end)).filter(|_| are_settings)
     });
     match parsed {
@@ -223,7 +282,10 @@ fn unroll(blocks: &mut [Block<'_>]) {
 }
 
 fn read(blocks: &[Block<'_>]) -> Vec<Cue> {
-    let cues = |block: &Block<'_>| markup::read(&block.lines.join("\n"), &block.range_ms);
+    let cues = |block: &Block<'_>| {
+        let lines: Vec<String> = block.lines.iter().copied().map(markup::unescape).collect();
+        markup::read(&lines.join("\n"), &block.range_ms)
+    };
     blocks.iter().flat_map(cues).collect()
 }
 

@@ -90,6 +90,10 @@ fn irregular_files_give_the_same_cues() {
         ),
         unnumbered.replace("\n\n", "\n"),
         unnumbered,
+        vtt.replace("STYLE", "Region: id=top width=50% lines=2\n\nSTYLE"),
+        vtt.replace("red }", "red }\n\n::cue(b) {\n\ncolor: blue }"),
+        format!("{vtt}\nSTYLE\n::cue {{}}\n\n::cue(b) {{}}\n"),
+        SRT.replace("Café\n", "\\h\\hCafé\\N"),
         vtt.replace('\n', " \n"),
         vtt,
     ];
@@ -98,6 +102,44 @@ fn irregular_files_give_the_same_cues() {
     }
     let utf16: Vec<u8> = SRT.encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert_eq!(shown(&parse(&utf16, None).unwrap()), expected);
+}
+
+#[test]
+fn unpadded_times_end_in_milliseconds() {
+    for (times, expected) in [
+        ("WEBVTT\n\n0:0:2.90 --> 0:0:4.80", "2090-4080 >Hi"),
+        ("0:0:12,5 --> 0:10:11,250", "12005-611250 >Hi"),
+        ("00:01:41,04 --> 00:01:42,5", "101040-102500 >Hi"),
+        ("0:0:2.05 --> 0:0:4.80", "2050-4800 >Hi"),
+        ("0:10:12.90 --> 0:10:14.80", "612900-614800 >Hi"),
+    ] {
+        assert_eq!(shown(&read(&format!("{times}\nHi"))), [expected]);
+    }
+}
+
+#[test]
+fn no_break_spaces_leave_no_codes_in_the_text() {
+    for (text, expected) in [
+        ("\\h\\hWe left\\hat dawn.", ">We left\u{a0}at dawn."),
+        ("<v\u{a0}Ana>Hi", "Ana>Hi"),
+        ("<font\u{a0}color=red>Hi", ">Hi"),
+        ("Open C:\\home\\New", ">Open C:\\home\\New"),
+    ] {
+        let cues = read(&format!("0:01 --> 0:02\n{text}"));
+        assert_eq!(shown(&cues), [format!("1000-2000 {expected}")]);
+    }
+}
+
+#[test]
+fn other_formats_are_named() {
+    for (text, name) in [
+        ("[Script Info]\n", "SubStation Alpha (SSA or ASS)"),
+        ("Scenarist_SCC V1.0\n\n00:00:01:00\t9420", "Scenarist SCC"),
+        ("<tt:tt xmlns:tt='http://www.w3.org/ns/ttml'>", "TTML"),
+        ("850STL25.01\0\0", "EBU STL"),
+    ] {
+        assert_eq!(parse(text.as_bytes(), None), Err(Error::OtherFormat(name)));
+    }
 }
 
 #[test]
@@ -136,7 +178,7 @@ fn a_bad_file_gives_the_line_of_its_error() {
         let file = SRT.replace(times, replacement);
         assert_eq!(parse(file.as_bytes(), None), Err(error), "{replacement}");
     }
-    assert_eq!(parse(b"[Script Info]\n", None), Err(Error::MissingTimes(1)));
+    assert_eq!(parse(b"Hello\n", None), Err(Error::MissingTimes(1)));
     assert_eq!(parse(b"", None), Err(Error::Empty));
 }
 

@@ -29,6 +29,7 @@ pub struct FirstPackets {
     /// A file with only the first packet of each track, in the order in which a demuxer finds them.
     pub preamble: Vec<u8>,
     pub audio_tracks: usize,
+    pub subtitle_tracks: usize,
     pub has_late_track: bool,
 }
 
@@ -56,6 +57,7 @@ impl FirstPackets {
                 let is_audio = matches!(track, (0xc0..=0xdf, _) | (_, Some(0x80..=0xcf)));
                 let is_video = matches!(id, 0xe0..=0xef);
                 found.audio_tracks += usize::from(is_audio);
+                found.subtitle_tracks += usize::from(matches!(track.1, Some(0x20..=0x3f)));
                 found.has_late_track |= (is_audio || is_video) && elapsed >= LATE_TICKS;
                 found.preamble.extend_from_slice(&packet);
             }

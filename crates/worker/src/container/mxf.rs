@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::media::FrameRate;
 use protocol::media::isobmff::Reader;
 use protocol::media::klv;
 
@@ -17,6 +18,34 @@ pub struct HeaderMetadata {
     pub is_atom: bool,
     /// Set if the file plays all of its essence once, from the start.
     pub essence: Option<Essence>,
+    pub data_tracks: Vec<DataTrack>,
+}
+
+/// A track that is neither video, audio nor timecode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DataTrack {
+    /// The number in the keys of its elements.
+    pub number: u32,
+    rate: FrameRate,
+    /// The number of elements before the first one that plays.
+    skipped: u64,
+}
+
+impl DataTrack {
+    /// The element types of SMPTE ST 436 and ST 429-5.
+    pub const VBI: u8 = 1;
+    pub const ANCILLARY: u8 = 2;
+    pub const TIMED_TEXT: u8 = 0x0b;
+
+    pub const fn element_type(self) -> u8 {
+        self.number.to_be_bytes()[2]
+    }
+
+    /// The time at which the element at `position` plays.
+    pub fn time_ns(self, position: u64) -> i64 {
+        let ns = |frame| i64::try_from(self.rate.frame_to_ns(frame)).unwrap_or(i64::MAX);
+        ns(position) - ns(self.skipped)
+    }
 }
 
 /// The video and audio tracks of a file.
@@ -126,6 +155,9 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
         .or_else(|| start_of(material?, &sets))
         .or_else(|| packages(SOURCE_PACKAGE).find_map(|package| start_of(package, &sets)));
     facts.essence = material.and_then(|material| essence(material, &sets));
+    facts.data_tracks = material
+        .map(|material| data_tracks(material, &sets))
+        .unwrap_or_default();
     Some(facts)
 }
 
@@ -185,6 +217,37 @@ fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Essence>
         frames: frames?,
         track_numbers,
     })
+}
+
+/// The data tracks that the material package plays.
+fn data_tracks(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Vec<DataTrack> {
+    const DATA_ITEM: u8 = 0x17;
+    const CLIPS_MAX: usize = 256;
+    let position = |set: &Set<'_>, tag: u16| {
+        u64::try_from(set.bytes(tag).map_or(0, i64::from_be_bytes)).unwrap_or(0)
+    };
+
+    let clips = components(material, sets).filter(|part| part.kind == SOURCE_CLIP);
+    let tracks = clips.take(CLIPS_MAX).filter_map(|clip| {
+        let id = clip.bytes::<32>(0x1101)?;
+        let package = sets.values().find(|set| set.bytes(0x4401) == Some(id))?;
+        let references = package.references(0x4403);
+        let mut tracks = references.iter().filter_map(|track| sets.get(track));
+        let track = tracks.find(|track| track.bytes::<4>(0x4801) == clip.bytes(0x1102))?;
+
+        let number = track
+            .bytes::<4>(0x4804)
+            .filter(|number| number[0] == DATA_ITEM)?;
+        let mut rate = Reader::new(track.property(0x4b01)?);
+        Some(DataTrack {
+            number: u32::from_be_bytes(number),
+            rate: FrameRate::new(rate.u32()?, rate.u32()?)?,
+            skipped: position(track, 0x4b02) + position(clip, 0x1201),
+        })
+    });
+    let mut tracks: Vec<DataTrack> = tracks.collect();
+    tracks.dedup_by_key(|track| track.number);
+    tracks
 }
 
 /// The packets in `head`, after any run-in; `None` if it has no partition pack.

@@ -1,22 +1,151 @@
-//! Pure: reads which tracks the header of a Matroska or MXF file lists.
+//! Pure: reads which tracks the header of an MP4, Matroska or MXF file lists.
 
 use protocol::media::ebml::{TRACKS, Vint};
+use protocol::media::isobmff::{self, descend};
 
 use super::matroska::{Children, number};
+use super::mp4::movie::{Kind, Movie, Track};
+use super::mp4::timed_text;
 use super::mxf::{self, Essence};
 
-/// The number of audio tracks of the Matroska file that starts with `head`.
-pub fn matroska_audio(head: &[u8]) -> Option<usize> {
-    const TRACK_TYPE: u32 = 0x83;
-    const AUDIO: u64 = 2;
+/// What a track contains. A string is the name of its format.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Content {
+    Video,
+    /// A video track with one frame.
+    Still,
+    /// The tracks of further programmes in a transport stream.
+    Programme,
+    Audio,
+    /// Audio that isn't supported in a transport stream.
+    TransportAudio(String),
+    /// Subtitles in a supported format.
+    Text,
+    ImageSubtitles,
+    OtherSubtitles(String),
+    Data(String),
+    /// A private stream that doesn't declare its content.
+    Unknown,
+}
+
+impl Content {
+    pub fn subtitles(format: &str) -> Self {
+        Self::OtherSubtitles(format.to_owned())
+    }
+}
+
+/// The tracks of an MP4 or MOV file, except metadata and [`timed_text::caption_tracks`].
+pub fn mp4(movie: &Movie<'_>, is_fragmented: bool) -> Vec<Content> {
+    let tracks = movie.tracks.iter().filter_map(|track| {
+        let samples = (!is_fragmented).then(|| track.samples.count());
+        match (track.kind, samples) {
+            (Kind::Audio, _) => Some(Content::Audio),
+            (Kind::Timecode, _) | (_, Some(0)) => None,
+            _ if timed_text::is_chapters(movie, track) => None,
+            (Kind::Video, Some(1)) => Some(Content::Still),
+            (Kind::Video, _) => Some(Content::Video),
+            (Kind::Other, _) => other_mp4_track(track, is_fragmented),
+        }
+    });
+    tracks.collect()
+}
+
+fn other_mp4_track(track: &Track<'_>, is_fragmented: bool) -> Option<Content> {
+    /// Handlers and formats of timed metadata, depth maps, hint tracks and MPEG-4 descriptors.
+    const METADATA: [&[u8; 4]; 20] = [
+        b"meta", b"mdta", b"nrtm", b"auxv", b"hint", b"odsm", b"sdsm", b"tmcd", b"camm", b"CTMD",
+        b"dbgi", b"djmd", b"fdsc", b"gpmd", b"gps ", b"mebx", b"mett", b"metx", b"rtmd", b"urim",
+    ];
+    let handler = isobmff::handler(descend(track.trak, &[*b"mdia", *b"hdlr"])?)?;
+
+    Some(match (&handler, &track.codec) {
+        (_, b"tx3g" | b"text" | b"wvtt") => Content::Text,
+        (_, b"c608" | b"c708") => {
+            return is_fragmented
+                .then(|| Content::subtitles("closed captions in a fragmented file"));
+        }
+        (_, b"stpp" | b"dfxp") => Content::subtitles("TTML"),
+        (handler, codec) if METADATA.contains(&handler) || METADATA.contains(&codec) => {
+            return None;
+        }
+        (b"subp", _) => Content::ImageSubtitles,
+        (b"clcp" | b"sbtl" | b"subt" | b"text", codec) => Content::OtherSubtitles(printable(codec)),
+        (_, codec) => Content::Data(printable(codec)),
+    })
+}
+
+/// A track of a Matroska or WebM file.
+#[derive(Debug)]
+pub struct MatroskaTrack {
+    pub content: Content,
+    pub codec: String,
+    pub is_subtitles: bool,
+    /// The kind of subtitles that its flags declare.
+    pub label: Option<&'static str>,
+}
+
+/// The tracks of the Matroska file that starts with `head`, except metadata.
+pub fn matroska(head: &[u8]) -> Option<Vec<MatroskaTrack>> {
+    const TRACK: u32 = 0xae;
     let mut elements = Children(head);
     elements.next()?;
     // Enter the segment without its size, which is unknown or larger than `head`.
     let (_, segment) = Vint::parse(elements.0.get(4..)?).ok()?;
     let (_, tracks) = Children(segment).find(|(id, _)| *id == TRACKS)?;
-    let fields = Children(tracks).flat_map(|(_, track)| Children(track));
-    let audio = fields.filter(|(id, value)| *id == TRACK_TYPE && number(value) == Some(AUDIO));
-    Some(audio.count())
+
+    let tracks = Children(tracks).filter(|(id, _)| *id == TRACK);
+    Some(
+        tracks
+            .filter_map(|(_, track)| matroska_track(track))
+            .collect(),
+    )
+}
+
+/// Reads a `TrackEntry` (RFC 9559, 5.1.4.1).
+fn matroska_track(track: &[u8]) -> Option<MatroskaTrack> {
+    const TRACK_TYPE: u32 = 0x83;
+    const CODEC_ID: u32 = 0x86;
+    const FLAGS: [(u32, &str); 2] = [(0x55aa, "Forced"), (0x55ab, "SDH")];
+    const VIDEO: u64 = 1;
+    const AUDIO: u64 = 2;
+    const SUBTITLES: u64 = 17;
+    const METADATA: u64 = 33;
+    let field =
+        |target: u32| Children(track).find_map(|(id, value)| (id == target).then_some(value));
+    let kind = number(field(TRACK_TYPE)?)?;
+    let codec = printable(field(CODEC_ID).unwrap_or_default());
+
+    let content = match (kind, codec.as_str()) {
+        (VIDEO, _) => Content::Video,
+        (AUDIO, _) => Content::Audio,
+        (METADATA, codec) if codec != "D_WEBVTT/DESCRIPTIONS" => return None,
+        (SUBTITLES, "S_DVBSUB" | "S_HDMV/PGS" | "S_VOBSUB") => Content::ImageSubtitles,
+        (SUBTITLES, codec) if codec.starts_with("S_TEXT/") || codec.starts_with("D_WEBVTT/") => {
+            Content::Text
+        }
+        (SUBTITLES, codec) => Content::subtitles(codec),
+        (_, codec) => Content::Data(codec.to_owned()),
+    };
+    let flag = FLAGS
+        .into_iter()
+        .find(|(id, _)| field(*id).and_then(number) == Some(1));
+    Some(MatroskaTrack {
+        content,
+        codec,
+        is_subtitles: kind == SUBTITLES,
+        label: flag.map(|(_, label)| label),
+    })
+}
+
+/// A codec ID as it can appear in a warning.
+fn printable(id: &[u8]) -> String {
+    let letters = id.iter().take(32).copied().map(char::from);
+    let name: String = letters.filter(char::is_ascii_graphic).collect();
+    if name.is_empty() {
+        "unknown".to_owned()
+    } else {
+        name
+    }
 }
 
 /// The number of audio tracks, by the item types in their numbers (SMPTE ST 379-1, 7.1).

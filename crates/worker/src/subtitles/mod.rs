@@ -2,10 +2,12 @@
 //!
 //! A damaged track yields fewer cues but never fails the video. All readable cues are shown.
 
+pub(crate) mod caption_tracks;
 pub(crate) mod captions;
 pub mod pipeline;
 pub mod text;
 
+use std::io::{self, Read as _};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -13,17 +15,20 @@ use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::SUBTITLE_SEGMENT_MS;
 use protocol::media::manifest::{Manifest, Subtitles, TextSegment};
-use protocol::media::probe::SubtitleTrack;
+use protocol::media::probe::{Probe, SubtitleSource};
 use protocol::worker::SubtitlesTask;
 
+use self::caption_tracks::{CaptionTrack, Extent};
 use self::text::{Cue, TextFormat};
 use super::input::Input;
 use super::output::Output;
-use super::pipeline::{Pipeline, Running, internal, read_index, sample_time};
+use super::pipeline::{Pipeline, Running, internal, read_index, sample_time, track_number};
 use super::{audio, log};
 use crate::container::mp4::movie::Movie;
 use crate::container::mp4::timed_text;
+use crate::container::mxf;
 use crate::input::original::Original;
+use crate::input::sample_reader::unreadable;
 
 /// Maximum number of cues in a track; a feature-length movie has about two thousand.
 const CUES_MAX: usize = 100_000;
@@ -33,6 +38,10 @@ const TEXT_MAX_BYTES: u64 = 32 << 20;
 
 /// The probe's codec name for the text tracks of MP4 and MOV, which are read without a demuxer.
 pub(super) const TIMED_TEXT: &str = "tx3g";
+/// The codec name for a channel of a closed caption track.
+pub(super) const CAPTIONS: &str = "cea608";
+/// The codec name for [`TextFormat::WebmCue`].
+pub(super) const WEBM_TEXT: &str = "webm_vtt";
 
 /// Maximum bytes read from a `tx3g` sample: its text, and as much again for its styles.
 const SAMPLE_MAX_BYTES: u32 = 128 << 10;
@@ -55,9 +64,15 @@ pub(super) fn run(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let origin_ns = audio::origin(Input::new(input, &task.probe))?;
-    let is_timed_text = |track: &SubtitleTrack| track.codec == TIMED_TEXT;
-    let all_cues = if task.probe.subtitles.iter().all(is_timed_text) {
+    let origin_ns = origin(input, &task.probe)?;
+    // The probe lists closed captions last.
+    let tracks = &task.probe.subtitles;
+    let (texts, captions) =
+        tracks.split_at(tracks.partition_point(|track| track.codec != CAPTIONS));
+
+    let mut all_cues = if texts.is_empty() {
+        Vec::new()
+    } else if texts.iter().all(|track| track.codec == TIMED_TEXT) {
         read_timed_text(input, origin_ns)?
     } else {
         let all_cues = read_with_demuxer(task, input, origin_ns, progress)?;
@@ -66,7 +81,34 @@ pub(super) fn run(
             .map(|shared_cues| std::mem::take(&mut *lock(shared_cues)));
         taken.collect()
     };
+    all_cues.truncate(texts.len());
+
     let duration_ms = task.probe.video.duration_ns.div_ceil(1_000_000);
+    let mut reached =
+        |ms: i64| progress(u64::try_from(ms).unwrap_or(0).min(duration_ms), duration_ms);
+    let sources: Vec<SubtitleSource> = captions.iter().filter_map(|track| track.source).collect();
+    for channels in sources.chunk_by(|one, other| one.track == other.track) {
+        let track = read_captions(input, &task.probe, channels[0].track, &mut reached);
+        let mut track = track.map_err(|error| unreadable(&error))?;
+        for source in channels {
+            let cues =
+                track
+                    .take(source.channel)
+                    .into_iter()
+                    .map(|(start_ms, shown_ms, caption)| {
+                        (
+                            start_ms - rounded_ms(origin_ns),
+                            Some(shown_ms),
+                            text::cue_text(TextFormat::Plain, &caption),
+                        )
+                    });
+            all_cues.push(TrackCues {
+                cues: cues.collect(),
+                ..TrackCues::default()
+            });
+        }
+    }
+
     let mut subtitles = Vec::new();
     for (number, (track, found)) in task.probe.subtitles.iter().zip(all_cues).enumerate() {
         let cues = text::sort_and_limit(found.cues, duration_ms);
@@ -83,6 +125,49 @@ pub(super) fn run(
         subtitles,
         ..Manifest::default()
     })
+}
+
+/// The time in the subtitle tracks at which the first frame is shown.
+fn origin(input: &str, probe: &Probe) -> Result<i64, Failure> {
+    if probe.container != "mxf" {
+        return audio::origin(Input::new(input, probe));
+    }
+
+    // mxfdemux delays video with B-frames, so its start time is only an upper bound.
+    let lead_in = &probe.found.lead_in;
+    let skipped = u64::from(lead_in.before_keyframe) + lead_in.leading.len() as u64;
+    let skipped_ns = i64::try_from(probe.video.frame_rate.frame_to_ns(skipped)).unwrap_or(0);
+    Ok(skipped_ns.min(lead_in.start_ns.unwrap_or(0)))
+}
+
+/// Reads the caption track that [`SubtitleSource::track`] names.
+fn read_captions(
+    input: &str,
+    probe: &Probe,
+    id: u32,
+    progress: &mut dyn FnMut(i64),
+) -> io::Result<CaptionTrack> {
+    let missing = || io::Error::other(format!("the file has no caption track {id}"));
+    let mut file = Original::open(input)?;
+    if probe.has_sample_index() {
+        let index = read_index(input)?.unwrap_or_default();
+        let movie = Movie::parse(&index).map_err(io::Error::other)?;
+        let track = movie
+            .tracks
+            .iter()
+            .find(|track| track.id == id)
+            .ok_or_else(missing)?;
+        return CaptionTrack::of_mp4(&file, track, movie.timescale, Extent::Whole, progress);
+    }
+
+    let mut head = Vec::new();
+    file.by_ref().take(mxf::HEAD_BYTES).read_to_end(&mut head)?;
+    let tracks = mxf::facts(&head).unwrap_or_default().data_tracks;
+    let track = tracks
+        .into_iter()
+        .find(|track| track.number == id)
+        .ok_or_else(missing)?;
+    CaptionTrack::of_mxf(&mut file, track, Extent::Whole, progress)
 }
 
 /// The cues of all tracks of an MP4 or MOV file, in the order of the tracks.
@@ -150,16 +235,28 @@ fn read_with_demuxer(
         .map(|_| SharedCues::default())
         .collect();
     let (targets, next) = (all_cues.clone(), AtomicUsize::new(0));
+    let tracks = task.probe.subtitles.clone();
     let all_shown = Arc::new(AtomicBool::new(false));
     let count = Arc::new(AtomicU64::new(0));
     let bytes = Arc::new(AtomicU64::new(0));
     let counted = Arc::clone(&count);
     demux.connect_pad_added(move |demux, pad| {
         let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
-        let Some(form) = text_format(&caps) else {
-            return;
+        let source = track_number(pad)
+            .filter(|_| pad.name().starts_with("subtitle_"))
+            .map(|track| SubtitleSource { track, channel: 0 });
+        let named = tracks
+            .iter()
+            .position(|track| source.is_some() && track.source == source);
+        let (form, position) = match (named, text_format(&caps)) {
+            (Some(position), _) if tracks[position].codec == WEBM_TEXT => {
+                (TextFormat::WebmCue, position)
+            }
+            (Some(position), _) => (TextFormat::WebVtt, position),
+            (None, Some(form)) => (form, next.fetch_add(1, Ordering::Relaxed)),
+            (None, None) => return,
         };
-        let Some(shared_cues) = targets.get(next.fetch_add(1, Ordering::Relaxed)) else {
+        let Some(shared_cues) = targets.get(position) else {
             return;
         };
         let parent = demux.parent().and_downcast::<gst::Bin>();

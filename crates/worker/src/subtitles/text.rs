@@ -26,6 +26,8 @@ pub enum TextFormat {
     Plain,
     /// A WebVTT block, with its line of timings.
     WebVtt,
+    /// A WebVTT cue in WebM: a line with its identifier, one with its settings, and its text.
+    WebmCue,
 }
 
 /// A subtitle text and the time range in which it is displayed.
@@ -43,6 +45,7 @@ pub fn cue_text(form: TextFormat, packet: &str) -> String {
         TextFormat::Plain => escape(packet),
         TextFormat::Markup => convert_markup(packet),
         TextFormat::Ass => convert_ass(packet),
+        TextFormat::WebmCue => convert_markup(packet.splitn(3, '\n').nth(2).unwrap_or(packet)),
         TextFormat::WebVtt => {
             // Drop the block's timing line, including its position settings. The packet's own
             // timestamps are used instead.

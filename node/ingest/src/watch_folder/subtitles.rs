@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use catalog::Command;
 use catalog::transcript::TranscriptCommand;
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::transcript::name;
 use protocol::upload::card::{is_audio, is_image};
@@ -24,7 +25,7 @@ impl Service {
         if added.is_empty() || !level.has_transcripts() || level.pairs_sidecars() {
             return;
         }
-        for attach in pairs(known, added) {
+        for attach in pairs(known, added, level) {
             let reply = self
                 .handle
                 .try_propose(self.caller, Command::Transcript(attach));
@@ -36,7 +37,11 @@ impl Service {
     }
 }
 
-fn pairs(known: &ImportedFiles, added: &BTreeSet<PathBuf>) -> Vec<TranscriptCommand> {
+fn pairs(
+    known: &ImportedFiles,
+    added: &BTreeSet<PathBuf>,
+    level: FormatLevel,
+) -> Vec<TranscriptCommand> {
     let folders: BTreeSet<_> = added.iter().map(|path| path.parent()).collect();
     let mut videos: BTreeMap<_, Vec<(VideoId, bool)>> = BTreeMap::new();
     let mut subtitles = Vec::new();
@@ -63,7 +68,7 @@ fn pairs(known: &ImportedFiles, added: &BTreeSet<PathBuf>) -> Vec<TranscriptComm
     }
     let mut commands = Vec::new();
     for (folder, filename, (file, is_added)) in subtitles {
-        let mut readings = name::readings(filename).into_iter();
+        let mut readings = name::readings(filename, level).into_iter();
         let found = readings.find_map(|it| Some((videos.get(&(folder, it.video))?, it.language)));
         if let Some((candidates, language)) = found
             && let [(video, is_video_added)] = candidates[..]

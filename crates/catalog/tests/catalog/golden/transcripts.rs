@@ -9,6 +9,7 @@ use catalog::transcript::recognition::{
 };
 use catalog::transcript::{Attachment, Basis, Change, TranscriptCommand, TranscriptRecord};
 use protocol::job::Unit;
+use protocol::media::probe::{SubtitleSource, SubtitleTrack};
 use protocol::preset::overlays::SubtitleBurnIn;
 use protocol::preset::{Overlays, Preset};
 use protocol::transcript::{Correction, TranscriptId};
@@ -20,6 +21,18 @@ fn correction() -> Correction {
         end_ms: 3000,
         text: Some("Hello 名".to_owned()),
         speaker: Some("Ann".to_owned()),
+    }
+}
+
+pub(super) fn caption_track() -> SubtitleTrack {
+    SubtitleTrack {
+        codec: "cea608".to_owned(),
+        language: None,
+        label: None,
+        source: Some(SubtitleSource {
+            track: 2,
+            channel: 3,
+        }),
     }
 }
 

@@ -472,7 +472,7 @@ fn write_captions(text: &mut String, captions: Captions<'_>) {
         };
         let _ = writeln!(
             text,
-            "#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID=\"{CAPTION_GROUP}\",NAME=\"{label}\",DEFAULT=NO,AUTOSELECT={auto},INSTREAM-ID=\"{name}\""
+            "#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID=\"{CAPTION_GROUP}\",NAME=\"{label}\",LANGUAGE=\"und\",DEFAULT=NO,AUTOSELECT={auto},INSTREAM-ID=\"{name}\""
         );
     }
 }

@@ -485,8 +485,8 @@ fn captions_in_a_rung_are_named_and_not_denied() {
     })
     .unwrap();
     for line in [
-        "#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID=\"captions\",NAME=\"Captions\",DEFAULT=NO,AUTOSELECT=YES,INSTREAM-ID=\"CC1\"\n",
-        "NAME=\"Captions (CC3)\",DEFAULT=NO,AUTOSELECT=NO,INSTREAM-ID=\"CC3\"\n",
+        "#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID=\"captions\",NAME=\"Captions\",LANGUAGE=\"und\",DEFAULT=NO,AUTOSELECT=YES,INSTREAM-ID=\"CC1\"\n",
+        "NAME=\"Captions (CC3)\",LANGUAGE=\"und\",DEFAULT=NO,AUTOSELECT=NO,INSTREAM-ID=\"CC3\"\n",
         "VIDEO-RANGE=SDR,CLOSED-CAPTIONS=\"captions\"\n720p/media.m3u8",
         "VIDEO-RANGE=SDR\n360p/media.m3u8",
     ] {

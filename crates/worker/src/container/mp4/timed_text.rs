@@ -22,7 +22,19 @@ pub fn tracks<'m, 'a>(movie: &'m Movie<'a>) -> impl Iterator<Item = &'m Track<'a
     movie
         .of_kind(Kind::Other)
         .filter(|track| matches!(&track.codec, b"tx3g" | b"text"))
-        .filter(|track| !movie.tracks.iter().any(|other| names(other, track.id)))
+        .filter(|track| !is_chapters(movie, track))
+}
+
+/// The closed caption tracks of `movie` that have samples in its index.
+pub fn caption_tracks<'m, 'a>(movie: &'m Movie<'a>) -> impl Iterator<Item = &'m Track<'a>> {
+    movie
+        .of_kind(Kind::Other)
+        .filter(|track| matches!(&track.codec, b"c608" | b"c708") && track.samples.count() > 0)
+}
+
+/// Whether `track` has the titles or images of chapters.
+pub fn is_chapters(movie: &Movie<'_>, track: &Track<'_>) -> bool {
+    movie.tracks.iter().any(|other| names(other, track.id))
 }
 
 /// Whether `track` references the track with the id `chapters` as its chapter track.

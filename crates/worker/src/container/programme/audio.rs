@@ -1,5 +1,6 @@
 //! Pure: finds the tracks of a programme, including those that tsdemux doesn't expose.
 
+use std::collections::BTreeSet;
 use std::io::{self, Read};
 use std::ops::RangeInclusive;
 
@@ -8,6 +9,7 @@ use protocol::media::audio_roles::Purpose;
 use super::Survey;
 use super::clock::Clock;
 use super::table::{Stream, Table};
+use crate::container::track_list::Content;
 
 /// Stream types of MPEG audio, of the Dolby and DTS codecs, and of encrypted HLS audio.
 const AUDIO_TYPES: [u8; 18] = [
@@ -30,6 +32,8 @@ pub struct ListedAudio {
 #[derive(Debug, Default)]
 pub struct Listing {
     pub audio: Vec<ListedAudio>,
+    /// The tracks that are neither audio nor metadata.
+    pub others: Vec<Content>,
     /// The codec of a video track whose stream type is not supported.
     pub unknown_video: Option<String>,
     /// Whether the file has no programme map table.
@@ -48,6 +52,7 @@ impl Listing {
         let rewrite = survey.rewrite().filter(|_| is_rewritten);
         Ok(Self {
             audio: rewrite.map_or_else(|| survey.audio(&table), |rewrite| rewrite.audio),
+            others: survey.others(&table),
             unknown_video: table.streams.iter().find_map(|it| survey.unknown_video(it)),
             is_guessed: survey.periods.is_empty(),
         })
@@ -75,6 +80,64 @@ impl Survey {
             })
         };
         table.streams.iter().filter_map(listed).collect()
+    }
+
+    /// The other tracks of the programme that plays. `guessed` is its table if the file has none.
+    fn others(&self, guessed: &Table) -> Vec<Content> {
+        let tables: Vec<&Table> = match self.followed() {
+            Some(followed) => followed.iter().map(|at| &self.periods[*at].table).collect(),
+            None => vec![guessed],
+        };
+
+        // A later table continues the tracks of the earlier ones, possibly with other PIDs.
+        let mut all: Vec<Content> = Vec::new();
+        for table in &tables {
+            let audio = self.audio(table);
+            let streams = table
+                .streams
+                .iter()
+                .filter(|stream| audio.iter().all(|track| track.pid != stream.pid));
+            let mut earlier = all.clone();
+            for content in streams.filter_map(|stream| self.content(stream)) {
+                if let Some(at) = earlier.iter().position(|known| *known == content) {
+                    earlier.swap_remove(at);
+                } else {
+                    all.push(content);
+                }
+            }
+        }
+
+        let own = tables.iter().flat_map(|table| &table.streams);
+        let own: BTreeSet<u16> = own.map(|stream| stream.pid).collect();
+        let mut streams = self.periods.iter().flat_map(|period| &period.table.streams);
+        if streams
+            .any(|stream| !own.contains(&stream.pid) && self.stream_ids.contains_key(&stream.pid))
+        {
+            all.push(Content::Programme);
+        }
+        all
+    }
+
+    /// The content of a stream that isn't audio; `None` for metadata and signalling.
+    fn content(&self, stream: &Stream) -> Option<Content> {
+        // Subtitles count without packets, because their first one can be anywhere.
+        for descriptor in &stream.descriptors {
+            match descriptor[..] {
+                [0x56, ..] => return Some(Content::subtitles("teletext")),
+                [0x59, ..] => return Some(Content::ImageSubtitles),
+                [0x7f, _, 0x20, ..] => return Some(Content::subtitles("TTML")),
+                _ => {}
+            }
+        }
+
+        self.stream_ids.get(&stream.pid)?;
+        match (stream.kind, registration(&stream.descriptors)) {
+            _ if stream.is_video() || self.unknown_video(stream).is_some() => Some(Content::Video),
+            // HDV cameras use 0xa0 and 0xa1. tsdemux exposes the image-based subtitles of 0x90.
+            (0x15 | 0x27 | 0x90 | 0xa0 | 0xa1, _) | (_, Some(b"KLVA" | b"ID3 ")) => None,
+            (_, Some(b"VANC")) => Some(Content::Data("SMPTE ST 2038".to_owned())),
+            _ => Some(Content::Data(codec_name(stream))),
+        }
     }
 
     fn unknown_video(&self, stream: &Stream) -> Option<String> {
@@ -148,4 +211,31 @@ fn registration(descriptors: &[Vec<u8>]) -> Option<&[u8; 4]> {
         [0x05, _, rest @ ..] => rest.first_chunk(),
         _ => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn teletext_and_data_are_listed_but_camera_metadata_is_not() {
+        let mut survey = Survey::default();
+        survey.stream_ids.insert(1, 0xbd);
+        let others = |kind: u8, descriptor: &[u8]| {
+            let stream = Stream {
+                pid: 1,
+                kind,
+                descriptors: vec![descriptor.to_vec()],
+            };
+            survey.others(&Table::new(2, 1, 1, vec![stream]))
+        };
+
+        assert_eq!(others(6, &[0x56, 0]), [Content::subtitles("teletext")]);
+        assert_eq!(others(6, &[0x59, 0]), [Content::ImageSubtitles]);
+        assert_eq!(
+            others(0x99, &[5, 0]),
+            [Content::Data("stream type 0x99".to_owned())]
+        );
+        assert!(others(6, b"\x05\x04KLVA").is_empty() && others(0xa1, &[5, 0]).is_empty());
+    }
 }
