@@ -66,6 +66,10 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
         return Err("smart rendering requires 8-bit 4:2:0 H.264");
     }
+    // Encoded frames would have another range, gamut or bit depth than the copied ones.
+    if video.hdr || video.colour.full_range || matches!(video.colour.primaries, 9 | 11 | 12) {
+        return Err("smart rendering does not support HDR, wide-gamut or full-range video");
+    }
     if video.variable_frame_rate {
         return Err("smart rendering requires a constant frame rate");
     }

@@ -55,6 +55,9 @@ pub enum DeliveryCommand {
     /// Renders a video again on a safer path. The reply is `Already` if there is none.
     #[since(4)]
     RejectPieces(RejectPieces) = 7,
+    /// Like `LoseGeneration`, at a user's request. It also updates an outdated colour description.
+    #[since(5)]
+    Rerender { generation: GenerationId } = 8,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -150,6 +153,7 @@ impl Catalog {
             }
             DeliveryCommand::RequestSegment(request) => self.request_segment(context, &request),
             DeliveryCommand::RejectPieces(command) => self.reject_pieces(context, command),
+            DeliveryCommand::Rerender { generation } => self.rerender(context, generation),
             DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
             DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)

@@ -35,6 +35,7 @@ impl ProbeBuilder {
                 geometry: Geometry::default(),
                 alpha: Alpha::default(),
                 held_frames: 0,
+                resolved_colour: None,
                 random_access: false,
             },
             audio: Vec::new(),

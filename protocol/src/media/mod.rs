@@ -4,6 +4,7 @@ pub(crate) mod audio_fit;
 mod audio_plan;
 pub mod audio_roles;
 pub mod binary;
+pub mod colour;
 pub mod ebml;
 pub mod fallback;
 pub mod isobmff;

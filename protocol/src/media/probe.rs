@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Record;
 use crate::media::audio_roles::{AudioChoice, TrackRole};
+use crate::media::colour::ResolvedColour;
 use crate::media::fallback::Fallback;
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
@@ -278,6 +279,11 @@ pub struct VideoTrack {
     pub colorimetry: String,
     /// Colorimetry as code points of ITU-T H.273.
     pub colour: Colour,
+    /// The colour description with defaults filled in, and where it came from. Absent for audio and
+    /// images, and if the file was analysed below format level 5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[since(5)]
+    pub resolved_colour: Option<ResolvedColour>,
     /// Whether the video is HDR, with a PQ or HLG transfer function.
     pub hdr: bool,
     /// Whether any part can be decoded from a keyframe shortly before it, so that several nodes can
@@ -420,6 +426,7 @@ impl VideoTrack {
             geometry: Geometry::default(),
             alpha: Alpha::default(),
             held_frames: 0,
+            resolved_colour: None,
         }
     }
 }

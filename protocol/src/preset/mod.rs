@@ -395,6 +395,7 @@ mod tests {
             geometry: Geometry::default(),
             alpha: Alpha::default(),
             held_frames: 0,
+            resolved_colour: None,
             random_access: false,
         }
     }

@@ -54,7 +54,9 @@ impl Catalog {
         let video = self.video(job.video);
         job.kind == Kind::Probe
             && video.is_some_and(|video| {
-                self.keeps_probe(video) || video.sequence().is_some_and(Sequence::is_probed)
+                job.is_colour_probe
+                    || self.keeps_probe(video)
+                    || video.sequence().is_some_and(Sequence::is_probed)
             })
     }
 
@@ -121,6 +123,7 @@ fn refreshed(old: &Probe, new: Probe) -> Option<Probe> {
         probe.video.colorimetry = new.video.colorimetry;
         probe.video.colour = new.video.colour;
         probe.video.hdr = new.video.hdr;
+        probe.video.resolved_colour = new.video.resolved_colour;
     }
     if !old.found.seeking.index.is_empty() {
         probe.found.seeking = new.found.seeking;

@@ -389,6 +389,10 @@ impl Catalog {
             self.finish_sequence_probe(context, job, probe);
             return Ok(());
         }
+        if job.is_colour_probe {
+            self.finish_colour_probe(context, job, video, &probe);
+            return Ok(());
+        }
         if self.is_reprobe(&job) {
             self.finish_reprobe(context, job, video, probe);
             return Ok(());

@@ -36,10 +36,10 @@ impl Catalog {
         let playing = self.playing_generation(video);
         let earlier = playing.and_then(|it| it.earlier_probe.as_deref());
         let choice = earlier.map(|it| it.found.audio_choice.clone().unwrap_or_default());
-        // A fallback keeps an earlier probe too.
-        let path = |probe: &Probe| probe.render_path();
-        let has_fallen_back = earlier.map(path) != video.probe.as_deref().map(path);
-        if choice.is_none_or(|choice| has_fallen_back && choice == video.audio_choice()) {
+        // A fallback or a colour correction keeps an earlier probe too.
+        let rendering = |probe: &Probe| (probe.render_path(), probe.video.resolved_colour);
+        let has_other_cause = earlier.map(rendering) != video.probe.as_deref().map(rendering);
+        if choice.is_none_or(|choice| has_other_cause && choice == video.audio_choice()) {
             AudioChoiceStatus::Applied
         } else if video.published.and(video.building).is_some() && video.failure.is_none() {
             AudioChoiceStatus::Rendering

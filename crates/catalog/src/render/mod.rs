@@ -3,6 +3,7 @@
 pub(crate) mod attempt;
 mod audio_choice;
 pub(crate) mod camera_raw;
+mod colour;
 mod duplicate;
 pub mod fallback;
 pub mod finished_jobs;

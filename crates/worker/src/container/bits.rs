@@ -23,6 +23,10 @@ impl<'a> Bits<'a> {
         Some(value)
     }
 
+    pub(crate) fn flag(&mut self) -> Option<bool> {
+        Some(self.read(1)? == 1)
+    }
+
     /// Reads an unsigned Exp-Golomb code, ue(v) (H.264, 9.1).
     pub(crate) fn unsigned(&mut self) -> Option<u32> {
         let mut zeros = 0;

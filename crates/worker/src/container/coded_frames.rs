@@ -70,7 +70,7 @@ pub fn size(codec: &str, picture: &[u8]) -> Option<(u32, u32)> {
             let mut side = || Some(u32::from(reader.u16()?.swap_bytes() & 0x3fff));
             (tag & 1 == 0).then_some((side()?, side()?))
         }
-        "vp9" => vp9_size(picture),
+        "vp9" => vp9_header(picture).map(|header| header.size),
         // SMPTE RDD 36, 5.1.1: frame size, `icpf`, header size, version, encoder, width, height.
         "prores" => {
             reader.skip(4)?;
@@ -88,8 +88,15 @@ pub fn size(codec: &str, picture: &[u8]) -> Option<(u32, u32)> {
     }
 }
 
+/// The start of the uncompressed header of a VP9 keyframe.
+pub(super) struct Vp9Header {
+    pub(super) colour_space: u32,
+    pub(super) is_full_range: bool,
+    size: (u32, u32),
+}
+
 /// Parses the uncompressed header of a keyframe up to the frame size (VP9 bitstream, 6.2).
-fn vp9_size(frame: &[u8]) -> Option<(u32, u32)> {
+pub(super) fn vp9_header(frame: &[u8]) -> Option<Vp9Header> {
     let mut bits = Bits::new(frame);
     let marker = bits.read(2)?;
     let profile = bits.read(1)? | bits.read(1)? << 1;
@@ -104,14 +111,17 @@ fn vp9_size(frame: &[u8]) -> Option<(u32, u32)> {
     if profile >= 2 {
         bits.read(1)?;
     }
-    let is_rgb = bits.read(3)? == 7;
-    if !is_rgb {
-        bits.read(1)?;
-    }
+    let colour_space = bits.read(3)?;
+    let is_rgb = colour_space == 7;
+    let is_full_range = is_rgb || bits.flag()?;
     if profile & 1 == 1 {
         bits.read(if is_rgb { 1 } else { 3 })?;
     }
-    Some((bits.read(16)? + 1, bits.read(16)? + 1))
+    Some(Vp9Header {
+        colour_space,
+        is_full_range,
+        size: (bits.read(16)? + 1, bits.read(16)? + 1),
+    })
 }
 
 /// Pairs each first field with its second field.
@@ -286,7 +296,11 @@ impl H264 {
     /// Parses a sequence parameter set (7.3.2.1.1), and returns the fields that describe the frame
     /// size and format.
     pub(super) fn sequence(&mut self, payload: &[u8]) -> Option<[u32; 5]> {
-        let mut bits = Bits::new(payload);
+        self.read_sequence(&mut Bits::new(payload))
+    }
+
+    /// Like [`Self::sequence`], and leaves `bits` after `frame_mbs_only_flag`.
+    pub(super) fn read_sequence(&mut self, bits: &mut Bits<'_>) -> Option<[u32; 5]> {
         let profile = bits.read(8)?;
         bits.read(16)?;
         let id = bits.unsigned()?;
@@ -302,7 +316,7 @@ impl H264 {
             if bits.read(1)? == 1 {
                 for list in 0..if chroma == 3 { 12 } else { 8 } {
                     if bits.read(1)? == 1 {
-                        skip_scaling_list(&mut bits, if list < 6 { 16 } else { 64 })?;
+                        skip_scaling_list(bits, if list < 6 { 16 } else { 64 })?;
                     }
                 }
             }

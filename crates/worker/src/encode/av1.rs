@@ -59,6 +59,11 @@ impl Config {
     }
 }
 
+/// The payload of the first sequence header in `unit`.
+pub(crate) fn sequence_header(unit: &[u8]) -> Option<&[u8]> {
+    Units(unit).find_map(|(kind, payload, _)| (kind == SEQUENCE_HEADER).then_some(payload))
+}
+
 /// Converts `unit` to an MP4 sample by removing its temporal delimiters.
 pub fn sample(unit: &[u8]) -> Vec<u8> {
     let mut sample = Vec::with_capacity(unit.len());
@@ -99,8 +104,9 @@ impl<'a> Iterator for Units<'a> {
     }
 }
 
-/// Skips `timing_info`, and `decoder_model_info` if present.
-fn skip_timing(bits: &mut Bits<'_>) -> Option<()> {
+/// Skips `timing_info`, and `decoder_model_info` if present. Returns the size in bits of an
+/// operating point's decoder model, or 0 if there is none.
+pub(crate) fn skip_timing(bits: &mut Bits<'_>) -> Option<u32> {
     let _units_in_tick = bits.read(32)?;
     let _time_scale = bits.read(32)?;
     if bits.read(1)? == 1 {
@@ -110,10 +116,12 @@ fn skip_timing(bits: &mut Bits<'_>) -> Option<()> {
         }
         bits.read(zeros)?;
     }
-    if bits.read(1)? == 1 {
-        bits.read(5 + 32 + 5 + 5)?;
+    if !bits.flag()? {
+        return Some(0);
     }
-    Some(())
+    let delay_bits = bits.read(5)? + 1;
+    bits.read(32 + 5 + 5)?;
+    Some(2 * delay_bits + 1)
 }
 
 #[cfg(test)]

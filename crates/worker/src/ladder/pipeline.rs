@@ -89,7 +89,7 @@ impl KeyframeInterval {
 /// Number of threads of the software decoder, and of each software encoder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Threads {
-    decoder: u16,
+    pub(crate) decoder: u16,
     pub(crate) encoder: u16,
 }
 
@@ -326,8 +326,9 @@ pub(crate) fn fewer_frames(index: usize, rendition: &Rendition, rate: FrameRate)
 /// through if there is nothing to do.
 pub(crate) fn normalise(video: &VideoTrack) -> String {
     let mut text = format!(
-        "{} ! {} ! {} ! ",
+        "{} ! {}{} ! {} ! ",
         colour::normalised(video),
+        colour::before_matrix_conversion(video),
         rgb_to_yuv::converter(video),
         raw_caps(video),
     );
@@ -402,7 +403,7 @@ pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
 }
 
 /// Crops the odd last column or row if that alone gives the rendition's size.
-fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
+pub(crate) fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
     let (display, target) = (video.display, rendition.resolution);
     let square = video.pixel_aspect.0 == video.pixel_aspect.1;
     let is_larger = display.width >= target.width && display.height >= target.height;

@@ -18,6 +18,7 @@ use crate::cpu_wait::Timeout;
 use crate::input::camera_raw::{self, VIDEO_TRACK};
 use crate::input::check::{Refusal, check_dimensions, check_time};
 use crate::pipeline::{Pipeline, Running, internal};
+use crate::video::colour::Signals;
 
 /// Time limit for the first buffer of a track.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -46,14 +47,13 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         width: frame.width,
         height: frame.height,
     };
-    let colour = frame.colour;
     let text = |name: &str| source.property::<Option<String>>(name);
     let timecode = text("timecode").filter(|text| Timecode::parse(text, rate).is_ok());
     let reel = text("reel");
     let tracks = source.property::<u32>("audio-tracks");
     let audio =
         (1..=tracks).map(|track| probe_audio_track(path, format, VIDEO_TRACK + track, duration_ns));
-    Ok(Probe {
+    let mut probe = Probe {
         container: format.to_owned(),
         web: Web::default(),
         video: VideoTrack {
@@ -69,12 +69,13 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             bit_depth: frame.bit_depth,
             chroma: frame.chroma.to_owned(),
             field_order: "progressive".to_owned(),
-            hdr: video_format::is_hdr(colour),
-            colorimetry: video_format::colorimetry_name(colour),
-            colour,
+            hdr: false,
+            colorimetry: String::new(),
+            colour: frame.colour,
             geometry: Geometry::default(),
             alpha: Alpha::default(),
             held_frames: 0,
+            resolved_colour: None,
             random_access: true,
         },
         audio: audio.collect::<Result<_, _>>()?,
@@ -98,7 +99,14 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         notices: Vec::new(),
         warnings: Vec::new(),
         subtitles: Vec::new(),
-    })
+    };
+
+    let signals = Signals {
+        bitstream: video_format::decoder_tags(&frame),
+        ..Signals::default()
+    };
+    video_format::set_colour(&mut probe.video, signals);
+    Ok(probe)
 }
 
 /// Lists all frames, because every camera raw frame is a keyframe.

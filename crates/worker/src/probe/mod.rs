@@ -33,7 +33,8 @@ use std::path::Path;
 use protocol::failure::Failure;
 use protocol::media::fallback::{FRAMES_LOST, Fallback, RenderPath};
 use protocol::media::probe::{
-    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
+    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack,
+    VideoTrack,
 };
 use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, Resolution};
@@ -186,7 +187,6 @@ fn video_track(
     let path = Path::new(&request.input);
     let (container, index, mxf) = (headers.container, &headers.index, &headers.mxf);
     let (stream, codec) = select_video(scan, index.as_ref())?;
-    let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
     let (timing, frames, duration_ns) = (timeline.timing, timeline.frames, timeline.duration_ns);
     let access = timeline.access.as_ref();
     // This is the first step that decodes, so files that were refused above never reach a decoder.
@@ -205,8 +205,6 @@ fn video_track(
     };
     check_dimensions(first_frame.width, first_frame.height)?;
 
-    let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
-    let colorimetry = video_format::colorimetry_name(colour);
     let field_order = video_format::field_order(index.as_ref(), codec, &first_frame);
     let coded = Resolution {
         width: first_frame.width,
@@ -225,12 +223,13 @@ fn video_track(
         bit_depth: first_frame.bit_depth,
         chroma: first_frame.chroma.to_owned(),
         field_order: field_order.to_owned(),
-        hdr: video_format::is_hdr(colour),
-        colour,
-        colorimetry,
+        hdr: false,
+        colour: Colour::default(),
+        colorimetry: String::new(),
         geometry: Geometry::default(),
         alpha: Alpha::default(),
         held_frames: 0,
+        resolved_colour: None,
         random_access: supports_random_access(
             timeline.longest_gop,
             codec,
@@ -400,9 +399,6 @@ fn add_notices(
     }
     if video.field_order != "progressive" {
         notices.info("Interlaced video is deinterlaced for playback.");
-    }
-    if video.hdr {
-        notices.info("HDR video is tone-mapped to SDR for playback.");
     }
 }
 

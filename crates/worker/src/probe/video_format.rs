@@ -1,42 +1,25 @@
 //! Determines a video's colour description and field order.
 
 use protocol::media::FrameRate;
-use protocol::media::probe::Colour;
+use protocol::media::probe::{Colour, VideoTrack};
 
 use super::first_frame::FirstFrame;
 use super::index::Index;
 use crate::codec::VideoCodec;
-use crate::video::colour;
+use crate::container::image_metadata::ColourTags;
+use crate::video::colour::{self, Signals};
 
-/// Transfer functions of HDR (ITU-T H.273, table 3).
-const PQ: u16 = 16;
-const HLG: u16 = 18;
-
-pub(super) fn is_hdr(colour: Colour) -> bool {
-    matches!(colour.transfer, PQ | HLG)
+/// Sets the colour fields of `video`.
+pub(super) fn set_colour(video: &mut VideoTrack, signals: Signals) {
+    video.resolved_colour = Some(colour::resolve(video, signals));
+    video.colorimetry = colorimetry_name(video.colour);
 }
 
-/// Colour description from the index, falling back to the caps and then the decoder. Each field is
-/// resolved separately, because a `colr` box cannot signal full range.
-pub(super) fn colour(
-    index: Option<&Index>,
-    caps: [&gst::Caps; 2],
-    first_frame: &FirstFrame,
-) -> Colour {
-    let said = index.and_then(|index| index.colour).into_iter();
-    let said = said.chain(caps.into_iter().filter_map(|caps| colour_of_caps(caps)));
-    let said: Vec<Colour> = said.chain([first_frame.colour]).collect();
-    let first = |part: fn(&Colour) -> u16| {
-        let mut parts = said.iter().map(part);
-        // 2 means unspecified. 0 is the matrix of RGB, which 4:2:0 cannot have.
-        parts.find(|code| !matches!(code, 0 | 2)).unwrap_or(0)
-    };
-    Colour {
-        primaries: first(|colour| colour.primaries),
-        transfer: first(|colour| colour.transfer),
-        matrix: first(|colour| colour.matrix),
-        full_range: first_frame.chroma != "rgb" && said.iter().any(|colour| colour.full_range),
-    }
+/// The colour tags that the decoder reports.
+pub(super) fn decoder_tags(first_frame: &FirstFrame) -> ColourTags {
+    let colour = first_frame.colour;
+    let codes = [colour.primaries, colour.transfer, colour.matrix];
+    ColourTags::new(codes.map(u32::from), colour.full_range.then_some(true))
 }
 
 /// Returns the field order of the first decoded frame. For DNxHD the container's value is used,
@@ -73,7 +56,7 @@ fn colour_of(colour: &gst_video::VideoColorimetry) -> Colour {
 }
 
 /// GStreamer's name for a colour description; empty if it is unspecified.
-pub(super) fn colorimetry_name(colour: Colour) -> String {
+fn colorimetry_name(colour: Colour) -> String {
     if colour == Colour::default() {
         return String::new();
     }

@@ -11,13 +11,11 @@ use std::borrow::Cow;
 use protocol::subclip::Mode;
 use protocol::worker::{ClipTask, Encoder};
 
-use crate::elements::Error;
-
 /// Ends the hold at the out point of `task`. The result has held frames only if the subclip shows
 /// some. They aren't in the file, so such a subclip is encoded in every mode.
-pub(super) fn adapt(task: &ClipTask) -> Result<Cow<'_, ClipTask>, Error> {
+pub(super) fn adapt(task: &ClipTask) -> Cow<'_, ClipTask> {
     if task.probe.video.held_frames == 0 {
-        return Ok(Cow::Borrowed(task));
+        return Cow::Borrowed(task);
     }
     let held = task
         .frames
@@ -26,12 +24,8 @@ pub(super) fn adapt(task: &ClipTask) -> Result<Cow<'_, ClipTask>, Error> {
     let mut task = task.clone();
     task.probe.set_held_frames(held);
     if held > 0 {
-        if task.probe.video.hdr {
-            let reason = "the range includes frames that are held after the end of the video, and encoding them would lose HDR; choose an earlier out point";
-            return Err(Error::Mode { reason });
-        }
         task.mode = Mode::Encode;
         task.encoder.get_or_insert(Encoder::X264);
     }
-    Ok(Cow::Owned(task))
+    Cow::Owned(task)
 }

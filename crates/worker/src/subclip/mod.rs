@@ -4,6 +4,7 @@ mod audio_file;
 pub(crate) mod copy;
 mod copy_check;
 mod encode;
+mod hdr;
 mod held;
 mod non_reference;
 pub mod pipeline;
@@ -55,16 +56,14 @@ pub(super) fn run(
     if task.probe.is_audio() {
         return audio_file::run(task, input, output, progress);
     }
-    // Encoding would lose HDR.
-    let can_encode = !task.probe.video.hdr;
     let mut probe = task.probe.clone();
     // A copy can still be right if the video only lost frames, or failed passthrough.
     let is_always_exact = probe.has_sample_index() && !has_references(&probe);
-    if !can_encode || is_always_exact || probe.render_path() < RenderPath::OnePass {
+    if is_always_exact || probe.render_path() < RenderPath::OnePass {
         probe.found.fallback = None;
     }
     // After a failure on a GPU, the node tries software first.
-    let can_fall_back = can_encode && gpu.is_none();
+    let can_fall_back = gpu.is_none();
     fallback::run(probe, can_fall_back, output, progress, |probe, progress| {
         let mut task = task.clone();
         task.probe.clone_from(probe);
@@ -72,7 +71,7 @@ pub(super) fn run(
             task.mode = Mode::Encode;
             task.encoder.get_or_insert(Encoder::X264);
         }
-        render(&*held::adapt(&task)?, gpu, input, output, progress)
+        render(&held::adapt(&task), gpu, input, output, progress)
     })
 }
 

@@ -30,9 +30,6 @@ pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
     }
     let reason = match mode {
         _ if probe.is_still() => "a still image has no subclips; download the original instead",
-        Mode::Smart | Mode::Encode if probe.video.hdr => {
-            "re-encoding would lose HDR; use `instant` mode"
-        }
         Mode::Instant if !has_sample_tables(probe) && parser(probe).is_none() => {
             "in this container, only progressive H.264 or HEVC with a constant frame rate can be copied without re-encoding; use `smart` or `encode` mode"
         }
@@ -113,10 +110,11 @@ fn encodes(task: &ClipTask) -> bool {
 }
 
 /// Whether `task` re-encodes all its frames if it encodes any. Smart rendering of H.264 stays in
-/// software, because only x264 can match the parameter sets of the copied frames.
+/// software, because only x264 can match the parameter sets of the copied frames. So does HDR,
+/// because hardware encoders get 8-bit frames.
 pub(crate) fn can_use_gpu(task: &ClipTask) -> bool {
     let has_seam = task.mode == Mode::Smart && task.probe.video.codec == "h264";
-    encodes(task) && !has_seam && !task.probe.is_audio()
+    encodes(task) && !has_seam && !task.probe.is_audio() && !task.probe.video.hdr
 }
 
 /// The pipelines that read a file without usable sample tables.
@@ -160,7 +158,11 @@ fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
 
 fn ladder(probe: &Probe, task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let task = ladder_task(probe, task);
-    let pipeline = crate::ladder::pipeline::of(&task, &task.renditions, gpu, RateControl::Average)?;
+    let pipeline = if probe.video.hdr {
+        super::hdr::pipeline(&task)?
+    } else {
+        crate::ladder::pipeline::of(&task, &task.renditions, gpu, RateControl::Average)?
+    };
     let text = pipeline
         .text
         .replacen(ONE_THREAD, &all_threads(task.threads), 1);
@@ -343,12 +345,11 @@ mod tests {
         }
         probe.video.hdr = true;
         assert_eq!(offered(Mode::Instant, &probe), Ok(()));
-        assert!(offered(Mode::Encode, &probe).is_err());
+        assert_eq!(offered(Mode::Encode, &probe), Ok(()));
         probe.container = "mkv".to_owned();
         assert_eq!(offered(Mode::Instant, &probe), Ok(()));
         probe.video.codec = "vp9".to_owned();
         assert!(offered(Mode::Instant, &probe).is_err());
-        probe.video.hdr = false;
         assert_eq!(offered(Mode::Smart, &probe), Ok(()));
     }
 

@@ -1,6 +1,7 @@
 //! Pure: determines the colorimetry of a source.
 //!
-//! Ladders, stills, edit proxies and subclips all get their input colour space from here.
+//! The probe calls [`resolve`] once. Ladders, stills, edit proxies and subclips all get their input
+//! colour space from its stored result, so workers of different versions agree.
 //!
 //! Code points are those of ITU-T H.273. GStreamer writes them as
 //! `range:matrix:transfer:primaries`, with its own numbering. A decoder only reports the values
@@ -14,8 +15,10 @@
 )]
 
 use protocol::media::Resolution;
+use protocol::media::colour::{ColourSource, ResolvedColour};
 use protocol::media::probe::{Colour as Codes, VideoTrack};
 
+use crate::container::image_metadata::ColourTags;
 use crate::ladder::cmaf::Colour;
 use crate::pipeline::Pipeline;
 
@@ -51,10 +54,15 @@ const TRANSFERS: [(u16, u16); 14] = [
 ];
 const MATRICES: [(u16, u16); 7] = [(1, 3), (4, 2), (5, 4), (6, 4), (7, 5), (9, 6), (10, 6)];
 
+/// Transfer functions of HDR (ITU-T H.273, table 3).
+const PQ: u16 = 16;
+const HLG: u16 = 18;
+
 /// Defaults that players assume for untagged files: BT.709 for HD (wider than 1279 or taller than
 /// 576 pixels), and BT.601 otherwise.
 const HD: Codes = codes(1, 1, 1);
 const SD: Codes = codes(6, 6, 6);
+const PAL: Codes = codes(5, 6, 6);
 const HD_WIDTH: u32 = 1280;
 const SD_HEIGHT_MAX: u32 = 576;
 
@@ -71,7 +79,109 @@ const fn codes(primaries: u16, transfer: u16, matrix: u16) -> Codes {
     }
 }
 
+/// Everything that a file states about the colour of its video.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Signals {
+    pub(crate) container: ColourTags,
+    pub(crate) bitstream: ColourTags,
+    /// From an alternative transfer characteristics SEI message.
+    pub(crate) preferred_transfer: Option<u16>,
+    pub(crate) is_mxf: bool,
+}
+
+/// Sets the colour description of `video`, whose format and crop are known. Each value comes from
+/// the first header that states it, or else from the visible size.
+pub(crate) fn resolve(video: &mut VideoTrack, signals: Signals) -> ResolvedColour {
+    let mut headers = [
+        (signals.container, ColourSource::Container),
+        (signals.bitstream, ColourSource::Bitstream),
+    ];
+    // Other containers override the stream, but an MXF descriptor only repeats it. A DNxHD header
+    // says BT.709 by default.
+    if signals.is_mxf && video.codec != "dnxhd" {
+        headers.reverse();
+    }
+    let first = |part: fn(&ColourTags) -> Option<u16>| {
+        headers
+            .iter()
+            .find_map(|(tags, source)| Some((part(tags)?, *source)))
+            .unwrap_or_default()
+    };
+
+    let (primaries, primaries_source) = first(|tags| tags.primaries);
+    // The two code points of BT.601 mean the same matrix.
+    let (matrix, matrix_source) = match first(|tags| tags.matrix) {
+        (5, source) => (6, source),
+        stated => stated,
+    };
+    let (transfer, transfer_source) =
+        match (first(|tags| tags.transfer), signals.preferred_transfer) {
+            // The SEI replaces the SDR curve that the headers state for older displays.
+            ((0 | 1 | 6 | 14 | 15, _), Some(preferred @ (PQ | HLG))) => {
+                (preferred, ColourSource::Sei)
+            }
+            // These curves extend that of BT.709 beyond black and white.
+            ((11 | 12, source), _) => (1, source),
+            (stated, _) => stated,
+        };
+
+    // Most range flags can't say "unspecified", and are then clear, so a set one wins.
+    let range = |is_full: bool| {
+        let stated = headers
+            .iter()
+            .find(|(tags, _)| tags.full_range == Some(is_full));
+        stated.map(|(_, source)| (is_full, *source))
+    };
+    let (full_range, range_source) = range(true)
+        .or_else(|| range(false))
+        .filter(|_| video.chroma != "rgb")
+        .unwrap_or_default();
+
+    video.hdr = matches!(transfer, PQ | HLG);
+    video.colour = Codes {
+        primaries,
+        transfer,
+        matrix,
+        full_range,
+    };
+    // `complete` would choose HD by the stored size, so these defaults must be stored.
+    if let Some(defaults) = padded_sd(video).filter(|_| primaries != 9) {
+        video.colour = filled(video.colour, defaults);
+    }
+    ResolvedColour {
+        values: filled(video.colour, complete(video)),
+        primaries_source,
+        transfer_source,
+        matrix_source,
+        range_source,
+    }
+}
+
+/// The defaults of `video` if its visible size is SD, although its stored size is not.
+fn padded_sd(video: &VideoTrack) -> Option<Codes> {
+    let visible = video.geometry.crop.apply(video.coded);
+    match (visible.width, visible.height) {
+        _ if !is_hd(video.coded) => None,
+        // IMX has 32 lines of vertical blanking, which not every container crops.
+        (..=720, 576) | (720, 608) => Some(PAL),
+        _ => (!is_hd(visible)).then_some(SD),
+    }
+}
+
+fn filled(stated: Codes, defaults: Codes) -> Codes {
+    let or = |code: u16, default: u16| if code == 0 { default } else { code };
+    Codes {
+        primaries: or(stated.primaries, defaults.primaries),
+        transfer: or(stated.transfer, defaults.transfer),
+        matrix: or(stated.matrix, defaults.matrix),
+        full_range: stated.full_range,
+    }
+}
+
 /// The colour description of `video`, with defaults filled in for missing values.
+///
+/// Released workers render pieces of the same video with these defaults. To change one, store it in
+/// [`resolve`] instead.
 pub(crate) fn complete(video: &VideoTrack) -> Codes {
     let said = video.colour;
     let usual = if said.primaries == 9 {
@@ -123,12 +233,42 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
     let codes = complete(video);
     if converts_range(video) {
         return format!(
-            "identity name={} silent=true ! {rate},colorimetry=(string){}\"",
+            "{}identity name={} silent=true ! {rate},colorimetry=(string){}\"",
+            unpack(video),
             Pipeline::FULL_RANGE,
             notation(limited(video))
         );
     }
     format!("{rate},colorimetry=(string){}\"", notation(codes))
+}
+
+/// Whether every worker that renders `video` has the conversions of format level 5.
+fn has_exact_conversions(video: &VideoTrack) -> bool {
+    video.resolved_colour.is_some()
+}
+
+/// Makes uncompressed frames such as UYVY planar for the range conversion. Ends with `!`, or is empty.
+fn unpack(video: &VideoTrack) -> &'static str {
+    match video.chroma.as_str() {
+        _ if video.codec != "raw" || !has_exact_conversions(video) => "",
+        "4:2:2" => "videoconvert matrix-mode=none ! video/x-raw,format=Y42B ! ",
+        "4:4:4" => "videoconvert matrix-mode=none ! video/x-raw,format=Y444 ! ",
+        _ => "",
+    }
+}
+
+/// Gives SDR frames 10 bits if their matrix has to be converted for playback, because `videoconvert`
+/// is off by up to 5 levels at 8 bits. Ends with `!`, or is empty.
+pub(crate) fn before_matrix_conversion(video: &VideoTrack) -> String {
+    let codes = limited(video);
+    let is_converted = !matches!(codes.matrix, 1 | 5 | 6) && !video.hdr && !is_wide_gamut(video);
+    let is_8_bit_yuv = video.bit_depth == 8 && video.chroma.starts_with("4:");
+    if !(is_converted && is_8_bit_yuv && has_exact_conversions(video)) {
+        return String::new();
+    }
+
+    let colorimetry = notation(codes);
+    format!("videoconvert ! video/x-raw,format=I420_10LE,colorimetry=(string){colorimetry} ! ")
 }
 
 /// Whether [`normalised`] converts the frames of `video` to limited range. Uncompressed frames with
@@ -191,6 +331,54 @@ mod tests {
         video.colorimetry.clear();
         video.colour = said;
         assert_eq!(notation(complete(&video)), expected);
+    }
+
+    #[test]
+    fn each_value_comes_from_the_first_header_that_states_it() {
+        let mut video = probe().video;
+        let mut signals = Signals {
+            container: ColourTags::new([2, 14, 1], Some(false)),
+            bitstream: ColourTags::new([3, 14, 9], Some(true)),
+            preferred_transfer: Some(HLG),
+            is_mxf: false,
+        };
+        let expected = ResolvedColour {
+            values: Codes {
+                full_range: true,
+                ..codes(1, HLG, 1)
+            },
+            primaries_source: ColourSource::Assumed,
+            transfer_source: ColourSource::Sei,
+            matrix_source: ColourSource::Container,
+            range_source: ColourSource::Bitstream,
+        };
+        assert_eq!(resolve(&mut video, signals), expected);
+        assert_eq!((video.hdr, video.colour.primaries), (true, 0));
+
+        signals.container.transfer = Some(PQ);
+        assert_eq!(resolve(&mut video, signals).values.transfer, PQ);
+
+        signals.is_mxf = true;
+        assert_eq!(resolve(&mut video, signals).values.matrix, 9);
+    }
+
+    #[test]
+    fn defaults_are_stored_where_older_workers_would_choose_others() {
+        for (width, height, top, stored) in [
+            (720, 608, 32, PAL),
+            (720, 608, 0, PAL),
+            (640, 640, 160, SD),
+            (720, 512, 26, Codes::default()),
+            (1920, 1088, 8, Codes::default()),
+        ] {
+            let mut video = probe().video;
+            video.coded = Resolution { width, height };
+            video.geometry.crop.top = top;
+
+            let resolved = resolve(&mut video, Signals::default());
+            assert_eq!(video.colour, stored, "{width}x{height}");
+            assert_eq!(resolved.values, complete(&video));
+        }
     }
 
     #[test]

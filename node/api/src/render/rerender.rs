@@ -27,6 +27,8 @@ use crate::state::Api;
 ///
 /// If joining the files of its recording was cancelled or failed for a transient reason, that is
 /// retried instead. The joined video is then rendered.
+///
+/// The colour tags of a video that was analysed below format level 5 are read again.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
     responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -79,11 +81,20 @@ pub(crate) async fn again(
     };
     let mut done = RenderedAgain::default();
     let mut commands = Vec::new();
+    let corrects_colour = !request.missing
+        && api
+            .catalog
+            .read(|catalog| catalog.level().corrects_colour());
     for generation in chosen {
-        let lose = DeliveryCommand::LoseGeneration {
-            generation: generation.id,
-        };
-        commands.push(Command::Delivery(lose));
+        commands.push(Command::Delivery(if corrects_colour {
+            DeliveryCommand::Rerender {
+                generation: generation.id,
+            }
+        } else {
+            DeliveryCommand::LoseGeneration {
+                generation: generation.id,
+            }
+        }));
         if generation.is_of_clip() {
             done.clips += 1;
         } else if generation.is_of_proxy() {

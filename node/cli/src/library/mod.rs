@@ -1,6 +1,7 @@
 //! Videos, and how they are found, organised and deleted.
 
 pub(crate) mod bins;
+mod colour;
 pub(crate) mod download;
 mod download_all;
 mod download_mp4;

@@ -8,7 +8,7 @@ use protocol::http::review::{Facets, Marker};
 use protocol::media::VideoCodec;
 use protocol::media::probe::VideoTrack;
 
-use super::{ls, originals, sequence};
+use super::{colour, ls, originals, sequence};
 use crate::client::Client;
 use crate::editing::{proxy, subclip};
 use crate::playback::audio_tracks;
@@ -55,6 +55,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         if !video.folder_path.is_empty() {
             lines.push(("in folder", table::printable(&video.folder_path)));
         }
+        lines.extend(Box::pin(colour::facts(&client, video.id)).await);
         // Older nodes have no transcripts.
         let subtitles = Box::pin(transcripts::of_video(&client, video.id)).await;
         let subtitles = subtitles.into_iter().flatten().filter(|it| it.is_ready);

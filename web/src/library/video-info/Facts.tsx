@@ -15,7 +15,7 @@ import { AUDIO_CHOICE } from "../../playback/audio-choice/strings";
 import { PLAYER } from "../../playback/strings";
 import { FACTS as F } from "./factStrings";
 import { VIDEO } from "../../playback/video-page/strings";
-import { describeColour } from "./colour";
+import { colourNames, describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
 import { OriginalLink } from "../downloads/OriginalLink";
 import { filesOf, totalBytes, type VideoFile } from "../parts";
@@ -48,6 +48,7 @@ export function Facts({ video }: { video: Video }) {
   }
   // The probe describes the frames that an image is converted to, not the file.
   if (probe && !isSound && !isImage && !video.sequence) facts.push([F.colour, describeColour(probe.video)]);
+  if (probe) facts.push(...colourFacts(probe));
   if (video.width !== null && !isImage) {
     const tracks = video.audio_tracks;
     facts.push([
@@ -124,6 +125,28 @@ export function StorageFacts({ video }: { video: Video }) {
       <FactList facts={facts} />
     </div>
   );
+}
+
+/** Each part of the colour description, and where it came from. RGB has no matrix or range. */
+function colourFacts({ video }: Probe): [string, ReactNode][] {
+  const colour = video.resolved_colour;
+  if (!colour) return [];
+
+  const sources = {
+    assumed: F.assumed,
+    container: F.fromContainer,
+    bitstream: F.fromBitstream,
+    sei: F.fromSei,
+  };
+  const names = colourNames(colour.values);
+  const range = colour.values.full_range ? F.fullRange : F.limitedRange;
+  const facts: [string, ReactNode][] = [
+    [F.primaries, `${names.primaries} · ${sources[colour.primaries_source]}`],
+    [F.transfer, `${names.transfer} · ${sources[colour.transfer_source]}`],
+    [F.matrix, `${names.matrix} · ${sources[colour.matrix_source]}`],
+    [F.range, `${range} · ${sources[colour.range_source]}`],
+  ];
+  return video.chroma === "rgb" ? facts.slice(0, 2) : facts;
 }
 
 function FactList({ facts }: { facts: readonly [string, ReactNode][] }) {

@@ -11,6 +11,27 @@ const PRIMARIES: Record<number, string> = {
   12: "Display P3",
 };
 const TRANSFERS: Record<number, string> = { 16: "PQ", 18: "HLG" };
+const CURVES: Record<number, string> = {
+  1: "BT.709",
+  4: "Gamma 2.2",
+  5: "Gamma 2.8",
+  6: "BT.601",
+  13: "sRGB",
+  14: "BT.2020",
+  15: "BT.2020",
+  ...TRANSFERS,
+};
+const MATRICES: Record<number, string> = { 1: "BT.709", 6: "BT.601", 9: "BT.2020" };
+
+/** The names of the primaries, the transfer function and the matrix. Rare ones keep their code point. */
+export function colourNames({ primaries, transfer, matrix }: Probe["video"]["colour"]) {
+  const name = (names: Record<number, string>, code: number) => names[code] ?? `H.273 #${code}`;
+  return {
+    primaries: name(PRIMARIES, primaries),
+    transfer: name(CURVES, transfer),
+    matrix: name(MATRICES, matrix),
+  };
+}
 
 /** Such as `HDR (HLG), BT.2020, 10-bit, 4:2:2`. */
 export function describeColour({ hdr, colour, bit_depth, chroma }: Probe["video"]): string {

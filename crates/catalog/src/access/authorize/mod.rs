@@ -346,6 +346,7 @@ impl Catalog {
             }
             Command::Delivery(
                 DeliveryCommand::LoseGeneration { generation }
+                | DeliveryCommand::Rerender { generation }
                 | DeliveryCommand::RejectPieces(RejectPieces { generation, .. }),
             ) => self.on_generation(*generation),
             Command::Delivery(

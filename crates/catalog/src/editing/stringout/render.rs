@@ -346,6 +346,13 @@ impl Catalog {
         {
             fingerprint = hash(&(fingerprint, fallback.path));
         }
+        if let Some(colour) = video
+            .probe
+            .as_ref()
+            .and_then(|probe| probe.video.resolved_colour)
+        {
+            fingerprint = hash(&(fingerprint, colour.values));
+        }
         if let Some(grade) = video.grade_before_lut() {
             fingerprint = hash(&(fingerprint, grade));
         }

@@ -18,8 +18,9 @@ use testkit::golden::Golden;
 use testkit::world::{at_ms, failure, probe, video_id};
 
 use crate::on_demand::audio_choice::channel;
+use crate::on_demand::colour::hlg;
 
-pub(super) fn commands() -> [Command; 5] {
+pub(super) fn commands() -> [Command; 6] {
     let request = RequestSegment {
         generation: super::generation_id(),
         stream: Stream::Audio,
@@ -37,6 +38,9 @@ pub(super) fn commands() -> [Command; 5] {
             failure: Failure::new(FailureClass::Input, INDEX_MISMATCH, "It differs.", ""),
         }),
         DeliveryCommand::SetAudioChoice(video_id(3), channel(1)),
+        DeliveryCommand::Rerender {
+            generation: super::generation_id(),
+        },
     ]
     .map(Command::Delivery)
 }
@@ -54,6 +58,7 @@ pub(super) fn check_render_records(golden: &mut Golden) {
         data_channels: vec![2, 3],
     };
     golden.check("probe_with_fallback_and_roles", &probe);
+    golden.check("probe_with_resolved_colour", &hlg());
     let totals = UnitTotals {
         damage: Some((3000, 3006)),
         path: RenderPath::Recovery,
@@ -93,6 +98,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 records.push(("generation_on_demand", Record::Generation(render)));
             }
             Record::Job(job) if name == "job_running" => {
+                let colour_probe = Job {
+                    is_colour_probe: true,
+                    ..job.clone()
+                };
+                records.push(("job_colour_probe", Record::Job(colour_probe)));
                 let urgency = Urgency::Requested;
                 records.push(("job_requested", Record::Job(Job { urgency, ..job })));
             }

@@ -1,6 +1,7 @@
 //! Tests on-demand renders and lazy videos.
 
 pub(crate) mod audio_choice;
+pub(crate) mod colour;
 mod grid;
 mod lazy;
 mod lifecycle;

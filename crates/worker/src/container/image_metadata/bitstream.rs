@@ -1,29 +1,38 @@
 //! Reads the image metadata in the first coded frames of a video stream.
 
-use super::{Feature, ImageMetadata, Orientation};
+use protocol::media::isobmff::Reader;
+
+use super::{Feature, ImageMetadata, Orientation, codec_colour, vui};
 
 /// SEI payload types (ITU-T H.264 and H.265, annex D).
 const REGISTERED_DATA: usize = 4;
 const FRAME_PACKING: usize = 45;
 const DISPLAY_ORIENTATION: usize = 47;
+const ALTERNATIVE_TRANSFER: usize = 147;
 const ALPHA_CHANNEL: usize = 165;
 /// The ITU-T T.35 header of SMPTE ST 2094-40 metadata.
 const HDR10_PLUS: [u8; 6] = [0xb5, 0x00, 0x3c, 0x00, 0x01, 0x04];
 
 impl ImageMetadata {
-    /// Parses `data`, the start of a stream of `codec`. `record` is its `avcC` or `hvcC` record,
-    /// which an Annex B stream doesn't have.
+    /// Parses `data`, the start of a stream of `codec`. `record` is its configuration record, such
+    /// as `avcC`, which an Annex B stream doesn't have.
     pub fn of_bitstream(codec: &str, record: Option<&[u8]>, data: &[u8]) -> Self {
-        let mut metadata = Self::default();
+        let mut metadata = Self {
+            colour: codec_colour::parse(codec, record, data),
+            ..Self::default()
+        };
         match codec {
             "h264" | "hevc" => {
                 let is_hevc = codec == "hevc";
+                // AVI stores parameter sets with start codes instead of a record.
+                let record = record.filter(|record| !record.starts_with(&[0, 0]));
+                let in_record = record.and_then(|record| record_units(record, is_hevc));
                 let length = record.and_then(|it| it.get(if is_hevc { 21 } else { 4 }));
                 let units = match length {
                     Some(byte) => length_prefixed(data, usize::from(byte & 3) + 1),
                     None => annex_b(data),
                 };
-                for unit in units {
+                for unit in in_record.into_iter().flatten().chain(units) {
                     metadata.add_nal_unit(unit, is_hevc);
                 }
             }
@@ -42,6 +51,14 @@ impl ImageMetadata {
         let has_layer_id = first & 1 != 0 || second >> 3 != 0;
         let feature = match (is_hevc, kind) {
             (false, 6) | (true, 39) => return self.add_sei(&unit[1 + usize::from(is_hevc)..]),
+            (false, 7) => {
+                self.colour = vui::of_h264(&unit[1..]);
+                return;
+            }
+            (true, 33) if !has_layer_id => {
+                self.colour = vui::of_hevc(&unit[2..]);
+                return;
+            }
             (true, 62) => Feature::DolbyVision,
             (true, 0..=31) if has_layer_id => Feature::LayeredStereo,
             // Without `svc_extension_flag`, the slice belongs to another view.
@@ -62,6 +79,10 @@ impl ImageMetadata {
                 // The arrangement has id 0, is not cancelled, and has a type other than 2D.
                 (FRAME_PACKING, &[a, b, ..]) if a >> 6 == 2 && (a << 1 | b >> 7) & 127 != 6 => {
                     Feature::PackedStereo
+                }
+                (ALTERNATIVE_TRANSFER, &[transfer, ..]) => {
+                    self.preferred_transfer = Some(transfer.into());
+                    continue;
                 }
                 (ALPHA_CHANNEL, [flags, ..]) if flags & 0x80 == 0 => Feature::UndecodedAlpha,
                 (DISPLAY_ORIENTATION, &[a, b, c, ..]) if a & 0x80 == 0 => {
@@ -101,6 +122,26 @@ fn sei_message<'a>(rest: &mut &'a [u8]) -> Option<(usize, &'a [u8])> {
     Some((kind, rest.split_off(..size)?))
 }
 
+/// The NAL units of an `hvcC` record, or the first SPS of an `avcC` record (ISO/IEC 14496-15).
+fn record_units(record: &[u8], is_hevc: bool) -> Option<Vec<&[u8]>> {
+    let mut reader = Reader::new(record.get(if is_hevc { 22 } else { 5 }..)?);
+    let [arrays] = reader.array::<1>()?;
+    if !is_hevc {
+        let length = reader.u16()?;
+        return Some(vec![reader.take(length.into())?]);
+    }
+
+    let mut units = Vec::new();
+    for _ in 0..arrays {
+        reader.skip(1)?;
+        for _ in 0..reader.u16()? {
+            let length = reader.u16()?;
+            units.push(reader.take(length.into())?);
+        }
+    }
+    Some(units)
+}
+
 fn length_prefixed(mut data: &[u8], length_bytes: usize) -> Vec<&[u8]> {
     let next = || {
         let length = data.split_off(..length_bytes)?.iter();
@@ -123,6 +164,81 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::container::image_metadata::ColourTags;
+
+    /// A codec, the start of a stream, and its code points and range.
+    const HEADERS: [(&str, &str, [u32; 3], Option<bool>); 9] = [
+        (
+            "h264",
+            "0000016764000cacd941011b016e122012800000030080000019078a14cb",
+            [9, 16, 9],
+            Some(true),
+        ),
+        // Interlaced, with 10 bits.
+        (
+            "h264",
+            "000001676e0015a6cd94423602d42440250000030001000003003c9f142996",
+            [9, 16, 9],
+            Some(false),
+        ),
+        (
+            "hevc",
+            "00000142010101600000030090000003000003003ca0080808165959a4932bc05b84880482",
+            [9, 16, 9],
+            Some(true),
+        ),
+        (
+            "av1",
+            "12000a0d00000003b7fff36be442440261",
+            [9, 16, 9],
+            Some(true),
+        ),
+        ("vp9", "82498342b00ff007f6", [9, 0, 9], Some(true)),
+        (
+            "mpeg2",
+            "000001b310008013ffffe018000001b5148a00010000000001b52b09100904020400",
+            [9, 16, 9],
+            None,
+        ),
+        ("mpeg4", "000001b5891dc0404040", [1, 1, 1], Some(true)),
+        (
+            "mjpeg",
+            "ffd8fffe000c43533d49545536303100ffda",
+            [0, 0, 6],
+            Some(false),
+        ),
+        (
+            "prores",
+            "0000100069637066009400004c617663010000808000091209",
+            [9, 18, 9],
+            None,
+        ),
+    ];
+
+    fn bytes(hex: &str) -> Vec<u8> {
+        let byte = |at: usize| u8::from_str_radix(&hex[at..at + 2], 16).expect("hexadecimal");
+        (0..hex.len()).step_by(2).map(byte).collect()
+    }
+
+    #[test]
+    fn colour_tags_are_found_in_codec_headers() {
+        for (codec, hex, codes, range) in HEADERS {
+            let found = ImageMetadata::of_bitstream(codec, None, &bytes(hex));
+            assert_eq!(found.colour, Some(ColourTags::new(codes, range)), "{hex}");
+        }
+    }
+
+    #[test]
+    fn damaged_headers_cause_no_panic() {
+        for (codec, hex, ..) in HEADERS {
+            for bit in 0..hex.len() * 4 {
+                let mut data = bytes(hex);
+                data[bit / 8] ^= 1 << (bit % 8);
+                ImageMetadata::of_bitstream(codec, None, &data);
+                ImageMetadata::of_bitstream(codec, Some(&data), &data[..bit / 8]);
+            }
+        }
+    }
 
     #[test]
     fn features_are_found_in_nal_units() {

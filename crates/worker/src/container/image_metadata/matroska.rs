@@ -4,7 +4,7 @@ use protocol::media::Resolution;
 use protocol::media::ebml::{TRACKS, Vint};
 use protocol::media::probe::Crop;
 
-use super::{Aperture, Feature, ImageMetadata, Orientation, dolby_vision};
+use super::{Aperture, ColourTags, Feature, ImageMetadata, Orientation, dolby_vision};
 use crate::container::matroska::{Children, number};
 
 const VIDEO: u32 = 0xe0;
@@ -17,6 +17,11 @@ const CROP_RIGHT: u32 = 0x54dd;
 const DISPLAY_WIDTH: u32 = 0x54b0;
 const DISPLAY_HEIGHT: u32 = 0x54ba;
 const STEREO_MODE: u32 = 0x53b8;
+const COLOUR: u32 = 0x55b0;
+const MATRIX: u32 = 0x55b1;
+const RANGE: u32 = 0x55b9;
+const TRANSFER: u32 = 0x55ba;
+const PRIMARIES: u32 = 0x55bb;
 const PROJECTION: u32 = 0x7670;
 const PROJECTION_TYPE: u32 = 0x7671;
 const POSE_YAW: u32 = 0x7673;
@@ -51,6 +56,7 @@ impl ImageMetadata {
             aperture: size(PIXEL_WIDTH, PIXEL_HEIGHT).map(|stored| Aperture { stored, crop }),
             display: size(DISPLAY_WIDTH, DISPLAY_HEIGHT),
             features: mappings.filter_map(|(_, it)| addition(it)).collect(),
+            colour: child(video, COLOUR).map(colour),
             ..Self::default()
         };
         let stereo = match integer(video, STEREO_MODE) {
@@ -82,6 +88,12 @@ impl ImageMetadata {
             self.features.insert(Feature::ArbitraryRotation);
         }
     }
+}
+
+fn colour(element: &[u8]) -> ColourTags {
+    let codes = [PRIMARIES, TRANSFER, MATRIX].map(|id| integer(element, id).unwrap_or(0));
+    let range = integer(element, RANGE).filter(|range| matches!(range, 1 | 2));
+    ColourTags::new(codes, range.map(|range| range == 2))
 }
 
 fn addition(mapping: &[u8]) -> Option<Feature> {

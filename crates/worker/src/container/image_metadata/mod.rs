@@ -3,10 +3,12 @@
 //! These parsers only report what a file signals. `probe::appearance` decides what is applied.
 
 mod bitstream;
+mod codec_colour;
 mod matroska;
 mod mp4;
 mod mxf;
 mod orientation;
+mod vui;
 
 use std::collections::BTreeSet;
 
@@ -27,6 +29,33 @@ pub struct ImageMetadata {
     /// Whether colours are already multiplied by alpha.
     pub is_premultiplied: bool,
     pub features: BTreeSet<Feature>,
+    /// `None` if the header that would contain the tags wasn't found.
+    pub colour: Option<ColourTags>,
+    /// The transfer function in an alternative transfer characteristics SEI message.
+    pub preferred_transfer: Option<u16>,
+}
+
+/// What one header states about colour, as code points of ITU-T H.273.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ColourTags {
+    pub primaries: Option<u16>,
+    pub transfer: Option<u16>,
+    pub matrix: Option<u16>,
+    pub full_range: Option<bool>,
+}
+
+impl ColourTags {
+    /// Takes the primaries, transfer and matrix, without unspecified and reserved code points. The
+    /// matrix 0 means RGB, which only the pixel format can tell reliably.
+    pub fn new([primaries, transfer, matrix]: [u32; 3], full_range: Option<bool>) -> Self {
+        let code = |code: u32| u16::try_from(code).ok();
+        Self {
+            primaries: code(primaries).filter(|code| matches!(code, 1 | 4..=12 | 22)),
+            transfer: code(transfer).filter(|code| matches!(code, 1 | 4..=18)),
+            matrix: code(matrix).filter(|code| matches!(code, 1 | 4..=17)),
+            full_range,
+        }
+    }
 }
 
 /// The visible part of a frame.

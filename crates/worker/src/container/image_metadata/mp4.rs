@@ -4,7 +4,7 @@ use protocol::media::Resolution;
 use protocol::media::isobmff::{Boxes, Reader, descend};
 use protocol::media::probe::Crop;
 
-use super::{Aperture, Feature, ImageMetadata, dolby_vision};
+use super::{Aperture, ColourTags, Feature, ImageMetadata, dolby_vision};
 use crate::container::mp4::movie::Track;
 
 /// Graphics modes in `vmhd` (`QuickTime` File Format, "Graphics modes").
@@ -39,7 +39,48 @@ impl ImageMetadata {
             display: header_size(track),
             is_premultiplied: matches!(mode, Some(PREMULTIPLIED_WHITE | PREMULTIPLIED_BLACK)),
             features: features.into_iter().collect(),
+            colour: Some(colour(track)),
+            preferred_transfer: None,
         }
+    }
+}
+
+/// Merges the boxes of the sample entry. It can have a second `colr` box, with an ICC profile.
+fn colour(track: &Track<'_>) -> ColourTags {
+    let mut boxes: Vec<_> = track.entry_boxes().take(1).flatten().collect();
+    boxes.sort_by_key(|(kind, _)| kind != b"colr");
+
+    let tags: Vec<_> = boxes
+        .into_iter()
+        .filter_map(|(kind, content)| colour_box(kind, content))
+        .collect();
+    ColourTags {
+        primaries: tags.iter().find_map(|tags| tags.primaries),
+        transfer: tags.iter().find_map(|tags| tags.transfer),
+        matrix: tags.iter().find_map(|tags| tags.matrix),
+        full_range: tags.iter().filter_map(|tags| tags.full_range).max(),
+    }
+}
+
+fn colour_box(kind: [u8; 4], content: &[u8]) -> Option<ColourTags> {
+    match (&kind, content) {
+        (b"colr", [b'n', b'c', b'l', form, rest @ ..]) => {
+            let mut reader = Reader::new(rest);
+            let codes = [reader.u16()?, reader.u16()?, reader.u16()?].map(u32::from);
+            let flags = rest.get(6).filter(|_| *form == b'x');
+            Some(ColourTags::new(codes, flags.map(|flags| flags & 0x80 != 0)))
+        }
+        // Version 1 of the VP8 and VP9 configuration.
+        (b"vpcC", &[1, _, _, _, _, _, flags, primaries, transfer, matrix, ..]) => {
+            let codes = [primaries, transfer, matrix].map(u32::from);
+            Some(ColourTags::new(codes, Some(flags & 1 == 1)))
+        }
+        // Avid's range follows a tag and a version.
+        (b"ACLR", _) => {
+            let range = *content.get(11)?;
+            matches!(range, 1 | 2).then(|| ColourTags::new([0; 3], Some(range == 2)))
+        }
+        _ => None,
     }
 }
 

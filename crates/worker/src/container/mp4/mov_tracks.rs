@@ -128,15 +128,19 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
         primaries,
         transfer,
         matrix,
-        ..
+        full_range,
     } = description.colour;
-    if (primaries, transfer, matrix) != (0, 0, 0) {
+    if description.colour != Colour::default() {
         let mut colour = Body::default();
-        colour
-            .bytes(b"nclc")
-            .u16(primaries)
-            .u16(transfer)
-            .u16(matrix);
+        // Only the ISO form of the box has a range flag.
+        colour.bytes(if full_range { b"nclx" } else { b"nclc" });
+        for code in [primaries, transfer, matrix] {
+            // 2 means unspecified. A matrix of 0 would mean RGB.
+            colour.u16(if code == 0 { 2 } else { code });
+        }
+        if full_range {
+            colour.u8(0x80);
+        }
         entry.bytes(&colour.boxed(*b"colr"));
     }
     let (num, den) = description.source.video.pixel_aspect;

@@ -8,6 +8,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use protocol::failure::Failure;
+use protocol::media::colour::HDR_NOTICE;
 use protocol::media::probe::{Alpha, VideoTrack};
 
 use self::geometry::ReportedAspect;
@@ -16,11 +17,12 @@ use super::first_frame::FirstFrame;
 use super::index::Index;
 use super::notices::Notices;
 use super::scan::{Scan, Stream};
-use super::video_format::field_fraction;
+use super::video_format::{decoder_tags, field_fraction, set_colour};
 use crate::codec::VideoCodec;
 use crate::container::image_metadata::{Feature, ImageMetadata, Orientation};
 use crate::input::check::Refusal;
 use crate::input::original::Original;
+use crate::video::colour::Signals;
 
 /// Number of bytes at the start of a Matroska or MXF file that are searched for its video track.
 const HEAD_BYTES: u64 = 1 << 20;
@@ -37,7 +39,8 @@ pub(super) struct Source<'a> {
 }
 
 impl Source<'_> {
-    /// Completes `video` with its display size, pixel aspect ratio, rotation, geometry and alpha.
+    /// Completes `video` with its display size, pixel aspect ratio, rotation, geometry, colour and
+    /// alpha.
     pub(super) fn apply(
         self,
         mut video: VideoTrack,
@@ -46,9 +49,15 @@ impl Source<'_> {
         let mut metadata = self.metadata()?;
         let ignored = geometry::decide(&mut video, &metadata, self.reported_aspect());
         metadata.features.extend(ignored);
+
+        set_colour(&mut video, self.colour_signals(&metadata));
+        if video.hdr {
+            notices.info(HDR_NOTICE);
+        }
         if unsupported::is_unconverted(video.colour) {
             metadata.features.insert(Feature::ColourSpace);
         }
+
         let first = self.first_frame;
         if first.is_field {
             geometry::correct_field_aspect(&mut video);
@@ -74,6 +83,21 @@ impl Source<'_> {
         }
         unsupported::warnings(metadata.features).for_each(|text| notices.warn(text));
         Ok(video)
+    }
+
+    /// The caps of demuxers and parsers are not used, because they mix tags with guesses that depend
+    /// on the GStreamer version. Uncompressed frames have only the demuxer's caps.
+    fn colour_signals(self, container: &ImageMetadata) -> Signals {
+        let in_stream = &self.first_frame.metadata;
+        let is_coded = self.stream.codec.is_some_and(|codec| codec.name != "raw");
+        let of_decoder = is_coded.then(|| decoder_tags(self.first_frame));
+
+        Signals {
+            container: container.colour.unwrap_or_default(),
+            bitstream: in_stream.colour.or(of_decoder).unwrap_or_default(),
+            preferred_transfer: in_stream.preferred_transfer,
+            is_mxf: self.container.name == "mxf",
+        }
     }
 
     /// The container's metadata, completed with that of the tags and the stream.

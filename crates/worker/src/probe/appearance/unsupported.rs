@@ -8,6 +8,7 @@
 
 use std::collections::BTreeSet;
 
+use protocol::media::colour::UNSUPPORTED_WARNING;
 use protocol::media::probe::Colour;
 
 use crate::container::image_metadata::Feature;
@@ -51,9 +52,7 @@ const fn warning(feature: Feature) -> &'static str {
         Feature::IccProfile => {
             "The video's ICC profile is not applied, so its colours may be inaccurate."
         }
-        Feature::ColourSpace => {
-            "The video's colour space is not supported, so its colours may be inaccurate."
-        }
+        Feature::ColourSpace => UNSUPPORTED_WARNING,
         Feature::UndecodedAlpha => {
             "The alpha channel of this format can't be decoded, so transparent areas are shown opaque. Export the video as ProRes 4444."
         }

@@ -294,7 +294,8 @@ impl Generator<'_> {
                 };
                 (it.generation, it.unit) = (generation, unit);
             }
-            DeliveryCommand::LoseGeneration { generation } => {
+            DeliveryCommand::LoseGeneration { generation }
+            | DeliveryCommand::Rerender { generation } => {
                 *generation = self.rng.pick(self.catalog.generations())?.id;
             }
             DeliveryCommand::RejectPieces(it) => {

@@ -2,6 +2,7 @@
 
 mod alpha;
 mod geometry;
+mod hdr;
 mod levels;
 mod range;
 mod sizes;

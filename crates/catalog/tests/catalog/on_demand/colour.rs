@@ -1,0 +1,99 @@
+//! Rendering a video again corrects outdated colours, and no generation mixes old and new ones.
+
+use catalog::library::video::Video;
+use protocol::http::playback::audio_choice::AudioChoiceStatus;
+use protocol::media::colour::{ColourSource, HDR_NOTICE, ResolvedColour};
+
+use super::*;
+
+/// A newer probe, which also counts the frames differently.
+pub(crate) fn hlg() -> Probe {
+    let mut probe = probe(1920, 1080, 15_000, true);
+    probe.video.colour.transfer = 18;
+    probe.video.hdr = true;
+    probe.notices = vec![HDR_NOTICE.to_owned()];
+    probe.video.resolved_colour = Some(ResolvedColour {
+        values: probe.video.colour,
+        primaries_source: ColourSource::Container,
+        transfer_source: ColourSource::Sei,
+        matrix_source: ColourSource::Bitstream,
+        range_source: ColourSource::Assumed,
+    });
+    probe
+}
+
+fn rerendering(probe: Probe) -> Farm {
+    let mut farm = Farm::at_level(FormatLevel::NEWEST, 1, Lazy::Always, probe);
+    let generation = farm.parent;
+    farm.publish(generation);
+    farm.must(Command::Delivery(DeliveryCommand::Rerender { generation }));
+    farm
+}
+
+fn colour_probe(farm: &Farm) -> Option<Arc<Job>> {
+    farm.catalog()
+        .jobs()
+        .find(|job| job.is_colour_probe)
+        .cloned()
+}
+
+fn video(farm: &Farm) -> Arc<Video> {
+    farm.world.assert_invariants();
+    Arc::clone(farm.catalog().video(video_id(1)).expect("added"))
+}
+
+fn report(farm: &mut Farm, probe: Probe) -> Arc<Video> {
+    let job = colour_probe(farm).expect("queued").id;
+    let lease_until = at_ms(farm.now_ms + 15_000);
+    farm.must(Command::AssignJob(AssignJob::new(
+        job,
+        NodeId(1),
+        lease_until,
+    )));
+    farm.must(commands::finish_probe(job, 1, NodeId(1), probe));
+    video(farm)
+}
+
+#[test]
+fn other_colours_replace_the_render_and_keep_the_frame_numbers() {
+    let mut farm = rerendering(ten_minutes());
+    let video = report(&mut farm, hlg());
+
+    let probe = video.probe.as_deref().expect("probed");
+    assert_eq!((probe.video.hdr, probe.video.frames), (true, 15_001));
+    assert_eq!(probe.notices, [HDR_NOTICE]);
+    assert_ne!(video.building.expect("planned"), farm.parent);
+    assert!(farm.queued_jobs(farm.parent).is_empty());
+}
+
+#[test]
+fn a_render_that_finished_first_keeps_its_colours_until_it_is_replaced() {
+    let mut farm = rerendering(ten_minutes());
+    farm.publish(farm.parent);
+    let video = report(&mut farm, hlg());
+
+    let catalog = farm.catalog();
+    assert!(video.building.is_some());
+    assert!(!catalog.probe_of(farm.parent()).expect("kept").video.hdr);
+    assert_eq!(
+        catalog.audio_choice_status(&video),
+        AudioChoiceStatus::Applied
+    );
+}
+
+#[test]
+fn an_unchanged_or_failed_probe_leaves_the_render_alone() {
+    let mut farm = rerendering(ten_minutes());
+    assert_eq!(report(&mut farm, ten_minutes()).building, Some(farm.parent));
+
+    let mut farm = rerendering(ten_minutes());
+    let job = colour_probe(&farm).expect("queued");
+    farm.fail(&job, FailureClass::Input);
+    assert!(video(&farm).failure.is_none());
+    assert!(!farm.queued_jobs(farm.parent).is_empty());
+}
+
+#[test]
+fn a_current_probe_is_not_repeated() {
+    assert!(colour_probe(&rerendering(hlg())).is_none());
+}

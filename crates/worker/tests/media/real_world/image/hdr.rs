@@ -1,0 +1,69 @@
+//! HDR is detected in broadcast recordings, and subclips keep their source's colour description.
+
+use std::path::Path;
+
+use protocol::subclip::Mode;
+
+use super::{Video, ffmpeg, probe_of};
+
+const FLAT: &str = "color=s=256x128:d=0.24,format=yuv420p10le,geq=lum=602:cb=430:cr=474";
+const BT2020: &str = "-color_primaries bt2020 -colorspace bt2020nc";
+
+#[test]
+fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
+    for (name, codec, transfer) in [
+        ("av1.mkv", "libaom-av1 -cpu-used 8 -crf 2", 16),
+        ("vp9.webm", "libvpx-vp9 -lossless 1", 18),
+        (
+            "dnxhr.mxf",
+            "dnxhd -profile:v dnxhr_hqx -pix_fmt yuv422p10le",
+            16,
+        ),
+        (
+            "interlaced.mkv",
+            "libx264 -qp 4 -vf setfield=tff -flags +ildct",
+            18,
+        ),
+    ] {
+        let options = format!("-c:v {codec} {BT2020} -color_trc {transfer}");
+        let video = Video::new(name, FLAT, &options);
+        let file = video.subclip(&video.probe(), 1, Mode::Smart);
+
+        let found = probe_of(&file).video;
+        let codes = [
+            found.colour.primaries,
+            found.colour.transfer,
+            found.colour.matrix,
+        ];
+        assert_eq!(codes, [9, transfer, 9], "{name}");
+        assert_eq!((found.bit_depth, found.frames), (10, 5), "{name}");
+
+        let input = ["-i", file.to_str().expect("a plain path")];
+        let bytes = ffmpeg(
+            &input,
+            "-frames:v 1 -vf crop=2:2 -f rawvideo",
+            Path::new("-"),
+        );
+        for (at, expected) in [(0, 602), (8, 430), (10, 474)] {
+            let sample = u16::from_le_bytes([bytes[at], bytes[at + 1]]);
+            assert!(sample.abs_diff(expected) <= 3, "{name}: {sample}");
+        }
+    }
+}
+
+#[test]
+fn the_sei_is_found_in_a_recording_that_starts_within_a_gop() {
+    let options = format!(
+        "-c:v libx264 -g 3 -bf 0 -x264-params alternative-transfer=arib-std-b67 {BT2020} -color_trc bt2020-10 -bsf:v noise=drop=not(n)"
+    );
+    let probe = Video::new("a.ts", FLAT, &options).probe();
+    assert_eq!(probe.video.colour.transfer, 18);
+}
+
+#[test]
+fn a_copy_keeps_a_range_that_only_the_container_states() {
+    let options = "-c:v libx264 -color_range pc -bsf:v h264_metadata=video_full_range_flag=0";
+    let video = Video::new("a.mkv", FLAT, options);
+    let file = video.subclip(&video.probe(), 0, Mode::Instant);
+    assert!(probe_of(&file).video.colour.full_range);
+}
