@@ -28,6 +28,8 @@ pub struct PcmFile {
     pub data: Range<u64>,
     /// Number of bytes by which the declared sample data extends past the end of the file.
     pub missing_bytes: u64,
+    /// Number of bytes at the end of `data` that an outdated header doesn't declare.
+    pub undeclared_bytes: u64,
     /// Content of the `fmt ` chunk; empty for AIFF.
     pub format_chunk: Vec<u8>,
     /// Content of the `bext` and `iXML` chunks, in which recorders describe the take.
@@ -68,6 +70,10 @@ const CHUNK_MAX_BYTES: u64 = 4 << 20;
 const CHANNELS_MAX: u16 = 256;
 /// Placeholder for a chunk size that is stored in `ds64` or not known yet.
 const UNKNOWN: u32 = u32::MAX;
+/// The starts of tags that software appends without updating the header.
+const TAGS: [&[u8]; 4] = [b"ID3", b"TAG", b"APETAGEX", b"LYRICSBEGIN"];
+/// Fewer bytes after the declared end of a file are padding, such as the rest of a disk block.
+const UNDECLARED_MIN_BYTES: u64 = 4096;
 
 impl PcmFile {
     /// Whether `head` is the start of a WAV or AIFF file.
@@ -92,9 +98,12 @@ impl PcmFile {
         if !Self::has_signature(&head) {
             return Err(Error::Malformed("header"));
         }
+        let form_size = [head[4], head[5], head[6], head[7]];
         if head.starts_with(b"FORM") {
-            return aiff(file, size_bytes);
+            let form_bytes = u32::from_be_bytes(form_size).into();
+            return Ok(aiff(file, size_bytes)?.with_undeclared(file, form_bytes, size_bytes)?);
         }
+        let mut form_bytes = u64::from(u32::from_le_bytes(form_size));
         let mut large = None;
         let mut found = Chunks::default();
         let mut at = 12;
@@ -109,6 +118,9 @@ impl PcmFile {
                 // Holds the file size, the data size and the sample count.
                 b"ds64" => {
                     let content = content(file, start..end, size_bytes)?;
+                    form_bytes = content
+                        .first_chunk()
+                        .map_or(form_bytes, |size| u64::from_le_bytes(*size));
                     large = content.get(8..16).and_then(|size| size.try_into().ok());
                 }
                 b"data" if found.data.is_none() => {
@@ -122,7 +134,49 @@ impl PcmFile {
             }
             at = end + end % 2;
         }
-        found.wave(size_bytes)
+        Ok(found
+            .wave(size_bytes)?
+            .with_undeclared(file, form_bytes, size_bytes)?)
+    }
+
+    /// Adds the samples that follow the declared end of the file, whose outer chunk has
+    /// `form_bytes`. Recorders update the header only every few seconds, and can lose power.
+    fn with_undeclared(
+        mut self,
+        file: &mut (impl Read + Seek),
+        form_bytes: u64,
+        size_bytes: u64,
+    ) -> io::Result<Self> {
+        let end = self.data.end;
+        let rest = size_bytes.saturating_sub(end);
+        let is_last_chunk = form_bytes.saturating_add(8) <= end + end % 2;
+        if !is_last_chunk || rest < UNDECLARED_MIN_BYTES {
+            return Ok(self);
+        }
+
+        let first = seek::bytes(file, end..end + UNDECLARED_MIN_BYTES)?;
+        let last = seek::bytes(file, size_bytes - UNDECLARED_MIN_BYTES..size_bytes)?;
+        let is_padding = first.iter().chain(&last).all(|byte| *byte == 0);
+        // Not all writers pad a chunk to an even size.
+        let mut starts = [0, 1].into_iter().filter_map(|skip| first.get(skip..));
+        if !is_padding && !starts.any(|bytes| self.is_metadata(bytes, rest)) {
+            self.data.end = size_bytes;
+            self.undeclared_bytes = rest;
+        }
+        Ok(self)
+    }
+
+    /// Whether `bytes` start with a tag, or with a chunk of at most `max_bytes`.
+    fn is_metadata(&self, bytes: &[u8], max_bytes: u64) -> bool {
+        let ([kind, size, ..], _) = bytes.as_chunks::<4>() else {
+            return false;
+        };
+        let size = match self.container {
+            "aiff" => u32::from_be_bytes(*size),
+            _ => u32::from_le_bytes(*size),
+        };
+        let is_whole_chunk = is_printable(*kind) && u64::from(size) <= max_bytes;
+        is_whole_chunk || TAGS.iter().any(|tag| bytes.starts_with(tag))
     }
 
     /// Bytes of one sample of all channels.
@@ -214,6 +268,7 @@ impl Chunks {
             sample_bits: used_bits.unwrap_or(bits).min(sample_bytes * 8),
             speakers: wide(20).filter(|_| is_extensible).unwrap_or(0),
             missing_bytes: data.end - end,
+            undeclared_bytes: 0,
             data: data.start..end.max(data.start),
             format_chunk: self.format,
             bext: self.bext,
@@ -249,7 +304,11 @@ fn data_end(
 /// Whether a chunk with a printable id starts at `at`.
 fn is_chunk(file: &mut (impl Read + Seek), at: u64, size_bytes: u64) -> io::Result<bool> {
     let found = chunk(file, at, size_bytes)?;
-    Ok(found.is_some_and(|(kind, _)| kind.iter().all(|byte| (b' '..=b'~').contains(byte))))
+    Ok(found.is_some_and(|(kind, _)| is_printable(kind)))
+}
+
+fn is_printable(kind: [u8; 4]) -> bool {
+    kind.iter().all(|byte| (b' '..=b'~').contains(byte))
 }
 
 /// Id and size of the chunk at `at`; `None` at the end of the file.
@@ -338,6 +397,7 @@ fn aiff(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<PcmFile, Error
         sample_bits: bits,
         speakers: 0,
         missing_bytes: data.end - end,
+        undeclared_bytes: 0,
         data: data.start..end.max(data.start),
         format_chunk: Vec::new(),
         bext: Vec::new(),
@@ -440,6 +500,24 @@ pub(crate) mod tests {
         data[4..8].copy_from_slice(&[0; 4]);
         let bytes = wave(b"RIFF", &[chunk(b"fmt ", &format(1, 2, 16)), data]);
         assert_eq!(read(&bytes).expect("usable").samples(), 100);
+    }
+
+    #[test]
+    fn only_samples_are_added_after_the_declared_end() {
+        let chunks = [chunk(b"fmt ", &format(1, 1, 16)), chunk(b"data", &[1; 200])];
+        let declared = wave(b"RIFF", &chunks);
+        for (rest, samples) in [
+            (vec![0xf0; 8000], 4100),
+            // These samples look like the id of a chunk.
+            (vec![b'a'; 8000], 4100),
+            (vec![0; 8000], 100),
+            (vec![0xf0; 500], 100),
+            (chunk(b"LIST", &[1; 8000]), 100),
+            ([&b"ID3"[..], &[4; 8000]].concat(), 100),
+        ] {
+            let file = read(&[declared.as_slice(), &rest].concat()).expect("usable");
+            assert_eq!(file.samples(), samples, "{:?}", &rest[..4]);
+        }
     }
 
     #[test]

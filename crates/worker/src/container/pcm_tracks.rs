@@ -83,6 +83,7 @@ mod tests {
             speakers,
             data: 0..3000,
             missing_bytes: 0,
+            undeclared_bytes: 0,
             format_chunk: Vec::new(),
             bext: Vec::new(),
             ixml: Vec::new(),

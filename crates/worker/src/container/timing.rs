@@ -2,6 +2,8 @@
 
 use protocol::media::FrameRate;
 
+use crate::input::check::MAX_FRAME_RATE;
+
 /// The frame rate and duration of a video track.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
@@ -87,7 +89,8 @@ impl Timing {
                     .min_by_key(|rate| grid.end_error(*rate, gaps.max(1), span_or(span, length)))
                     .filter(|rate| gaps > 0 || grid.near(*rate, length))
             })
-            .or_else(|| mean.filter(|rate| grid.fits(*rate)));
+            .or_else(|| mean.filter(|rate| grid.fits(*rate)))
+            .filter(|rate| !is_just_too_fast(*rate));
         if let Some(frame_rate) = constant {
             return Some(Self {
                 frame_rate,
@@ -120,6 +123,13 @@ pub fn unrounded(declared: FrameRate) -> FrameRate {
     let mut common = common.filter_map(|(num, den)| FrameRate::new(*num, *den));
     let near = common.find(|rate| distance(declared, *rate) <= ROUNDING);
     near.unwrap_or(declared)
+}
+
+/// Whether `rate` is the highest supported rate, as recorded with a slightly fast clock. Such video
+/// is conformed to that rate instead of being refused.
+fn is_just_too_fast(rate: FrameRate) -> bool {
+    let is_above = rate.num().div_ceil(rate.den()) > MAX_FRAME_RATE;
+    is_above && FrameRate::new(MAX_FRAME_RATE, 1).is_some_and(|max| distance(rate, max) <= NEAR_PPM)
 }
 
 const fn span_or(span: u64, length: u64) -> u64 {
@@ -365,6 +375,24 @@ mod tests {
     fn an_odd_but_even_rate_stays_exact() {
         let starts: Vec<i64> = (0..100).map(|n| n * 37).collect();
         check(&starts, 3700, 1000, (rate(1000, 37), false));
+    }
+
+    #[test]
+    fn a_rate_just_above_the_maximum_is_conformed_to_it() {
+        let fast = rate(1201, 5);
+        for (timescale, declared) in [(2400, None), (1000, Some(fast)), (90_000, Some(fast))] {
+            let starts = stamps(fast, 2402, timescale);
+            let timing = Timing::of(&starts[..2402], starts[2402], timescale, declared);
+            let expected = Timing {
+                frame_rate: rate(240, 1),
+                variable: true,
+                duration_ns: 10_000_000_000,
+            };
+            assert_eq!(timing, Some(expected), "{timescale}");
+        }
+
+        let starts = stamps(rate(250, 1), 500, 1000);
+        check(&starts[..500], 2000, 1000, (rate(250, 1), false));
     }
 
     #[test]

@@ -73,6 +73,13 @@ impl Headers {
                     Refusal::Damaged.with_detail(error.to_string())
                 }
             })?;
+            if pcm.undeclared_bytes > 0 {
+                notices.warn(if pcm.is_read_directly() {
+                    "The file is longer than its header says, as after a power loss. All of it plays here, but other software may stop early."
+                } else {
+                    "The file is longer than its header says, as after a power loss. Its end may not play."
+                });
+            }
             headers.pcm = Some(pcm);
         }
         if headers.container.demuxer == "qtdemux" {

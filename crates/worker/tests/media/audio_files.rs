@@ -207,3 +207,24 @@ fn a_subclip_of_a_recording_keeps_its_time_of_day() {
         assert!(whole[19_200 * 4..][..part.len()] == part[..]);
     }
 }
+
+#[test]
+fn samples_after_an_outdated_size_are_played() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for (name, options, expected) in [
+        ("a.wav", "", "wav 51 pcm/2"),
+        ("rf64.wav", "-c:a pcm_s24le -rf64 always", "wav 51 pcm/2"),
+        ("a.aiff", "", "aiff 51 pcm/2"),
+    ] {
+        let make = |limit: &str| made(folder.path(), name, &format!("{TONES} {options} {limit}"));
+        let start = fs::read(make("-t 0.5")).expect("generated");
+        let path = make("");
+        let mut bytes = fs::read(&path).expect("generated");
+        bytes[..start.len()].copy_from_slice(&start);
+        fs::write(&path, bytes).expect("writable");
+
+        check(&path, expected, 440.0);
+        let warnings = probe(&path).expect("readable").warnings;
+        assert!(warnings[0].contains("longer than its header"), "{name}");
+    }
+}

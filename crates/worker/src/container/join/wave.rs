@@ -20,7 +20,8 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
     let mut names = Vec::new();
     for (number, file) in (1..).zip(&headers) {
         require(format(file) == format(first), DIFFERENT_FORMATS)?;
-        let is_as_long = file.samples() == first.samples() && file.missing_bytes == 0;
+        let is_as_long =
+            declared_samples(file) == declared_samples(first) && file.missing_bytes == 0;
         require(is_as_long, Error::Mismatch("their lengths differ"))?;
         names.extend(channel_names(file, number));
     }
@@ -30,7 +31,9 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
         start: file.data.start,
         frame_bytes: file.frame_bytes(),
     };
-    let data_bytes = first.samples() * headers.iter().map(PcmFile::frame_bytes).sum::<u64>();
+    // After a power loss, the files end at slightly different times.
+    let samples = headers.iter().map(PcmFile::samples).min().unwrap_or(0);
+    let data_bytes = samples * headers.iter().map(PcmFile::frame_bytes).sum::<u64>();
     let head = WaveHeader {
         format: &wave_write::format_for(first.coding, channels, first.sample_rate, bits),
         bext: &first.bext,
@@ -43,6 +46,10 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
     recipe.push_interleaved(headers.iter().map(lane).collect(), data_bytes);
     recipe.push_zeros(data_bytes % 2);
     Ok(recipe)
+}
+
+fn declared_samples(file: &PcmFile) -> u64 {
+    (file.data.end - file.data.start - file.undeclared_bytes) / file.frame_bytes().max(1)
 }
 
 fn header(file: &mut (impl Read + Seek)) -> Result<PcmFile, Error> {

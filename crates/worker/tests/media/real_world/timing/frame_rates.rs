@@ -67,6 +67,18 @@ fn the_highest_rate_is_found_in_milliseconds() {
 }
 
 #[test]
+fn slow_motion_with_a_fast_clock_has_the_highest_rate() {
+    let clock = ",settb=1/2400,setpts=N*10-floor(N/25)";
+    let rest = format!("{clock} -fps_mode passthrough -enc_time_base 1:2400 {X264}");
+    for name in ["in.mov", "in.mkv", "in.ts"] {
+        let source = Source::at_rate(name, "240", 250, "", &rest);
+        let video = probe(&source.path).expect("accepted").video;
+        assert_eq!(video.frame_rate.to_string(), "240", "{name}");
+        assert_eq!(video.frames, 249, "{name}");
+    }
+}
+
+#[test]
 fn a_higher_rate_is_refused_with_that_reason() {
     let source = Source::at_rate("in.mkv", "1000", 60, "", &format!(" {X264}"));
     let error = probe(&source.path).expect_err("refused");
