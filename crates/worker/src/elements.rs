@@ -13,12 +13,13 @@
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::Resolution;
 pub use protocol::media::audio_roles::is_decodable as is_audio_decodable;
+use protocol::media::elements::needs_openjpeg;
 use protocol::media::probe::{Alpha, AudioTrack, VideoTrack};
 
 use crate::codec::VideoCodec;
 use crate::input::camera_raw::is_raw;
 use crate::pipeline::Pipeline;
-use crate::video::{conform, half_prores, skip_deblocking};
+use crate::video::{conform, half_prores, pixel_format, skip_deblocking};
 
 /// Why no pipeline can be built for a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -118,6 +119,11 @@ pub(crate) fn video_decoder(video: &VideoTrack, threads: u16) -> Result<String, 
     }
     let codec = VideoCodec::named(&video.codec);
     let codec = codec.ok_or_else(|| Error::VideoCodec(video.codec.clone()))?;
+    let codec = if needs_openjpeg(video) {
+        pixel_format::with_openjpeg(codec)
+    } else {
+        codec
+    };
     let elements = match video.alpha {
         Alpha::None => codec.elements(threads),
         Alpha::Straight | Alpha::Premultiplied => codec.elements_with_alpha(threads),

@@ -6,3 +6,4 @@ pub mod full_range;
 pub mod hdr_to_sdr;
 pub mod lut;
 pub mod tone_mapping;
+pub mod xyz;

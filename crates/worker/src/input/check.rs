@@ -134,6 +134,7 @@ pub(crate) enum Refusal {
     /// GStreamer has no equivalent of the decoder's pixel format.
     UnsupportedPixelFormat {
         codec: String,
+        format: String,
     },
     UnsupportedAudioCodec {
         name: String,
@@ -231,8 +232,8 @@ impl Refusal {
             Self::UnsupportedAudioCodec { name } => format!(
                 "Unsupported audio codec: {name}. Export the audio as WAV, FLAC or AAC."
             ),
-            Self::UnsupportedPixelFormat { codec } => format!(
-                "This {codec} video's pixel format is not supported. Export it as 10-bit YUV 4:2:2 or 4:4:4, or as ProRes 4444 if it has an alpha channel."
+            Self::UnsupportedPixelFormat { codec, format } => format!(
+                "This {codec} video's pixel format is not supported: {format}. Export it as 10-bit YUV 4:2:2, or as ProRes 4444 if it has an alpha channel."
             ),
             Self::UnsupportedEdit => "This file's edit list contains speed changes, which are not supported. Export it again with the speed changes rendered in.".into(),
         }

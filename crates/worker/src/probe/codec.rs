@@ -93,6 +93,10 @@ pub(super) fn display_name(fourcc_or_caps: &str) -> String {
         "braw" => "Blackmagic RAW",
         "vvc1" | "vvi1" | "V_MPEGI/ISO/VVC" => "VVC",
         "CUVC" | "CHQX" => "Grass Valley HQ",
+        // Demuxers don't pass on the pixel format. AVI's code for RGB is four zeros.
+        "raw" | "raw " => "uncompressed greyscale, indexed colour or 64-bit RGB in MOV",
+        "____" => "uncompressed RGB in AVI with other than 24 or 32 bits per pixel",
+        "V_UNCOMPRESSED" => "uncompressed video in Matroska other than I420, YUY2 or UYVY",
         "FFVH" => "FFVHuff",
         "video/x-dirac" => "VC-2",
         known if known.starts_with("SHQ") => "SpeedHQ",

@@ -22,7 +22,7 @@ use crate::input::check::Refusal;
 use crate::input::sample_reader::SampleFeed;
 use crate::pipeline::{Pipeline, Running, Selection, internal};
 use crate::video::conform::alpha::is_all_zero;
-use crate::video::ffv1;
+use crate::video::pixel_format::{Model, PixelFormat, upstream_pad, with_openjpeg};
 
 /// Format of the first frame, as reported by the decoder.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -40,6 +40,8 @@ pub(super) struct FirstFrame {
     /// The colour description in the stream, as reported by the decoder.
     pub(super) colour: Colour,
     pub(super) format: gst_video::VideoFormat,
+    /// The format in the stream's headers. `format` can have more bits, and an unused alpha channel.
+    pub(super) coded_format: Option<PixelFormat>,
     /// Whether it has an alpha channel that is zero everywhere.
     pub(super) has_zero_alpha: bool,
     /// Whether the container stores alpha as a second stream, as WebM does.
@@ -48,7 +50,6 @@ pub(super) struct FirstFrame {
     pub(super) metadata: ImageMetadata,
 }
 
-const UNSUPPORTED_FORMAT: &str = "GStreamer has no such pixel format";
 /// Time limit for the first frame.
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Time limit for the first frame after an error.
@@ -56,15 +57,15 @@ const DRAIN_TIMEOUT: gst::ClockTime = gst::ClockTime::from_seconds(2);
 /// Maximum number of bytes of the first coded frame that are searched for metadata.
 const CODED_MAX_BYTES: usize = 4 << 20;
 
-/// Decodes the first frame, which comes from `feed` if there is one, or else from a demuxer. The
-/// inner error says why there is none.
+/// Decodes the first frame, which comes from the result of `feed` if there is one, or else from a
+/// demuxer. The inner error says why there is none.
 pub(super) fn first_frame(
     path: &Path,
     container: Container,
     codec: VideoCodec,
-    feed: Option<SampleFeed>,
+    feed: &dyn Fn() -> Option<Result<SampleFeed, Failure>>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
-    let decoding = Decoding::new(path, container, codec, feed)?;
+    let decoding = Decoding::new(path, container, codec, feed().transpose()?)?;
     let entry = decoding.running.element(Pipeline::ENTRY)?.static_pad("src");
     let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
     let coded = Arc::new(Mutex::new(CodedStart::default()));
@@ -74,24 +75,38 @@ pub(super) fn first_frame(
         if let Some(buffer) = info.buffer() {
             coded.add(pad, buffer);
         }
-        if codec.name == "ffv1" && ffv1::is_unsupported(coded.record.as_deref(), &coded.data) {
-            if let Some(element) = pad.parent_element() {
-                gst::element_error!(
-                    element,
-                    gst::StreamError::Format,
-                    ("{}", UNSUPPORTED_FORMAT),
-                    ["{}", UNSUPPORTED_FORMAT]
-                );
-            }
-            return gst::PadProbeReturn::Handled;
-        }
         gst::PadProbeReturn::Ok
     });
+    check_format(&decoding, codec, Arc::clone(&coded))?;
     let sample = decoding.play().and_then(|()| decoding.next_frame());
+
+    let coded_format = lock(&coded).format;
+    if let Some(format) = coded_format.filter(|format| !can_decode(codec, *format)) {
+        if codec.name == "jpeg2000" && matches!(format.model, Model::Rgb | Model::Xyz) {
+            return first_frame(path, container, with_openjpeg(codec), feed);
+        }
+        let recovery = codec.for_recovery(container.name);
+        if recovery.is_some_and(|other| can_decode(other, format)) {
+            return Ok(Err(format!("the parser doesn't support {format}")));
+        }
+        return Err(unsupported(codec, format));
+    }
+    if let Some(format) = sample
+        .as_ref()
+        .ok()
+        .and_then(|sample| misread(sample, coded_format))
+    {
+        return Err(unsupported(codec, format));
+    }
+
     Ok(sample.and_then(|sample| {
         let frame = describe(&sample).ok_or("the first frame has no format")?;
         let coded = lock(&coded);
         Ok(FirstFrame {
+            coded_format,
+            bit_depth: coded_format
+                .filter(|_| frame.format == gst_video::VideoFormat::Argb64)
+                .map_or(frame.bit_depth, |format| format.depth),
             has_alpha_stream: coded.has_alpha_stream,
             metadata: ImageMetadata::of_bitstream(codec.name, coded.record.as_deref(), &coded.data),
             ..frame
@@ -99,14 +114,62 @@ pub(super) fn first_frame(
     }))
 }
 
-/// The refusal for a video that has no first frame because of `why`.
-pub(super) fn refusal(codec: String, why: String) -> Failure {
-    // gst-libav has no error for a pixel format that GStreamer lacks, such as 8-bit YUVA 4:4:4. It
-    // fails when libav, which has accepted the header, asks for a frame in that format.
-    if why.contains(UNSUPPORTED_FORMAT) || why.contains("gst_ffmpegviddec_get_buffer2") {
-        return Refusal::UnsupportedPixelFormat { codec }.with_detail(why);
+/// Records the pixel format in `coded`, and ends the stream if `codec` can't decode it.
+fn check_format(
+    decoding: &Decoding,
+    codec: VideoCodec,
+    coded: Arc<Mutex<CodedStart>>,
+) -> Result<(), Failure> {
+    let marker = decoding.running.element(Pipeline::DECODED)?;
+    let decoder = upstream_pad(&marker).and_then(|pad| pad.parent_element());
+    let pad = decoder.as_ref().and_then(upstream_pad);
+    let pad = pad.ok_or_else(|| internal("the decoder is not linked"))?;
+
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, _| {
+        let format = pad
+            .current_caps()
+            .and_then(|caps| PixelFormat::read(&caps, &lock(&coded).data));
+        lock(&coded).format = format;
+        if format.is_none_or(|format| can_decode(codec, format)) {
+            return gst::PadProbeReturn::Remove;
+        }
+
+        pad.push_event(gst::event::Eos::new());
+        gst::PadProbeReturn::Drop
+    });
+    Ok(())
+}
+
+fn can_decode(codec: VideoCodec, format: PixelFormat) -> bool {
+    // The parser removes the JP2 boxes, without which these would be greyscale and RGB.
+    let needs_boxes = matches!(format.model, Model::Palette | Model::Yuv(1, 1));
+    format.is_output_of(codec.decoder) && !(needs_boxes && codec.parser == "jpeg2000parse")
+}
+
+/// The pixel format of the source, if the decoded `sample` doesn't have its colours.
+fn misread(sample: &gst::Sample, coded: Option<PixelFormat>) -> Option<PixelFormat> {
+    let info = gst_video::VideoInfo::from_caps(sample.caps()?).ok()?;
+    // avidemux omits the palette of some uncompressed video.
+    if info.format_info().has_palette() && sample.buffer()?.size() < info.size() {
+        return Some(PixelFormat {
+            model: Model::Palette,
+            depth: 8,
+            has_alpha: false,
+        });
     }
-    Refusal::Undecodable { codec }.with_detail(why)
+
+    // XYZ is converted only in this layout.
+    coded.filter(|format| {
+        format.model == Model::Xyz && info.format() != gst_video::VideoFormat::Argb64
+    })
+}
+
+fn unsupported(codec: VideoCodec, format: PixelFormat) -> Failure {
+    let refusal = Refusal::UnsupportedPixelFormat {
+        codec: codec.name.to_owned(),
+        format: format.to_string(),
+    };
+    refusal.into()
 }
 
 /// The start of the decoder's input.
@@ -115,6 +178,7 @@ struct CodedStart {
     data: Vec<u8>,
     /// The codec's configuration record.
     record: Option<Vec<u8>>,
+    format: Option<PixelFormat>,
     has_alpha_stream: bool,
 }
 
@@ -248,6 +312,7 @@ pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
         // defaults.
         colour: sample.caps().and_then(colour_of_caps).unwrap_or_default(),
         format: info.format(),
+        coded_format: None,
         has_zero_alpha: is_all_zero(sample),
         has_alpha_stream: false,
         metadata: ImageMetadata::default(),

@@ -27,8 +27,7 @@ pub(crate) fn install(element: &gst::Element) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Converts one frame. Packed formats, which mix luma and chroma in one plane, are not handled,
-/// because decoders of full-range video do not output them.
+/// Converts one frame, which must not mix luma and chroma in one plane.
 fn convert(frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
     let info = frame.format_info();
     if !info.is_yuv() && !info.is_gray() {
@@ -36,9 +35,18 @@ fn convert(frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
     }
     // P010 has its samples in the high bits of each word.
     let bits = info.depth()[0] + info.shift()[0];
+
+    let is_big_endian = bits > 8 && !info.is_le();
+    let swap = |bytes: &mut [u8]| {
+        if is_big_endian {
+            bytes.chunks_exact_mut(2).for_each(<[u8]>::reverse);
+        }
+    };
     for plane in 0..frame.n_planes() {
         if let Ok(bytes) = frame.plane_data_mut(plane) {
+            swap(bytes);
             convert_plane(bytes, bits, plane == 0);
+            swap(bytes);
         }
     }
 }

@@ -13,6 +13,7 @@ pub mod legacy_audio;
 pub(crate) mod moov;
 pub mod mov_tracks;
 pub mod movie;
+pub(crate) mod palette;
 pub mod random_access;
 pub mod remux;
 pub mod samples;

@@ -22,6 +22,12 @@ pub(super) fn is_in_frames(
     codec: VideoCodec,
     first: &FirstFrame,
 ) -> Result<bool, Failure> {
+    // Decoders use this format for 16-bit RGB without alpha too. PNG can have a transparent colour.
+    let is_opaque = first.coded_format.is_some_and(|coded| !coded.has_alpha);
+    if first.format == VideoFormat::Argb64 && is_opaque && codec.name != "png" {
+        return Ok(false);
+    }
+
     let format = gst_video::VideoFormatInfo::from_format(first.format);
     // avidemux labels all uncompressed 32-bit frames as padded.
     let is_unlabelled =

@@ -17,7 +17,7 @@ fn only_pixel_formats_that_gstreamer_lacks_are_refused() {
         "bgra",
         "gray",
     ];
-    let lacking = ["yuva444p", "yuva422p", "yuv440p", "gray10le", "gbrp16le"];
+    let lacking = ["yuva444p", "yuva422p", "yuv440p", "gray12le", "gbrp16le"];
     let mut versions = [("1", "range_tab"), ("3", "rice")];
     for format in supported.iter().chain(&lacking) {
         versions.reverse();

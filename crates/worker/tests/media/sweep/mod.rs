@@ -6,6 +6,9 @@
 
 mod case;
 mod check;
+mod colour_tags;
+mod pixel_formats;
+mod refusals;
 
 use self::case::Case;
 use crate::formats::subprocess::{Check, check_all};

@@ -63,16 +63,6 @@ fn matroska_files_warn_that_subclips_lose_the_projection() {
 }
 
 #[test]
-fn a_pixel_format_that_gstreamer_lacks_is_the_reason_for_refusal() {
-    for format in ["yuva444p", "yuva422p", "yuv440p", "gray10le", "gbrp16le"] {
-        let options = format!("-c:v ffv1 -pix_fmt {format}");
-        let video = Video::new("a.mkv", "color=gray:s=64x32:d=0.2", &options);
-        let failure = crate::probe::probe(&video.path).unwrap_err();
-        assert!(failure.message.contains("pixel format"), "{failure:?}");
-    }
-}
-
-#[test]
 fn subclips_of_360_degree_videos_keep_the_projection() {
     let projection = [boxed(b"prhd", &[0; 16]), boxed(b"equi", &[0; 20])].concat();
     let sv3d = [boxed(b"svhd", &[0; 5]), boxed(b"proj", &projection)].concat();

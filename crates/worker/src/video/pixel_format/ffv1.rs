@@ -1,7 +1,6 @@
 //! Reads the pixel format from the parameters of an FFV1 stream (RFC 9043, 4.2).
-//!
-//! gst-libav uses uninitialised memory if libav decodes to a format that GStreamer lacks, so such a
-//! stream must not reach the decoder.
+
+use super::{Model, PixelFormat};
 
 /// The default state transition table (RFC 9043, 3.8.1.5).
 const ONE_STATE: [u8; 256] = [
@@ -20,14 +19,13 @@ const ONE_STATE: [u8; 256] = [
     248, 0, 0, 0, 0, 0, 0, 0,
 ];
 
-/// Whether the stream with this configuration record, or else this first frame, has a pixel format
-/// that GStreamer is known to lack.
-pub(crate) fn is_unsupported(record: Option<&[u8]>, frame: &[u8]) -> bool {
+/// The format of the stream with this configuration record, or else of this keyframe.
+pub(super) fn pixel_format(record: Option<&[u8]>, frame: &[u8]) -> Option<PixelFormat> {
     let record = record.filter(|record| !record.is_empty());
     let mut decoder = RangeDecoder::new(record.unwrap_or(frame));
     // Versions 0 and 1 have their parameters in each keyframe.
     if record.is_none() && !decoder.bit(KEYFRAME) {
-        return false;
+        return None;
     }
     let version = decoder.number(false);
     if version > 2 {
@@ -46,13 +44,20 @@ pub(crate) fn is_unsupported(record: Option<&[u8]>, frame: &[u8]) -> bool {
         8
     };
     let has_chroma = decoder.bit(0);
-    let subsampling = (decoder.number(false), decoder.number(false));
+    let columns = 1_u8.checked_shl(decoder.number(false))?;
+    let rows = 1_u8.checked_shl(decoder.number(false))?;
     let has_alpha = decoder.bit(0);
-    match (is_rgb, has_chroma) {
-        (true, _) => depth == 16,
-        (false, false) => has_alpha || !matches!(depth, 8 | 16),
-        (false, true) => subsampling == (0, 1) || has_alpha && depth == 8 && subsampling != (1, 1),
-    }
+
+    let model = match (is_rgb, has_chroma) {
+        (true, _) => Model::Rgb,
+        (false, false) => Model::Grey,
+        (false, true) => Model::Yuv(columns, rows),
+    };
+    Some(PixelFormat {
+        model,
+        depth: depth.try_into().ok()?,
+        has_alpha,
+    })
 }
 
 /// The state of the keyframe flag. Those before it belong to the parameters.
