@@ -45,6 +45,7 @@ for purpose in "$@"; do
     faults) wanted+=("${packages_faults[@]}") ;;
     fuse) wanted+=("${packages_fuse[@]}") ;;
     gpu) wanted+=("${packages_gpu[@]}") ;;
+    gstreamer) wanted+=(mmdebstrap mount) ;;
     cdn) wanted+=("${packages_cdn[@]}") ;;
     proxy) wanted+=("${packages_proxy[@]}") ;;
     players) wanted+=("${packages_players[@]}") ;;
@@ -110,6 +111,10 @@ prometheus_beside_us() {
   mkdir -p target/prometheus
   local fetch=(apt-get download -qq -o APT::Sandbox::User=root prometheus)
   (cd target/prometheus && { "${fetch[@]}" 2>/dev/null || { apt-get update -qq && "${fetch[@]}"; }; } && dpkg -x prometheus_*.deb . && rm prometheus_*.deb)
+
+  # Debian 13 has promtool in a separate package.
+  [ -x target/prometheus/usr/bin/promtool ] && return
+  (cd target/prometheus && apt-get download -qq -o APT::Sandbox::User=root promtool && dpkg -x promtool_*.deb . && rm promtool_*.deb)
 }
 case " $* " in *" monitoring "*) prometheus_beside_us ;; esac
 
@@ -207,22 +212,8 @@ install_conda_tool() {
   ln -sf "../$package-$version/bin/$program" "$tools/bin/"
 }
 
-# The tests start ffmpeg thousands of times, and it spends much of each start searching its 200 libraries for symbols.
-# These launchers put the libraries that supply the most symbols first, which saves about half.
-write_ffmpeg_launchers() {
-  local PATH=${PATH//$tools\/bin:/} name libraries
-  [ "$tools/bin/ffprobe" -nt /etc/ld.so.cache ] && return
-  libraries=$(LD_DEBUG=bindings ffmpeg -version 2>&1 |
-    awk '$2 == "binding" && $7 ~ /\/lib[^\/]*$/ { uses[$7]++ } END { for (path in uses) print uses[path], path }' |
-    sort --numeric-sort --reverse | cut -d' ' -f2 | xargs)
-  mkdir -p "$tools/bin"
-  for name in ffmpeg ffprobe; do
-    printf '#!/bin/sh\nLD_PRELOAD="%s" exec "%s" "$@"\n' "$libraries" "$(command -v $name)" >"$tools/bin/$name.$$"
-    chmod +x "$tools/bin/$name.$$"
-    mv "$tools/bin/$name.$$" "$tools/bin/$name"
-  done
-}
-case " $* " in *" media "* | *" test "*) write_ffmpeg_launchers ;; esac
+source scripts/ffmpeg-launchers.sh
+case " $* " in *" media "* | *" test "*) write_ffmpeg_launchers "$tools/bin" ;; esac
 
 # Builds the newest release in tests/released, whose folders are named after their commits, as target/older/PROFILE.
 build_previous_release() {

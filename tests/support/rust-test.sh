@@ -29,4 +29,4 @@ else
 fi
 [[ " $* " == *" --test-threads "* ]] || set -- --no-capture "$@"
 
-exec cargo nextest run --locked --profile long --no-tests fail "$@"
+exec cargo nextest run --locked --profile "${NEXTEST_PROFILE:-long}" --no-tests fail "$@"
