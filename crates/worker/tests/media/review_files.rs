@@ -244,7 +244,12 @@ fn overlays_are_upright_and_in_place_in_a_rotated_video() {
     overlays.text.top_right = "{shot} {frame}".to_owned();
     for degrees in first_or_all(1, [90, 270]) {
         let path = stored.path.display();
-        let source = Source::new(&format!("-i {path} -c copy -metadata:s:v rotate={degrees}"));
+        let options = if crate::platform::has_ffmpeg_5() {
+            format!("-i {path} -c copy -metadata:s:v rotate={degrees}")
+        } else {
+            format!("-display_rotation {degrees} -i {path} -c copy")
+        };
+        let source = Source::new(&options);
         for codec in [EditCodec::H264, EditCodec::ProresLt] {
             let (file, _) = source.render(&with(codec, overlays.clone()), |task| {
                 task.logo = Some(png.clone());

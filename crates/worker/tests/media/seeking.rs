@@ -12,7 +12,7 @@ use protocol::worker::{LadderTask, Task, Urgency};
 
 use super::audio_files::made;
 use super::render::{joined, ladder, probe, rendered};
-use super::{first_or_all, named_or_all};
+use super::{first_or_all, named_or_all, platform};
 
 /// Eight bars that show the frame number in binary.
 const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/16)))\\,2):cb=128:cr=128";
@@ -89,7 +89,12 @@ fn check_ranges(input: &Path) -> Probe {
 fn check_all(names: &[&str], cases: &[(&str, String)]) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for (name, rest) in named_or_all(names, cases, |case| case.0) {
-        let found = check_ranges(&numbered(folder.path(), name, 84, rest));
+        let file = numbered(folder.path(), name, 84, rest);
+        if platform::refuses(&file) {
+            continue;
+        }
+
+        let found = check_ranges(&file);
         let is_interlaced = found.video.field_order != "progressive";
         assert_eq!(is_interlaced, name.contains("interlaced"), "{name}");
         let is_variable = found.video.variable_frame_rate;
@@ -221,7 +226,12 @@ fn ranges_of_field_coded_avchd_match_the_whole() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let stream = folder.path().join("fields.h264");
     fs::write(&stream, field_coded()).expect("written");
-    let arguments = format!("-i {} -c copy -bsf:v setts=ts=N*1800", stream.display());
+    let time = if platform::has_ffmpeg_5() {
+        "N*1800"
+    } else {
+        "round(N/50/TB)"
+    };
+    let arguments = format!("-i {} -c copy -bsf:v setts=ts={time}", stream.display());
     let found = check_ranges(&made(folder.path(), "fields.m2ts", &arguments));
     assert_eq!(found.video.field_order, "tff");
 }

@@ -251,7 +251,7 @@ fn decode<T: Send + 'static>(
                     }
                     _ => "",
                 };
-                format!("{}{small}", codec.elements(2))
+                format!("{}{small}", codec.elements(1))
             }
             (None, Selection::Audio(selected)) if track == Some(selected) => {
                 let decoder = if raw {
@@ -269,6 +269,8 @@ fn decode<T: Send + 'static>(
         pipeline.add(&bin).expect("a new bin");
         if is_selected {
             bin.link(&end).expect("the pads fit");
+            // A copied subclip can start at an open GOP, where gst-libav loses frames.
+            worker::prepare_decoders(&pipeline);
         }
         bin.sync_state_with_parent().expect("the bin starts");
         pad.link(&bin.static_pad("sink").expect("a ghost pad"))

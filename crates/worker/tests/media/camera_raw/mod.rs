@@ -2,6 +2,8 @@
 
 mod stand_in;
 
+use std::path::Path;
+
 use protocol::media::FrameRange;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
@@ -10,11 +12,11 @@ use testkit_base::samples;
 
 use self::stand_in::{FRAMES, level};
 use super::acceptance::proxy;
-use super::render::{amplitude, audio, ladder, left_channel, rendered, stills};
+use super::render::{amplitude, audio, ffmpeg, ladder, left_channel, rendered, stills};
 use super::subclips::{cut, grey};
 
 /// Brightness of all frames of a file.
-fn levels(path: &std::path::Path) -> Vec<u8> {
+fn levels(path: &Path) -> Vec<u8> {
     let frames = grey(path);
     frames.iter().map(|frame| frame[frame.len() / 2]).collect()
 }
@@ -55,7 +57,11 @@ fn clips_are_read_by_an_installed_element() {
     let presets = Preset::built_in();
     let (_folder, path, _) = proxy(&clip, &facts, &presets[0]).expect("made");
     let expected: Vec<u8> = (0..FRAMES).map(level).collect();
-    assert_eq!(levels(&path), expected);
+    let input = ["-i", path.to_str().expect("a plain path")];
+    let options = "-vf crop=2:2 -pix_fmt yuv422p -f rawvideo";
+    let frames = ffmpeg(&input, options, Path::new("-"));
+    let luma: Vec<u8> = frames.into_iter().step_by(8).collect();
+    assert_eq!(luma, expected);
     let whole = FrameRange {
         start: 0,
         end: FRAMES,

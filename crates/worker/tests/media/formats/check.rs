@@ -33,6 +33,7 @@ const SHORT_SIDE_MIN: u32 = 64;
 pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     let found = match (probe(path), option(expect, "refused")) {
         (Ok(found), None) => found,
+        (Err(failure), _) if crate::platform::is_refusal(&failure) => return Vec::new(),
         (Ok(_), Some(code)) => return vec![format!("taken, and not refused as {code}")],
         (Err(failure), Some(code)) if failure.code == code => {
             let reason = option(expect, "because").unwrap_or_default();

@@ -31,6 +31,8 @@ TONE="-f lavfi -i sine=d=4:r=48000"
 AVC="-c:v libx264 -preset veryfast -pix_fmt yuv420p"
 ff() { eval ffmpeg -v error -nostdin -y "$*"; }
 out() { ff "$* '$OUT'"; }
+# FFmpeg 5 lacks the option, and FFmpeg 7 ignores the tag.
+rotated() { out -display_rotation $2 -i $1 -c copy || out -i $1 -c copy -metadata:s:v rotate=$2; }
 set -e
 "#;
 

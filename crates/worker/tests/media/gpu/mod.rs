@@ -83,6 +83,20 @@ fn usage(rendered: &Rendered) -> [u64; 3] {
     ["decoded", "uploaded", "encoded"].map(|name| rendered.usage(name))
 }
 
+/// Whether the stand-in can't run this GStreamer's CUDA kernel; see `tests/support/gpu/README.md`.
+#[allow(
+    clippy::print_stdout,
+    reason = "the test harness has no way to skip a test"
+)]
+fn lacks_cuda_scaler() -> bool {
+    gst::init().expect("GStreamer is installed");
+    let is_supported = matches!(gst::version(), (1, 22, ..));
+    if !is_supported {
+        println!("SKIPPED: the stand-in for CUDA scaling needs GStreamer 1.22");
+    }
+    !is_supported
+}
+
 /// The only GPU of `machine`, all of whose stages must have passed.
 fn only_gpu(machine: &Machine) -> Gpu {
     let [gpu] = <[Gpu; 1]>::try_from(machine.gpus()).expect("one GPU");
@@ -101,6 +115,10 @@ fn only_gpu(machine: &Machine) -> Gpu {
 
 #[test]
 fn every_encoder_conforms() {
+    if lacks_cuda_scaler() {
+        return;
+    }
+
     let (nvidia, va) = (Machine::new("nvidia", "sessions=5"), Machine::new("va", ""));
     let (nv_gpu, va_gpu) = (only_gpu(&nvidia), only_gpu(&va));
     let mut cuda_gpu = nv_gpu.clone();
@@ -195,6 +213,10 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
 
 #[test]
 fn nvidia_renders_every_kind_of_source_and_task() {
+    if lacks_cuda_scaler() {
+        return;
+    }
+
     let machine = Machine::new("nvidia", "sessions=2");
     let mut gpu = only_gpu(&machine);
     check_sources_and_tasks(&machine, &gpu);
@@ -216,6 +238,10 @@ fn nvidia_renders_every_kind_of_source_and_task() {
 /// NVIDIA's encoders accept only progressive caps, and its GPUs have no deinterlacer.
 #[test]
 fn nvidia_encodes_interlaced_video_from_a_software_decoder() {
+    if lacks_cuda_scaler() {
+        return;
+    }
+
     let machine = Machine::new("nvidia", "sessions=2");
     let mut gpu = only_gpu(&machine);
     gpu.decoders.clear();
@@ -293,6 +319,10 @@ fn limited_gpus_do_what_they_can_and_say_why() {
 
 #[test]
 fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
+    if lacks_cuda_scaler() {
+        return;
+    }
+
     let machine = Machine::new("nvidia", "devices=2\nsessions=2");
     let gpu = machine.gpus().remove(1);
     assert_eq!(gpu.cuda_device.as_deref(), Some("1"));
@@ -314,7 +344,9 @@ fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
 
 #[test]
 fn an_encoder_that_fails_its_trial_is_explained() {
-    let gpu = Machine::new("nvidia", "old_presets=0").gpus().remove(0);
+    let gpu = Machine::new("nvidia", "old_presets=0\nnvrtc=0")
+        .gpus()
+        .remove(0);
     let explains = gpu.problems.concat().contains("GStreamer 1.24 or later");
     // Later versions of GStreamer have the current presets.
     assert!(
@@ -337,6 +369,10 @@ fn a_driver_without_a_gpu_is_explained() {
 #[test]
 #[ignore = "renders eight 1080p videos"]
 fn the_report_finds_no_difference_on_a_working_gpu() {
+    if lacks_cuda_scaler() {
+        return;
+    }
+
     let machine = Machine::new("nvidia", "");
     let task = Task::GpuReport(Box::new(only_gpu(&machine)));
     let Ok(Output::GpuReport(comparisons)) = machine.run(Path::new("/"), &task, None).0 else {

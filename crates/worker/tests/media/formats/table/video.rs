@@ -340,7 +340,7 @@ pub(super) const SHAPES: &[Row] = &[
     (
         false,
         "rotated.mp4",
-        "ff $MOVING $AVC a.mp4; out -i a.mp4 -c copy -metadata:s:v rotate=90",
+        "ff $MOVING $AVC a.mp4; rotated a.mp4 90",
         "size=360x640",
     ),
     // ProRes that is large enough to be decoded at half resolution, and other sources that are
@@ -354,7 +354,7 @@ pub(super) const SHAPES: &[Row] = &[
     (
         false,
         "scaled-rotated-anamorphic.mov",
-        "ff -f lavfi -i testsrc2=s=1440x1080:r=25:d=0.2 -aspect 16:9 -c:v prores_aw -pix_fmt yuv422p10le a.mov; out -i a.mov -c copy -metadata:s:v rotate=90",
+        "ff -f lavfi -i testsrc2=s=1440x1080:r=25:d=0.2 -aspect 16:9 -c:v prores_aw -pix_fmt yuv422p10le a.mov; rotated a.mov 90",
         "size=1080x1920",
     ),
     (
@@ -385,7 +385,7 @@ pub(super) const SHAPES: &[Row] = &[
     (
         false,
         "scaled-rotated-10.mp4",
-        "ff -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v libx264 -pix_fmt yuv420p10le a.mp4; out -i a.mp4 -c copy -metadata:s:v rotate=270",
+        "ff -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v libx264 -pix_fmt yuv420p10le a.mp4; rotated a.mp4 270",
         "size=720x1280 depth=10",
     ),
     (

@@ -151,9 +151,9 @@ fn check_skipped(source: &Source, tracks: u16, skipped: u16, why: &str) {
     }
     let (_folder, proxy) = source.proxy();
     for (number, track) in kept.into_iter().enumerate() {
-        let found = peak(&samples(&proxy, number)[RATE / 4..RATE / 2]);
+        let found = amplitude(&samples(&proxy, number), 440.0);
         assert!(
-            (found - 0.2 * f32::from(track + 1)).abs() < 0.05,
+            (found - 0.2 * f64::from(track + 1)).abs() < 0.05,
             "{name}: {found}"
         );
     }

@@ -78,7 +78,10 @@ fn dv_above_25_mbit_plays_with_its_audio() {
         ("50.mov", "720x576", "1024x576"),
     ] {
         let codecs = format!("-s {size} -c:v dvvideo -c:a pcm_s16le");
-        let source = Source::new(name, &format!("{VIDEO} {tones} {options} {codecs}"));
+        let arguments = format!("{VIDEO} {tones} {options} {codecs}");
+        let Some(source) = Source::unless_refused(name, &arguments) else {
+            continue;
+        };
         let video = &source.probe.video;
         assert_eq!(video.display.to_string(), display, "{name}");
         assert_eq!((video.frames, source.probe.audio.len()), (5, 2), "{name}");

@@ -4,22 +4,24 @@ use super::{H264, RATE, Source, peak, samples};
 use crate::audio_files::made;
 use crate::audio_pieces::{played, render_pieces};
 use crate::first_or_all;
+use crate::platform::has_ffmpeg_5;
 use crate::render::probe;
 
 const VIDEO: &str = "-f lavfi -i color=s=256x144:r=5:d=10";
+/// Pauses from 8.5 s to 9 s.
+const TONE: &str =
+    "-f lavfi -i aevalsrc=0.3*cos(2*PI*440*t)*not(between(t\\,8.5\\,9)):s=48000:d=10";
 const WARNING: &str = "Audio track 1 is damaged. The parts that can't be decoded are silent.";
 
-/// A tone that pauses from 8.5 s to 9 s, and whose packets from `from` to `to` seconds are garbage.
+/// A [`TONE`] whose packets from `from` to `to` seconds are garbage.
 fn damaged(name: &str, codec: &str, from: &str, to: &str) -> Source {
-    let tone = "-f lavfi -i aevalsrc=0.3*cos(2*PI*440*t)*not(between(t\\,8.5\\,9)):s=48000:d=10";
-    // The filter's own time base is not that of its timestamps.
     let seconds = match name.rsplit('.').next() {
-        Some("mkv") => "pts/1000",
-        Some("ts") => "pts/90000",
+        Some("mkv") if has_ffmpeg_5() => "pts/1000",
+        Some("ts") if has_ffmpeg_5() => "pts/90000",
         _ => "pts*tb",
     };
     let noise = format!("-bsf:a noise=amount=between({seconds}\\,{from}\\,{to})");
-    let arguments = format!("{VIDEO} {tone} {H264} -ac 2 -strict -2 -c:a {codec} {noise}");
+    let arguments = format!("{VIDEO} {TONE} {H264} -ac 2 -strict -2 -c:a {codec} {noise}");
     Source::new(name, &arguments)
 }
 
@@ -70,6 +72,31 @@ fn audio_after_damage_stays_in_sync() {
         let found = resumes_ms(&source.rendition());
         let is_near = found.is_some_and(|ms| ms.abs_diff(9000) <= 3);
         assert!(is_near, "{name} {codec}: {found:?}");
+    }
+}
+
+#[test]
+fn flac_continues_after_a_damaged_frame_header() {
+    for name in ["a.mkv", "a.mp4", "a.mka"] {
+        let video = if name == "a.mka" { "-vn" } else { H264 };
+        let arguments = format!("{VIDEO} {TONE} {video} -strict -2 -c:a flac -frame_size 4608");
+        let source = Source::changed(name, &arguments, |_, bytes| {
+            // Frames 30 to 39 keep their sync code, but get a wrong checksum.
+            for number in 30..40 {
+                let is_header =
+                    |header: &[u8]| header[..3] == [0xff, 0xf8, 0x5a] && header[4] == number;
+                let start = bytes.windows(5).position(is_header).expect("a frame");
+                bytes[start + 5] ^= 0xff;
+            }
+        });
+
+        // The damage lasts from 2.88 s to 3.84 s.
+        let heard = source.rendition();
+        assert!(peak(&heard[3 * RATE..][..RATE / 2]) < 0.01, "{name}");
+        assert!(peak(&heard[4 * RATE..][..RATE / 10]) > 0.15, "{name}");
+        let found = resumes_ms(&heard);
+        let is_near = found.is_some_and(|ms| ms.abs_diff(9000) <= 3);
+        assert!(is_near, "{name}: {found:?}");
     }
 }
 

@@ -64,7 +64,10 @@ fn amr_in_3gp_is_decoded() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let audio = folder.path().join("a.amr");
         std::fs::write(&audio, [magic.as_bytes(), &frame.repeat(50)].concat()).expect("writable");
-        let source = Source::new("a.3gp", &format!("-i {} -c copy", audio.display()));
+        let arguments = format!("-i {} -c copy", audio.display());
+        let Some(source) = Source::unless_refused("a.3gp", &arguments) else {
+            continue;
+        };
         assert!(source.probe.warnings.is_empty(), "{:?}", source.probe);
         assert!(peak(&source.rendition()[RATE / 2..]) > 0.001, "{magic}");
     }
@@ -86,6 +89,9 @@ fn a_chained_ogg_file_is_refused_with_the_reason() {
         let path = folder.path().join("a.ogg");
         let request = testkit_base::samples::request(&path, "a.ogg", folder.path(), Task::Probe);
         std::fs::write(&path, &links[0]).expect("writable");
+        if crate::platform::refuses(&path) {
+            continue;
+        }
         worker::render(&request, &mut |_| ()).expect("one link is accepted");
         std::fs::write(&path, links.concat()).expect("writable");
         let failure = worker::render(&request, &mut |_| ()).expect_err("refused");

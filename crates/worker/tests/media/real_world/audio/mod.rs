@@ -51,6 +51,17 @@ impl Source {
         let mut bytes = std::fs::read(&path).expect("generated");
         change(&path, &mut bytes);
         std::fs::write(&path, bytes).expect("writable");
+        Self::probed(name, folder, path)
+    }
+
+    /// Like [`Self::new`], for a format whose element can be missing.
+    fn unless_refused(name: &str, arguments: &str) -> Option<Self> {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = made(folder.path(), name, arguments);
+        (!crate::platform::refuses(&path)).then(|| Self::probed(name, folder, path))
+    }
+
+    fn probed(name: &str, folder: TempDir, path: PathBuf) -> Self {
         let probe = probe(&path).expect(name);
         media::verify::facts(&probe).expect(name);
         Self {

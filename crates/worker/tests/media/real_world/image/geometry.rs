@@ -203,9 +203,10 @@ fn burned_in_text_is_inside_the_crop() {
     (preset.burn_in.name, preset.burn_in.timecode) = (true, true);
     let proxy = video.proxy(&video.probe(), &preset);
     let input = ["-i", proxy.to_str().unwrap()];
+    // FFmpeg 7.1 applies the crop, which the padding undoes.
     let frame = ffmpeg(
         &input,
-        "-frames:v 1 -pix_fmt gray -f rawvideo",
+        "-frames:v 1 -vf pad=320:180:0:(oh-ih)/2 -pix_fmt gray -f rawvideo",
         Path::new("-"),
     );
     let is_lit = |band: &[u8]| band.iter().any(|pixel| *pixel > 60);
