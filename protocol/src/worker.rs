@@ -625,6 +625,10 @@ pub enum Output {
         software: Vec<Encoder>,
         /// Every GPU of the machine, including unusable ones.
         gpus: Vec<Gpu>,
+        /// The installed software encoders that failed their trial, with the reason as a clause.
+        failures: Vec<(Encoder, String)>,
+        /// The elements of [`crate::media::elements`] that are not installed.
+        missing_elements: Vec<String>,
     } = 2,
     Signatures(Signatures) = 3,
     /// The decoded audio is in the output folder.
@@ -753,6 +757,8 @@ mod tests {
             },
             Event::Done(Output::Hardware {
                 software: vec![Encoder::X264],
+                failures: Vec::new(),
+                missing_elements: Vec::new(),
                 gpus: Vec::new(),
             }),
         ];

@@ -4,7 +4,7 @@ use protocol::cluster::settings::Settings;
 use protocol::codec;
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
-use protocol::media::probe::{AudioTrack, Probe, Seeking};
+use protocol::media::probe::{AudioTrack, LISTED_TRACKS_MAX, Probe, Seeking};
 
 use super::outcome::Rejection;
 
@@ -23,8 +23,6 @@ pub const LUTS_MAX: usize = 1000;
 /// Maximum size of all LUTs together, which the catalogue holds in memory. A LUT with 33 points per
 /// axis takes 0.2 MB, and one with 65 points 1.6 MB.
 pub const LUTS_TOTAL_MAX_BYTES: u64 = 128 << 20;
-/// Maximum number of audio tracks stored from a probe.
-pub(crate) const AUDIO_TRACKS_MAX: usize = 32;
 /// Maximum number of warnings stored from a probe, and the size of each in bytes.
 const NOTICES_MAX: usize = 16;
 const NOTICE_MAX_BYTES: usize = 300;
@@ -35,8 +33,6 @@ const NOTE_MAX_BYTES: usize = 200;
 const ENTRIES_MAX: usize = 10_000;
 /// A probe result has room for one entry point less per this many bytes of seek index.
 const INDEX_BYTES_PER_ENTRY: usize = 4;
-/// Maximum number of subtitle tracks that are reported.
-const SUBTITLES_MAX: usize = 32;
 /// Maximum length of short names, such as codec names.
 const WORD_MAX_BYTES: usize = 64;
 
@@ -139,7 +135,7 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     let room = ENTRIES_MAX - probe.found.seeking.index.len() / INDEX_BYTES_PER_ENTRY;
     let step = entries.len().div_ceil(room).max(1);
     probe.web.entries = entries.into_iter().step_by(step).collect();
-    probe.subtitles.truncate(SUBTITLES_MAX);
+    probe.subtitles.truncate(LISTED_TRACKS_MAX);
     for track in &mut probe.subtitles {
         let texts = [
             Some(&mut track.codec),
@@ -165,7 +161,7 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
     word(&mut probe.video.chroma);
     word(&mut probe.video.field_order);
     word(&mut probe.video.colorimetry);
-    probe.audio.truncate(AUDIO_TRACKS_MAX);
+    probe.audio.truncate(LISTED_TRACKS_MAX);
     for AudioTrack {
         codec,
         language,

@@ -42,7 +42,7 @@ macro_rules! renamed {
 }
 
 /// The supported codecs. When you add one, also add a test video for it to the media tests.
-const CODECS: &[VideoCodec] = &[
+pub(crate) const CODECS: &[VideoCodec] = &[
     codec("h264", "h264parse", "avdec_h264", true),
     codec("hevc", "h265parse", "avdec_h265", true),
     codec("vp8", "", "avdec_vp8", true),
@@ -122,11 +122,6 @@ impl VideoCodec {
     /// The codec that `caps` describe; `None` if it is not supported.
     pub fn of(caps: &gst::CapsRef) -> Option<Self> {
         Self::named(name_of(caps.structure(0)?)?)
-    }
-
-    /// Whether its decoder is installed.
-    pub fn is_decodable(&self) -> bool {
-        self.decoder.is_empty() || gst::ElementFactory::find(self.decoder).is_some()
     }
 
     /// The elements for the recovery path in a file of type `container`, if they differ. GStreamer's
@@ -259,6 +254,7 @@ fn name_of(caps: &gst::StructureRef) -> Option<&'static str> {
             (_, "WMV3" | "") => "wmv3",
             _ => return None,
         },
+        _ if crate::video::pixel_format::is_uncompressed(caps) => "raw",
         _ => return None,
     };
     Some(name)

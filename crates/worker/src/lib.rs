@@ -14,6 +14,7 @@ mod fallback;
 pub mod gpu;
 mod image;
 mod input;
+mod installed;
 pub mod ladder;
 mod output;
 mod pipeline;
@@ -59,6 +60,12 @@ pub fn trust_index() {
 #[doc(hidden)]
 pub fn replace_race_workaround(replacement: fn(&gst::Element)) {
     video::decoders::RACE_WORKAROUND.get_or_init(|| replacement);
+}
+
+/// For tests: applies the worker's workarounds to the video decoders in `pipeline`.
+#[doc(hidden)]
+pub fn prepare_decoders(pipeline: &gst::Pipeline) {
+    video::decoders::prepare(pipeline);
 }
 
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.

@@ -58,8 +58,6 @@ impl Pipeline {
     pub const GATE: &'static str = "gate";
     /// The element whose output frames get the LUT applied.
     pub const LUT: &'static str = "look";
-    /// The element that draws the file name into the frames.
-    pub const NAME_OVERLAY: &'static str = "caption";
     /// The element whose output frames get the timecode burned in.
     pub const TIMECODE_OVERLAY: &'static str = "burn";
     /// The element that passes only the frames that become thumbnails (`protocol::worker::Cells`).
@@ -170,23 +168,7 @@ impl Running {
         crate::video::rgb_to_yuv::register()?;
         conform::register()?;
         half_prores::register()?;
-        let element = gst::parse::launch(&description.text).map_err(|error| {
-            let missing = error.matches(gst::ParseError::NoSuchElement);
-            let (class, code, message) = if missing {
-                (
-                    FailureClass::Resource,
-                    "missing_plugin",
-                    "A GStreamer plugin that this video needs is not installed on the node. Install the packages listed in the documentation.",
-                )
-            } else {
-                (
-                    FailureClass::Internal,
-                    "pipeline_invalid",
-                    "The video could not be processed. This is a bug in Reelmesh.",
-                )
-            };
-            Failure::new(class, code, message, error.to_string())
-        })?;
+        let element = crate::installed::launch(&description.text)?;
         let pipeline = element
             .downcast::<gst::Pipeline>()
             .map_err(|_| internal("the description is not a pipeline"))?;
@@ -197,11 +179,13 @@ impl Running {
             skip_deblocking::install(&decoder)?;
         }
         decoder_pool::install(&pipeline);
+        crate::video::pixel_format::install(&pipeline);
         crate::video::decoders::prepare(&pipeline);
         crate::gpu::setup::apply(&pipeline);
         audio_decoders::keep_in_sync(&pipeline);
         crate::input::dvd_pcm::align_groups(&pipeline);
         crate::input::adts::allow_config_elements(&pipeline);
+        crate::input::flac::blank_damaged_packets(&pipeline);
         Ok(Self {
             pipeline,
             failure_slot: FailureSlot::default(),
@@ -690,7 +674,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
         return Failure::new(
             FailureClass::Resource,
             "missing_plugin",
-            "A GStreamer plugin that this video needs is not installed on the node. Install the packages listed in the documentation.",
+            "A GStreamer element that this video needs is not installed on the node. Run `reelmesh doctor` there to see which.",
             detail,
         );
     }

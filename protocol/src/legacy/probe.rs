@@ -9,8 +9,14 @@ use crate::media::{lead_in::LeadIn, programme::Programme};
 impl Probe {
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
+        if !level.reads_caption_tracks() {
+            self.remove_level_5_subtitles();
+        }
         if !level.has_audio_roles() {
             self.remove_audio_roles();
+        }
+        if !level.probes_locate_damage() {
+            self.found.damage = None;
         }
         if !level.reads_late_tracks() {
             self.remove_level_4_tracks();
@@ -39,6 +45,14 @@ impl Probe {
             && !self.video.variable_frame_rate;
         if !level.reads_partial_originals() && !is_found {
             self.video.random_access = false;
+        }
+    }
+
+    /// Skips the subtitles that workers at format level 4 can't read.
+    fn remove_level_5_subtitles(&mut self) {
+        if self.subtitles.iter().any(|track| track.source.is_some()) {
+            self.subtitles.retain(|track| track.source.is_none());
+            self.warn("The file's caption or WebVTT tracks were skipped because reading them needs format level 5.".to_owned());
         }
     }
 

@@ -36,6 +36,7 @@ pub enum Purpose {
 pub enum Feature {
     Deinterlacing,
     Dnxhr,
+    OpenJpeg,
     Text,
 }
 
@@ -50,6 +51,7 @@ const TABLE: &[(Purpose, &str)] = &[
     (Always, "x264enc h264parse avdec_h264"),
     (For(Feature::Deinterlacing), "deinterlace"),
     (For(Feature::Dnxhr), "avenc_dnxhd avdec_dnxhd"),
+    (For(Feature::OpenJpeg), "openjpegdec"),
     (For(Feature::Text), TEXT),
     (Container(&["mp4", "mov", "m4v", "3gp"]), "qtdemux"),
     (Container(&["mkv", "matroska", "webm"]), "matroskademux"),
@@ -188,6 +190,7 @@ impl fmt::Display for Purpose {
             Always => f.write_str("all rendering"),
             For(Feature::Deinterlacing) => f.write_str("interlaced video"),
             For(Feature::Dnxhr) => f.write_str("DNxHR proxies"),
+            For(Feature::OpenJpeg) => f.write_str("RGB JPEG 2000 with more than 8 bits"),
             For(Feature::Text) => f.write_str("burn-ins and slates"),
             Container(names) => write!(f, "{} files", name(names)),
             CameraRaw(format) => write!(f, "{} files", name(&[format])),
@@ -196,6 +199,11 @@ impl fmt::Display for Purpose {
             Audio(names) => write!(f, "{} audio", name(names)),
         }
     }
+}
+
+/// Whether `video` is JPEG 2000 that libav decodes to a pixel format that GStreamer lacks.
+pub fn needs_openjpeg(video: &probe::VideoTrack) -> bool {
+    video.codec == "jpeg2000" && video.chroma == "rgb" && video.bit_depth > 8
 }
 
 /// The formats that a job reads, and its processing steps.
@@ -216,6 +224,9 @@ impl Needs {
         self.containers.insert(probe.container.clone());
         self.video_codec.clone_from(&probe.video.codec);
         self.has_alpha = probe.video.alpha != probe::Alpha::None;
+        if needs_openjpeg(&probe.video) {
+            self.features.push(Feature::OpenJpeg);
+        }
         if probe.video.field_order != "progressive" {
             self.features.push(Feature::Deinterlacing);
         }

@@ -6,6 +6,7 @@ pub mod audio_roles;
 pub mod binary;
 pub mod colour;
 pub mod ebml;
+pub mod elements;
 pub mod fallback;
 pub mod isobmff;
 pub mod klv;

@@ -11,6 +11,10 @@ use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
 use crate::sequence::SequenceProbe;
 
+/// Maximum number of audio tracks, and of subtitle tracks, that are stored for a video. `apply`
+/// uses it, so a change needs a new format level.
+pub const LISTED_TRACKS_MAX: usize = 32;
+
 /// Technical properties of a source file.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -40,7 +44,7 @@ pub struct Probe {
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[since(3)]
     pub warnings: Vec<String>,
-    /// Text subtitles in the order of the file. Bitmap subtitles are not supported.
+    /// Text subtitles and closed caption tracks. Bitmap subtitles are not supported.
     #[serde(default)]
     pub subtitles: Vec<SubtitleTrack>,
 }
@@ -92,6 +96,10 @@ pub struct Found {
     #[serde(skip)]
     #[since(4)]
     pub audio_choice: Option<AudioChoice>,
+    /// The first and last frame around the first damage that the demuxer skips. No decoder sees it.
+    #[serde(skip)]
+    #[since(5)]
+    pub damage: Option<(u32, u32)>,
 }
 
 /// What decides whether one file continues the recording in another.
@@ -461,12 +469,26 @@ pub struct AudioTrack {
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SubtitleTrack {
-    /// Subtitle format: `ass`, `text`, `tx3g` or `webvtt`.
+    /// Subtitle format, such as `ass`, `cea608`, `text`, `tx3g` or `webvtt`.
     pub codec: String,
     /// ISO 639 code; `null` if the file specifies no language.
     pub language: Option<String>,
     /// Name of the track in the file, such as `Director's comments`; `null` if it has none.
     pub label: Option<String>,
+    /// Set for closed captions and for WebVTT in Matroska. Other tracks are found by their order.
+    #[serde(skip)]
+    #[since(5)]
+    pub source: Option<SubtitleSource>,
+}
+
+/// Where a worker finds a subtitle track in its file.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub struct SubtitleSource {
+    /// The track ID in MOV, the track number in MXF, or the position among the subtitle tracks in
+    /// Matroska.
+    pub track: u32,
+    /// The CEA-608 channel from 1 to 4; 0 for other formats.
+    pub channel: u8,
 }
 
 /// Colorimetry as code points of ITU-T H.273; 0 if the file does not specify it.

@@ -375,6 +375,11 @@ fn reports(golden: &mut Golden) {
         ..vitals.clone()
     };
     golden.check("vitals_speech_engine", &transcribing);
+    let incomplete = StatusReport {
+        missing_elements: vec!["av1dec".to_owned()],
+        ..vitals.clone()
+    };
+    golden.check("vitals_missing_elements", &incomplete);
     let gpu = GpuStatus {
         id: "nvidia0".to_owned(),
         name: "GPU".to_owned(),

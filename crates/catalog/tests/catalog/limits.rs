@@ -20,6 +20,7 @@ fn any_probe_result_fits_into_a_command() {
     facts.audio = vec![track; 500];
     facts.notices = vec![long.clone(); 500];
     let subtitles = SubtitleTrack {
+        source: None,
         codec: "text".to_owned(),
         language: Some(long.clone()),
         label: Some(long),

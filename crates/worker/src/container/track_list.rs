@@ -166,6 +166,18 @@ pub enum Unsupported {
 /// The first codec that mxfdemux doesn't know in the MXF file that starts with `head`.
 pub fn mxf_unsupported(head: &[u8]) -> Option<Unsupported> {
     const ESSENCE_CONTAINER: u16 = 0x3004;
+    const PICTURE_CODING: u16 = 0x3201;
+    for (_, coding) in mxf::properties(head, |tag| tag == PICTURE_CODING) {
+        let name = match coding.get(8..) {
+            Some([4, 1, 2, 1, 2, 1, ..]) => "ARRIRAW",
+            // The private labels of ARRI and Sony.
+            Some([0x0e, 0x17, ..]) => "ARRIRAW or another ARRI format",
+            Some([0x0e, 0x06, ..]) => "Sony X-OCN or Sony RAW",
+            _ => continue,
+        };
+        return Some(Unsupported::Video(name.to_owned()));
+    }
+
     let labels = mxf::properties(head, |tag| tag == ESSENCE_CONTAINER);
     labels.iter().find_map(|(_, label)| {
         // The mappings of the generic container are registered in SMPTE RP 224.

@@ -17,6 +17,7 @@ pub(crate) mod coded_samples;
 pub(crate) mod demuxed_video;
 mod dv;
 pub(crate) mod dvd_pcm;
+pub(crate) mod flac;
 pub(crate) mod guard;
 mod loas;
 pub(crate) mod matroska_time;

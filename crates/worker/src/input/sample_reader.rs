@@ -94,7 +94,11 @@ impl SampleFeed {
         let starts_ns = facts.variable_frame_rate;
         let starts_ns = starts_ns.then(|| starts_ns_of(video, movie.timescale));
         let starts_ns = starts_ns.transpose().map_err(|error| to_failure(&error))?;
-        let caps = video_caps(input.path, index, video.id)?;
+        let mut caps = video_caps(input.path, index, video.id)?;
+        if let Some(palette) = crate::container::mp4::palette::of(video) {
+            caps.make_mut()
+                .set("palette_data", gst::Buffer::from_slice(palette));
+        }
         let mut feed = Self::located(input.path, &access, frames, facts.frame_rate, caps)?;
         feed.first_frame(0, starts_ns.map(|ns| Starts { first: 0, ns }));
         Ok(Some(feed))

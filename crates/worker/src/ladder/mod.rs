@@ -234,6 +234,7 @@ pub(crate) fn request_keyframes(
         let gop = gop(pts.nseconds());
         if last.swap(gop, Ordering::Relaxed) != gop {
             let event = gst_video::DownstreamForceKeyUnitEvent::builder()
+                .running_time(crate::encode::keyframe_request::running_time(pad, pts))
                 .all_headers(true)
                 .build();
             pad.push_event(event);

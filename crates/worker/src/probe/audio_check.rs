@@ -50,6 +50,8 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
         if !is_audio_decodable(&track.codec) {
             continue;
         }
+        // The result must not depend on which node probes the file.
+        crate::installed::require(crate::elements::audio_decoder(&track.codec)?)?;
         let indexed = indexed.get(usize::from(position)).cloned().flatten();
         let is_pcm = track.codec.starts_with("pcm") || track.codec == AudioTrack::ISO_PCM;
         // PCM needs no decoder, and all tracks of an MXF file start together.

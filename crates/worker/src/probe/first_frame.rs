@@ -74,6 +74,7 @@ pub(super) fn first_frame(
         let mut coded = lock(&in_probe);
         if let Some(buffer) = info.buffer() {
             coded.add(pad, buffer);
+            coded.find_headers(codec.name, buffer);
         }
         gst::PadProbeReturn::Ok
     });
@@ -108,7 +109,7 @@ pub(super) fn first_frame(
                 .filter(|_| frame.format == gst_video::VideoFormat::Argb64)
                 .map_or(frame.bit_depth, |format| format.depth),
             has_alpha_stream: coded.has_alpha_stream,
-            metadata: ImageMetadata::of_bitstream(codec.name, coded.record.as_deref(), &coded.data),
+            metadata: coded.metadata.clone(),
             ..frame
         })
     }))
@@ -175,6 +176,7 @@ fn unsupported(codec: VideoCodec, format: PixelFormat) -> Failure {
 /// The start of the decoder's input.
 #[derive(Debug, Default)]
 struct CodedStart {
+    metadata: ImageMetadata,
     data: Vec<u8>,
     /// The codec's configuration record.
     record: Option<Vec<u8>>,
@@ -183,6 +185,17 @@ struct CodedStart {
 }
 
 impl CodedStart {
+    /// Reads the metadata of the first buffer that has the codec's headers, because a broadcast
+    /// recording can start in the middle of a GOP.
+    fn find_headers(&mut self, codec: &str, buffer: &gst::BufferRef) {
+        if self.metadata.colour.is_none()
+            && let Ok(data) = buffer.map_readable()
+        {
+            let data = &data[..data.len().min(CODED_MAX_BYTES)];
+            self.metadata = ImageMetadata::of_bitstream(codec, self.record.as_deref(), data);
+        }
+    }
+
     /// Keeps only the first buffer, so that the result doesn't depend on how far the pipeline has
     /// run ahead.
     fn add(&mut self, pad: &gst::Pad, buffer: &gst::BufferRef) {

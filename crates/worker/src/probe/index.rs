@@ -8,7 +8,7 @@ use protocol::failure::Failure;
 use protocol::media::FrameRate;
 use protocol::media::audio_roles::TrackRole;
 use protocol::media::binary::read_array;
-use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
+use protocol::media::probe::{Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
 use super::lead_in::Skipped;
@@ -23,7 +23,6 @@ use crate::container::mp4::moov::Moov;
 use crate::container::mp4::movie::{Error, Kind, Movie, TimecodeEntry, Track};
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
-use crate::container::mp4::timed_text;
 use crate::container::recording;
 use crate::container::timing::Timing;
 use crate::input::check::{Refusal, check_dimensions, check_tracks};
@@ -53,15 +52,11 @@ pub(super) struct Index {
     /// Whether the video can be published without encoding; `None` if its samples are in fragments.
     pub(super) web: Option<Web>,
     pub(super) audio: Vec<Audio>,
-    /// Language and label of each text track; none if the samples are in fragments.
-    pub(super) texts: Vec<(Option<String>, Option<String>)>,
     pub(super) timecode: Option<SourceTimecode>,
     /// Reel name, and the field that contains it.
     pub(super) reel: Option<(String, &'static str)>,
     /// Keyframes at which decoding can start.
     pub(super) keys: Vec<u32>,
-    /// The colour description in the sample entry.
-    pub(super) colour: Option<Colour>,
     pub(super) field_order: Option<&'static str>,
     pub(super) recording: Recording,
     pub(super) skipped: Skipped,
@@ -124,7 +119,9 @@ impl Index {
         if matches!(&video.codec, b"encv" | b"drmi") {
             return Err(Refusal::Encrypted.into());
         }
-        report_tracks(&movie, video, notices);
+        if !video.enabled {
+            notices.warn("The video track is marked as disabled in the file, but is shown anyway.");
+        }
         let (width, height) = video.coded;
         if width > 0 && height > 0 {
             check_dimensions(u32::from(width), u32::from(height))?;
@@ -180,19 +177,7 @@ impl Index {
                 .of_kind(Kind::Audio)
                 .map(|track| audio(track, &movie))
                 .collect(),
-            texts: timed_text::tracks(&movie)
-                .filter(|_| !is_fragmented)
-                .map(|track| (track.language.clone(), track.label()))
-                .collect(),
             reel: reel(&movie, video),
-            colour: video
-                .colour()
-                .map(|(primaries, transfer, matrix, full_range)| Colour {
-                    primaries,
-                    transfer,
-                    matrix,
-                    full_range,
-                }),
             field_order: video.field_order(),
             recording: {
                 let recording = recording::of(&movie, &xml);
@@ -242,14 +227,12 @@ impl Index {
             longest_gop: None,
             web: None,
             audio: tracks.map(|track| audio(track, movie)).collect(),
-            texts: Vec::new(),
             timecode: clock.and_then(|track| timecode(track, rate, file)),
             reel: clock
                 .and_then(Track::reel)
                 .map(|name| (name, "tmcd"))
                 .or_else(|| keyed_reel(movie)),
             keys: Vec::new(),
-            colour: None,
             field_order: None,
             recording: recording::of(movie, &movie.xml(None).unwrap_or_default()),
             skipped: Skipped::default(),
@@ -291,19 +274,6 @@ fn is_cover(video: &Track<'_>, movie: &Movie<'_>, layout: &Layout) -> bool {
         && !movie.fragmented
         && video.samples.count() <= 1
         && movie.of_kind(Kind::Audio).next().is_some()
-}
-
-fn report_tracks(movie: &Movie<'_>, video: &Track<'_>, notices: &mut Notices) {
-    if !video.enabled {
-        notices.warn("The video track is marked as disabled in the file, but is shown anyway.");
-    }
-    let others = movie.of_kind(Kind::Video);
-    let others: Vec<_> = others.filter(|track| track.id != video.id).collect();
-    if others.iter().any(|track| track.samples.count() > 1) {
-        notices.warn("The file has multiple video tracks. Only one is shown.");
-    } else if !others.is_empty() {
-        notices.warn("The file also contains a still image, which is not shown.");
-    }
 }
 
 /// Keyframes at which decoding can start. At a variable frame rate, each keyframe is mapped to the

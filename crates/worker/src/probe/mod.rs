@@ -23,8 +23,8 @@ mod seeking;
 mod stream_start;
 mod timeline;
 mod timestamps;
+mod tracks;
 mod typefind;
-mod unexposed_tracks;
 mod video_format;
 mod web;
 
@@ -33,11 +33,11 @@ use std::path::Path;
 use protocol::failure::Failure;
 use protocol::media::fallback::{FRAMES_LOST, Fallback, RenderPath};
 use protocol::media::probe::{
-    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack,
+    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking,
     VideoTrack,
 };
 use protocol::media::programme::Programme;
-use protocol::media::{FrameRange, Resolution};
+use protocol::media::{FrameRate, FrameRange, Resolution};
 use protocol::worker::Request;
 
 use self::codec::{Container, codec_id, display_name};
@@ -48,6 +48,7 @@ use self::notices::Notices;
 use self::scan::{Depth, Kind, Scan, Stream};
 use self::seeking::Located;
 use self::timeline::Timeline;
+use self::tracks::Tracks;
 use crate::codec::VideoCodec;
 use crate::container::mp4::demux_patch::Patch;
 use crate::container::mp4::random_access::FrameIndex;
@@ -56,8 +57,6 @@ use crate::container::timing::Timing;
 use crate::input::camera_raw as raw_source;
 use crate::input::check::{Refusal, check_dimensions, check_tracks};
 use crate::input::sample_reader::SampleFeed;
-use crate::subtitles::text::TextFormat;
-use crate::subtitles::{TIMED_TEXT, text_format};
 
 /// Codecs whose decoders can start at any keyframe.
 const RANDOM_ACCESS_CODECS: [&str; 13] = [
@@ -85,17 +84,30 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
     let mut notices = Notices::default();
     let mut headers = Headers::read(path, &mut notices)?;
     if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.is_read_directly()) {
-        return audio_roles::add(&request.input, None, audio_file::of_pcm(&pcm, notices)?);
+        let probe = audio_roles::add(&request.input, None, audio_file::of_pcm(&pcm, notices)?)?;
+        return Ok(Tracks::default().complete(probe));
     }
     let scan = headers.scan(path)?;
-    unexposed_tracks::check(path, &headers, &scan, &mut notices)?;
+    let tracks = Tracks::read(path, &headers, &scan, &mut notices)?;
     let probe = if audio_file::is_audio_only(&scan, &headers) {
         audio_file::of_streams(path, headers, &scan, notices)?
     } else {
         let probe = probe_video(request, headers, &scan, notices)?;
         audio_check::run(&request.input, probe)?
     };
-    audio_roles::add(&request.input, Some(&scan), probe)
+    let probe = audio_roles::add(&request.input, Some(&scan), probe)?;
+    Ok(tracks.complete(probe))
+}
+
+/// The frames from the first damage that the demuxer has skipped to the next keyframe.
+fn skipped_frames(scan: &Scan, stream: &Stream, rate: FrameRate) -> Option<(u32, u32)> {
+    let (before, after) = stream.starts.split_at_checked(scan.frames_before_damage?)?;
+    let (origin, last) = (before.iter().min()?, before.last()?);
+    let keyframe = stream.key_starts.iter().find(|start| *start > last);
+    let end = keyframe.or_else(|| after.iter().max())?.max(last);
+
+    let frame = |start: &u64| u32::try_from(rate.ns_to_frame(start - origin)).ok();
+    frame(last).zip(frame(end))
 }
 
 /// Probes a file that has video.
@@ -148,13 +160,14 @@ fn probe_video(
             audio::tracks(scan, index.as_ref(), &mut notices),
             located.filter(|_| !scan.is_at_end),
         ),
-        subtitles: subtitles(scan, index.as_ref(), &mut notices),
+        subtitles: Vec::new(),
         timecode,
         found: Found {
             seeking,
             reel_source: recording::reel_source(index.as_ref(), &mxf),
             parts: 0,
             lead_in: skipped.lead_in,
+            damage: skipped_frames(scan, stream, timing.frame_rate),
             programme: if scan.is_rewritten {
                 Programme::Rewritten
             } else {
@@ -191,8 +204,8 @@ fn video_track(
     let access = timeline.access.as_ref();
     // This is the first step that decodes, so files that were refused above never reach a decoder.
     let decode = |codec| {
-        let feed = access.map(|access| first_feed(&request.input, access, stream, &timing));
-        first_frame(path, container, codec, feed.transpose()?)
+        let feed = || access.map(|access| first_feed(&request.input, access, stream, &timing));
+        first_frame(path, container, codec, &feed)
     };
     let (first_frame, fallback) = match (decode(codec)?, codec.for_recovery(container.name)) {
         (Ok(frame), _) => (frame, None),
@@ -308,45 +321,7 @@ fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
         return Refusal::UnsupportedContainer { name }.with_detail(why);
     }
     let codec = codec.to_owned();
-    first_frame::refusal(codec, why)
-}
-
-/// Returns the text subtitle tracks. Bitmap subtitles are skipped with a warning, because browsers
-/// can't show them.
-fn subtitles(scan: &Scan, index: Option<&Index>, notices: &mut Notices) -> Vec<SubtitleTrack> {
-    let has_bitmaps = scan.streams.iter().any(|stream| {
-        let name = stream.caps.structure(0).map(gst::StructureRef::name);
-        name.is_some_and(|name| name.starts_with("subpicture/"))
-    });
-    if has_bitmaps {
-        notices.warn("The file has image-based subtitles, which are not shown.");
-    }
-    if let Some(index) = index.filter(|index| !index.texts.is_empty()) {
-        let tracks = index.texts.iter().map(|(language, label)| SubtitleTrack {
-            codec: TIMED_TEXT.to_owned(),
-            language: language.clone(),
-            label: label.clone(),
-        });
-        return tracks.collect();
-    }
-    let texts = scan.of_kind(Kind::Text);
-    let tracks = texts.filter_map(|stream| {
-        let codec = match text_format(&stream.caps)? {
-            TextFormat::Ass => "ass",
-            TextFormat::Markup | TextFormat::Plain => "text",
-            TextFormat::WebVtt => "webvtt",
-        };
-        let mut tags = stream.tags.iter();
-        let language = tags.find_map(|tags| tags.get::<gst::tags::LanguageCode>());
-        let mut tags = stream.tags.iter();
-        let label = tags.find_map(|tags| tags.get::<gst::tags::Title>());
-        Some(SubtitleTrack {
-            codec: codec.to_owned(),
-            language: language.map(|tag| tag.get().to_owned()),
-            label: label.map(|tag| tag.get().to_owned()),
-        })
-    });
-    tracks.collect()
+    Refusal::Undecodable { codec }.with_detail(why)
 }
 
 /// Whether decoding can start at any keyframe. A variable frame rate requires an index with the
@@ -421,7 +396,8 @@ fn select_video<'a>(
         }
         return Err(Refusal::NoVideoTrack.with_detail(detail));
     };
-    if let Some(codec) = stream.codec.filter(VideoCodec::is_decodable) {
+    if let Some(codec) = stream.codec {
+        crate::installed::require(&codec.elements(1))?;
         return Ok((stream, codec));
     }
     let caps = stream.caps.structure(0);

@@ -183,8 +183,8 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
         // Our own scaler needs planar frames.
         Some(decoder) => (decoder, format!("videoconvert ! {}", scaler(video))),
         None if converts_while_scaling(video) => {
-            // The LUT and the overlay work in RGB, so keep the precision until then.
-            let format = if preset.lut.is_some() || preset.burn_in.name {
+            // The LUT works in RGB, so keep the precision until then.
+            let format = if preset.lut.is_some() {
                 VideoFormat::I42210le
             } else {
                 pixel_format(preset.codec)
@@ -200,7 +200,7 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
             let decoder = video_decoder(video, decoder_threads)?;
             let (scale, format) = (scaler(video), pixel_format(preset.codec));
             // `videoconvert` would raise the levels of 8-bit frames: grey gets 514 instead of 512.
-            let is_direct = preset.lut.is_none() && !preset.burn_in.name;
+            let is_direct = preset.lut.is_none();
             if is_direct && scale == Pipeline::SCALE && format == VideoFormat::I42210le {
                 (
                     decoder,
@@ -308,12 +308,12 @@ fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
     }
 }
 
-/// Follows a scaler. Gives frames the chroma subsampling and size of the proxy, LUT and file name.
+/// Follows a scaler. Gives frames the chroma subsampling and size of the proxy, and the LUT.
 /// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
 fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     let format = pixel_format(preset.codec);
     let colours = colour::notation(colour_codes(video, preset.codec));
-    // Convert to the proxy's pixel format last, because the LUT and the overlay need RGB.
+    // Convert to the proxy's pixel format last, because the LUT needs RGB.
     let mut text = format!(
         "video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
         size.width, size.height, video.pixel_aspect.0, video.pixel_aspect.1,
@@ -323,13 +323,6 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
             text,
             "videoconvert ! video/x-raw,format=ARGB64_LE ! identity name={} silent=true ! ",
             Pipeline::LUT,
-        );
-    }
-    if preset.burn_in.name {
-        let _ = write!(
-            text,
-            "videoconvert ! video/x-raw,format=BGRA ! rsvgoverlay name={} ! ",
-            Pipeline::NAME_OVERLAY,
         );
     }
     let _ = write!(
@@ -515,13 +508,12 @@ mod tests {
     }
 
     #[test]
-    fn lut_and_file_name_are_applied_only_on_request() {
+    fn a_lut_is_applied_only_on_request() {
         let mut preset = preset("prores-lt");
         let text = |preset: &Preset| planned(&probe(), preset, 1).video.text;
-        assert!(!text(&preset).contains("ARGB64") && !text(&preset).contains("rsvgoverlay"));
-        preset.burn_in.name = true;
+        assert!(!text(&preset).contains("ARGB64"));
         preset.lut = Some(protocol::id::BlobHash::of(b""));
-        assert!(text(&preset).contains("ARGB64") && text(&preset).contains("rsvgoverlay"));
+        assert!(text(&preset).contains("ARGB64"));
     }
 
     #[test]

@@ -198,9 +198,9 @@ fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<()
 /// Installs the LUT of the preset, and the overlay with the file name.
 fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Result<(), Failure> {
     if task.preset.burn_in.name {
-        let caption = running.element(Pipeline::NAME_OVERLAY)?;
+        let element = running.element(Pipeline::TIMECODE_OVERLAY)?;
         let area = overlays::TextArea::of(&task.format);
-        caption.set_property("data", overlays::text_overlay(area, task.size, filename));
+        overlays::burn_name(&element, area, task.size, filename)?;
     }
     if task.preset.lut.is_none() {
         return Ok(());

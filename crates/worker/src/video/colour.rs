@@ -135,7 +135,7 @@ pub(crate) fn resolve(video: &mut VideoTrack, signals: Signals) -> ResolvedColou
     let (full_range, range_source) = range(true)
         .or_else(|| range(false))
         .filter(|_| video.chroma != "rgb")
-        .unwrap_or_default();
+        .unwrap_or_else(|| (video.chroma == "gray", ColourSource::Assumed));
 
     video.hdr = matches!(transfer, PQ | HLG);
     video.colour = Codes {
@@ -274,8 +274,9 @@ pub(crate) fn before_matrix_conversion(video: &VideoTrack) -> String {
 /// Whether [`normalised`] converts the frames of `video` to limited range. Uncompressed frames with
 /// more than 8 bits are packed, and `videoconvert` converts their range correctly.
 pub(crate) fn converts_range(video: &VideoTrack) -> bool {
+    let is_grey = video.chroma == "gray" && has_exact_conversions(video);
     let is_planar = video.codec != "raw" && video.chroma.starts_with("4:");
-    complete(video).full_range && (video.bit_depth == 8 || is_planar)
+    complete(video).full_range && (video.bit_depth == 8 || is_planar || is_grey)
 }
 
 /// The colour description of `video` in limited (TV) range, which players and NLEs expect.

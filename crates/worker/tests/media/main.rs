@@ -13,6 +13,7 @@ mod gpu;
 mod half_resolution;
 mod numbered;
 mod pieces;
+mod platform;
 mod probe;
 mod pull;
 mod real_world;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{CardId, ProjectId, VideoId};
-use protocol::media::probe::{AudioTrack, Probe};
+use protocol::media::probe::{AudioTrack, LISTED_TRACKS_MAX, Probe};
 use protocol::upload::Detect;
 use protocol::upload::span::take::TrackName;
 
@@ -13,7 +13,6 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::editing::audio_sync::SyncedAudio;
 use crate::library::video::{Status, Video};
-use crate::limits::AUDIO_TRACKS_MAX;
 
 impl Video {
     /// Whether the video is a take whose tracks are in several files.
@@ -140,7 +139,7 @@ impl Catalog {
         let files = parts.map(AsRef::as_ref).chain([first, file]);
         let tracks: usize = files.map(|file: &Video| file.own_audio().len()).sum();
         let mut synced = self.matches_of_recording(first.id);
-        if tracks > AUDIO_TRACKS_MAX {
+        if tracks > LISTED_TRACKS_MAX {
             Some("The take has too many tracks.")
         } else if self.is_recording_in_use(file.id) {
             Some("A video is synced to it.")

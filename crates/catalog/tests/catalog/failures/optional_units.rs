@@ -27,6 +27,7 @@ impl Cluster {
         }
         let mut found = probe(640, 360, 50, true);
         found.subtitles.push(SubtitleTrack {
+            source: None,
             codec: "text".to_owned(),
             language: None,
             label: None,

@@ -1414,6 +1414,7 @@ fn stored_bytes_never_change() {
     intake::folders::check_records(&mut golden);
     golden.check("command_offline_manifest", &manifests::offline_command());
     golden.check_since(5, "sidecar_pairing", &crate::sidecars::sample());
+    golden.check_since(5, "caption_track", &transcripts::caption_track());
     golden.check("record_manifest", &manifests::record());
     golden.check(
         "command_archive_report_present",

@@ -65,6 +65,9 @@ pub(super) fn check_render_records(golden: &mut Golden) {
         ..super::totals()
     };
     golden.check("totals_with_damage", &totals);
+
+    probe.found.damage = Some((3000, 3006));
+    golden.check("probe_with_damage", &probe);
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {

@@ -414,7 +414,7 @@ impl<'a> Track<'a> {
     }
 
     /// Type and content of the first sample entry.
-    fn entry(&self) -> Option<([u8; 4], &'a [u8])> {
+    pub(super) fn entry(&self) -> Option<([u8; 4], &'a [u8])> {
         Boxes::new(self.stsd()?.get(8..)?).next()
     }
 

@@ -5,6 +5,7 @@
 //! and such a file is read by a demuxer from its start.
 
 pub mod mxf;
+pub mod mxf_elements;
 pub mod mxf_tables;
 pub mod ts;
 mod ts_audio;

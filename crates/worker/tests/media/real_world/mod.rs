@@ -7,6 +7,7 @@ mod index;
 mod join;
 mod stills;
 mod timing;
+mod tracks;
 
 use std::fs;
 use std::path::Path;

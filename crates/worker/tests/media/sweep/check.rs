@@ -6,7 +6,6 @@ use std::process::Command;
 
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
-use protocol::media::elements::{self, Requirement};
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
@@ -27,7 +26,7 @@ pub(super) fn check(case: &Case) -> Vec<String> {
     let rendered = Rendered::new(case);
     let probe = match &rendered.probe {
         Ok(probe) => probe,
-        Err(failure) if names_missing_element(failure) => return Vec::new(),
+        Err(failure) if crate::platform::is_refusal(failure) => return Vec::new(),
         Err(failure) => {
             let is_named = |name: &String| failure.message.contains(name.as_str());
             let is_allowed =
@@ -60,14 +59,6 @@ pub(super) fn check(case: &Case) -> Vec<String> {
         }
     }
     errors
-}
-
-/// Whether `failure` names an element that this GStreamer lacks.
-fn names_missing_element(failure: &Failure) -> bool {
-    gst::init().expect("GStreamer is installed");
-    Requirement::all().any(|Requirement { element, .. }| {
-        *failure == elements::missing(element) && gst::ElementFactory::find(element).is_none()
-    })
 }
 
 /// The source of a case, and its [`OUTPUTS`] unless it was refused.

@@ -161,6 +161,7 @@ async fn subtitles_play_with_synced_audio_and_with_a_grant() {
 async fn an_embedded_track_is_replaced_when_it_is_corrected() {
     let (node, mut probe) = (Node::new().await, fixture::probe());
     probe.subtitles.push(SubtitleTrack {
+        source: None,
         codec: "tx3g".to_owned(),
         language: Some("eng".to_owned()),
         label: None,

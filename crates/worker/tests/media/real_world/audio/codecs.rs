@@ -253,7 +253,10 @@ fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
     for (codec, options, warning) in first_or_all(3, cases) {
         let arguments = format!("{} -strict -2 -c:a:0 {codec} {options}", with_tracks(2));
         let source = Source::new("a.ts", arguments.trim_end());
-        assert_eq!(source.probe.warnings, warning.as_slice(), "{arguments}");
+        let warnings = &source.probe.warnings;
+        let (programmes, audio) = warnings.split_at(usize::from(options == rewritten));
+        assert!(programmes.iter().all(|text| text.contains("programmes")));
+        assert_eq!(audio, warning.as_slice(), "{arguments}");
         assert_eq!(source.probe.audio.len(), 2 - usize::from(warning.is_some()));
         assert!(peak(&source.rendition()) > 0.2, "{arguments}");
     }

@@ -27,6 +27,9 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
     ] {
         let options = format!("-c:v {codec} {BT2020} -color_trc {transfer}");
         let video = Video::new(name, FLAT, &options);
+        if crate::platform::refuses(&video.path) {
+            continue;
+        }
         let file = video.subclip(&video.probe(), 1, Mode::Smart);
 
         let found = probe_of(&file).video;

@@ -51,7 +51,9 @@ fn longer_audio_holds_the_last_frame_if_the_clock_wraps() {
         assert_eq!(found.video.frame_rate.to_string(), rate);
         assert_eq!(found.frames_before_hold(), u64::from(frames), "{rate}");
         assert_eq!(found.video.frames, expected, "{rate}");
-        assert_eq!(found.audio[0].duration_ns / 100_000_000, 216, "{rate}");
+        // tsdemux can round a timestamp down by some nanoseconds.
+        let duration_ms = found.audio[0].duration_ns.div_ceil(1_000_000);
+        assert_eq!(duration_ms / 100, 216, "{rate}");
     }
 }
 
