@@ -1,6 +1,5 @@
 //! Generates a short demo video, so that a new library has something to play.
 
-use crate::pipeline::Pipeline;
 use std::path::Path;
 
 use anyhow::{Context, bail};
@@ -8,6 +7,8 @@ use gst::prelude::*;
 use protocol::media::elements::SVG;
 use protocol::media::{FrameRange, FrameRate};
 
+use crate::installed;
+use crate::pipeline::Pipeline;
 use crate::video::frame_range::{self, FrameNumbering, Timing};
 
 const RATE: u32 = 25;
@@ -125,12 +126,22 @@ fn description(seconds: u32) -> String {
     )
 }
 
-/// The element that draws a caption on a bar. Without it, the demo has no captions.
+/// The element that draws a caption on a bar. A machine that can't draw text gets no captions.
 fn caption(text: &str, number: usize) -> String {
-    if !crate::installed::has(SVG) {
-        return "identity".to_owned();
+    if installed::has(SVG) {
+        svg_caption(text, number)
+    } else if installed::has("textoverlay") {
+        format!(
+            "textoverlay text=\"{text} ({number} of 4)\" font-desc=\"DejaVu Sans 56px\" \
+             auto-resize=false shaded-background=true shading-value=210 \
+             halignment=left valignment=bottom xpad=160 ypad=130"
+        )
+    } else {
+        "identity".to_owned()
     }
+}
 
+fn svg_caption(text: &str, number: usize) -> String {
     format!(
         "{SVG} data=\"<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1920 1080'>\
          <rect x='110' y='850' width='1700' height='130' rx='18' fill='#0b0f14' fill-opacity='0.82'/>\

@@ -46,11 +46,17 @@ const COMMON: [(u32, u32); 26] = [
 ];
 
 impl Timing {
-    /// The timing of `frames` frames at a constant rate.
+    /// The timing of `frames` frames at a constant rate. A rate just above the maximum is conformed
+    /// like a variable one, which keeps the duration.
     pub fn constant(frame_rate: FrameRate, frames: u64) -> Self {
+        let variable = is_just_too_fast(frame_rate);
         Self {
-            frame_rate,
-            variable: false,
+            frame_rate: if variable {
+                conformed(frame_rate)
+            } else {
+                frame_rate
+            },
+            variable,
             duration_ns: frame_rate.frame_to_ns(frames),
         }
     }
@@ -92,11 +98,7 @@ impl Timing {
             .or_else(|| mean.filter(|rate| grid.fits(*rate)))
             .filter(|rate| !is_just_too_fast(*rate));
         if let Some(frame_rate) = constant {
-            return Some(Self {
-                frame_rate,
-                variable: false,
-                duration_ns: frame_rate.frame_to_ns(starts.len() as u64),
-            });
+            return Some(Self::constant(frame_rate, starts.len() as u64));
         }
         let usual = grid.usual().or(mean).or(declared);
         let usual = usual.or_else(|| FrameRate::new(25, 1))?;
@@ -389,6 +391,7 @@ mod tests {
                 duration_ns: 10_000_000_000,
             };
             assert_eq!(timing, Some(expected), "{timescale}");
+            assert_eq!(Timing::constant(fast, 2402), expected);
         }
 
         let starts = stamps(rate(250, 1), 500, 1000);

@@ -52,7 +52,8 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
 pub(super) fn check_frames(running: &Running, probe: &Probe) -> Result<DecoderCheck, Failure> {
     let (path, is_variable) = (probe.render_path(), probe.video.variable_frame_rate);
     let (method, end) = if is_variable {
-        (Method::CountedVariable, u64::MAX)
+        let count = probe.found.source_frames.unwrap_or(0);
+        (Method::CountedVariable(count), u64::MAX)
     } else if path.repeats_lost_frames() {
         (Method::Timed, probe.source_frames())
     } else {

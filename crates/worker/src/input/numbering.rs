@@ -32,8 +32,8 @@ pub(crate) enum Method {
     CountedRanks(IndexedFrames, Vec<u64>),
     /// By counting the frames of a demuxer.
     Counted,
-    /// Like `Counted`, at a variable rate. The count can differ from the probe's.
-    CountedVariable,
+    /// Like `Counted`, at a variable rate. The decoder's count can differ from this one, the probe's.
+    CountedVariable(u64),
     /// By a demuxer's timestamps, at a constant rate.
     Timed,
 }
@@ -90,7 +90,7 @@ impl Numbering {
                 self.next = self.next.max(frame + 1);
                 return Some(frame);
             }
-            Method::Counted | Method::CountedVariable => {
+            Method::Counted | Method::CountedVariable(_) => {
                 self.next += 1;
                 self.next - 1
             }
@@ -108,7 +108,12 @@ impl Numbering {
 
     /// Whether a number that is left out means that a frame is lost.
     pub(crate) const fn is_exact(&self) -> bool {
-        !matches!(self.method, Method::CountedVariable)
+        !matches!(self.method, Method::CountedVariable(_))
+    }
+
+    /// Whether fewer frames have been counted at a variable rate than the probe has found.
+    pub(crate) const fn is_short(&self) -> bool {
+        matches!(self.method, Method::CountedVariable(count) if self.next < count)
     }
 
     /// Whether decoded frames lack their presentation times.
@@ -133,7 +138,7 @@ impl Numbering {
     /// The frame at the constant rate that first shows `frame`, which is the latest or a lost one.
     pub(crate) fn output_frame(&self, frame: u64) -> u64 {
         let ns = match self.method {
-            Method::CountedVariable => self.span.map(|(first, latest)| latest.abs_diff(first)),
+            Method::CountedVariable(_) => self.span.map(|(first, latest)| latest.abs_diff(first)),
             _ => self.index().and_then(|_| self.pts(frame)),
         };
         ns.map_or(frame, |ns| self.rate.ns_to_frame(ns))
@@ -142,7 +147,7 @@ impl Numbering {
     const fn index(&self) -> Option<&IndexedFrames> {
         match &self.method {
             Method::Ranks(index) | Method::CountedRanks(index, _) => Some(index),
-            Method::Counted | Method::CountedVariable | Method::Timed => None,
+            Method::Counted | Method::CountedVariable(_) | Method::Timed => None,
         }
     }
 }

@@ -136,7 +136,7 @@ fn check_format(
         }
 
         pad.push_event(gst::event::Eos::new());
-        gst::PadProbeReturn::Drop
+        gst::PadProbeReturn::Handled
     });
     Ok(())
 }

@@ -189,6 +189,12 @@ fn of_mxf(
         audio: pcm.collect::<Option<_>>().unwrap_or_default(),
     };
     let frames = essence.frames;
+    let timing = Timing::constant(rate, frames);
+    // The seek points of an MXF file have no times, which a conformed rate would need.
+    if timing.variable {
+        return Ok(None);
+    }
+
     let mut found = None;
     if frames > WALKED_FRAMES_MAX {
         found = by_tables(file, frames, &tracks)?;
@@ -200,7 +206,6 @@ fn of_mxf(
         return Ok(None);
     };
     let pcm = audio.iter().zip(&tracks.audio).filter(|_| is_audio_regular);
-    let timing = Timing::constant(rate, frames);
     Ok(Some(Located {
         index: SeekIndex {
             packet_bytes: 0,

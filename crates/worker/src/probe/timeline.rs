@@ -62,13 +62,17 @@ impl Timeline {
         let longest_gop = longest_gop.or_else(|| longest_gop_of(blocks?, scan, stream, frames));
         let source_frames = timing.variable.then_some(frames);
         let (frames, duration_ns) = timestamps::displayed(frames, &timing);
+
+        // Conforming can drop the last frames, and OP-Atom lists keyframes by their source number.
+        let mut keys = headers.keys().unwrap_or_else(|| stream.keys(&timing));
+        keys.retain(|key| u64::from(*key) < frames);
         Ok(Self {
             timing,
             frames,
             duration_ns,
             source_frames,
             skipped,
-            keys: headers.keys().unwrap_or_else(|| stream.keys(&timing)),
+            keys,
             longest_gop,
             has_index,
             has_times: has_index || blocks.is_some() || headers.located.is_some(),

@@ -87,9 +87,9 @@ pub(super) fn of_starts(
         let frame_ns = frame_rate.frame_to_ns(1);
         if span_ns > declared_ns + SLOWER_FRAMES * frame_ns {
             let timing = Timing {
-                frame_rate,
                 variable: true,
                 duration_ns: span_ns + frame_ns,
+                ..Timing::constant(frame_rate, frames)
             };
             return Ok(timing);
         }

@@ -14,7 +14,7 @@ use protocol::media::manifest::SeamFrame;
 use protocol::media::{FrameRange, FrameRate};
 
 use super::decoder_errors;
-use super::evidence::{Coded, Evidence};
+use super::evidence::{Cause, Coded, Evidence};
 use super::fingerprint::Fingerprint;
 use super::frame_order::{Expected, FrameOrder, Mismatch, Start};
 use crate::audio::lock;
@@ -54,6 +54,8 @@ struct State {
     evidence: Arc<Mutex<Evidence>>,
     threads: Option<Threads>,
     damage: Vec<FrameRange>,
+    /// The frames around all inputs that had no output, if their numbers can't show a loss.
+    skipped: Option<FrameRange>,
     /// Whether a frame since the latest keyframe is damaged. The next ones can refer to it.
     is_gop_damaged: bool,
     has_seams: bool,
@@ -88,6 +90,7 @@ impl DecoderCheck {
             evidence: watch_input(coded),
             threads: fallback::threads(),
             damage: Vec::new(),
+            skipped: None,
             is_gop_damaged: false,
             has_seams: false,
             seams: Vec::new(),
@@ -244,6 +247,7 @@ impl State {
                     lock(&self.evidence).output(Some(u64::MAX));
                     self.check_cause(lost.start, &lost, false);
                     self.order.check_losses()?;
+                    self.check_count()?;
                     self.fill(pad, lost, None);
                 }
                 self.previous = None;
@@ -268,6 +272,31 @@ impl State {
         if count > 0 && self.numbering.is_exact() && !cause.is_damage(self.can_race()) {
             self.order.reject_loss(lost.start);
         }
+
+        if !self.numbering.is_exact() && cause != Cause::Missing {
+            let next = self.numbering.output_frame(frame);
+            let (start, end) = (next.saturating_sub(1), next + 1);
+            self.skipped.get_or_insert(FrameRange { start, end }).end = end;
+        }
+    }
+
+    /// Checks the number of frames at the end of variable-rate video without an index.
+    ///
+    /// Not every input is a frame, and the probe's count can be too high. So a loss needs both signs,
+    /// and one that a single thread repeats is reported as damage instead of failing.
+    fn check_count(&mut self) -> Result<(), Mismatch> {
+        let Some(skipped) = self.skipped.filter(|_| self.numbering.is_short()) else {
+            return Ok(());
+        };
+        if self.can_race() {
+            return Err(Mismatch::Lost(skipped.start));
+        }
+
+        // The decoder's errors locate the damage more precisely.
+        if self.damage.is_empty() {
+            self.damage.push(skipped);
+        }
+        Ok(())
     }
 
     /// Shows the previous frame, or else `next`, in place of the frames `lost`.

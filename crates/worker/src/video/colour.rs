@@ -132,6 +132,7 @@ pub(crate) fn resolve(video: &mut VideoTrack, signals: Signals) -> ResolvedColou
             .find(|(tags, _)| tags.full_range == Some(is_full));
         stated.map(|(_, source)| (is_full, *source))
     };
+    // Untagged greyscale has the full range, as in FFmpeg.
     let (full_range, range_source) = range(true)
         .or_else(|| range(false))
         .filter(|_| video.chroma != "rgb")
@@ -361,6 +362,25 @@ mod tests {
 
         signals.is_mxf = true;
         assert_eq!(resolve(&mut video, signals).values.matrix, 9);
+    }
+
+    #[test]
+    fn greyscale_has_the_full_range_unless_it_is_tagged() {
+        for (chroma, tag, is_full) in [
+            ("gray", None, true),
+            ("gray", Some(false), false),
+            ("4:2:0", None, false),
+        ] {
+            let mut video = probe().video;
+            chroma.clone_into(&mut video.chroma);
+            let signals = Signals {
+                container: ColourTags::new([0; 3], tag),
+                ..Signals::default()
+            };
+
+            resolve(&mut video, signals);
+            assert_eq!(video.colour.full_range, is_full, "{chroma} {tag:?}");
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Pure: reads the colour table of QuickTime video, for which qtdemux gives the default one.
+//! Pure: reads the colour table of video in a MOV file, for which qtdemux gives the default one.
 
 use protocol::media::isobmff::Reader;
 

@@ -28,6 +28,11 @@ pub(super) fn is_in_frames(
         return Ok(false);
     }
 
+    // GStreamer has no equivalents of `b48r` and `v410` without alpha.
+    if codec.name == "raw" && matches!(first.format, VideoFormat::Argb64 | VideoFormat::Y410) {
+        return Ok(false);
+    }
+
     let format = gst_video::VideoFormatInfo::from_format(first.format);
     // avidemux labels all uncompressed 32-bit frames as padded.
     let is_unlabelled =

@@ -8,8 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use protocol::media::audio_plan;
-use protocol::media::audio_roles::AudioSource;
+use protocol::media::audio_roles::{self, AudioSource};
 use protocol::media::probe::{LISTED_TRACKS_MAX, Probe};
 
 use crate::container::track_list::Content;
@@ -102,7 +101,7 @@ fn warning(content: &Content, count: usize, probe: &Probe) -> String {
 fn unheard_audio(probe: &Probe) -> Option<String> {
     let mut stored = probe.clone();
     stored.audio.truncate(LISTED_TRACKS_MAX);
-    let outputs = audio_plan::decide(&stored).outputs;
+    let outputs = audio_roles::decide(&stored).outputs;
 
     let is_heard = |track: u16, channel: u16| {
         let channel = Some(channel);

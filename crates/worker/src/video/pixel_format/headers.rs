@@ -12,6 +12,7 @@ impl PixelFormat {
             "image/jpeg" => jpeg(frame),
             "image/png" => png(frame),
             "image/x-j2c" | "image/x-jpc" => jpeg2000(frame),
+            "video/x-cineform" => cineform_bayer(frame),
             "video/x-ffv" => {
                 let record = fields.get::<gst::Buffer>("codec_data").ok();
                 let record = record.and_then(|record| record.into_mapped_buffer_readable().ok());
@@ -37,6 +38,38 @@ fn parsed(fields: &gst::StructureRef) -> Option<PixelFormat> {
     Some(PixelFormat {
         model,
         depth: u8::try_from(depth).ok().filter(|depth| *depth >= 8)?,
+        has_alpha: false,
+    })
+}
+
+/// Reads the tags before a frame's first marker. `None` for YUV and RGB, which are all supported.
+fn cineform_bayer(frame: &[u8]) -> Option<PixelFormat> {
+    const INDEX: u16 = 2;
+    const MARKER: u16 = 4;
+    const INPUT_FORMAT: u16 = 71;
+    const ENCODED_FORMAT: u16 = 84;
+    const YUV: u16 = 1;
+    const BAYER: u16 = 2;
+
+    let mut reader = Reader::new(frame);
+    let mut format = YUV;
+    loop {
+        match (reader.u16()?, reader.u16()?) {
+            (MARKER, _) => break,
+            (ENCODED_FORMAT, value) => format = value,
+            // libav also infers the format from that of the encoder's input.
+            (INPUT_FORMAT, 100..=105) if format == YUV => format = BAYER,
+            // The ranges are those of metadata chunks, whose tag is negated if they are optional.
+            (INDEX | 0x4000..=0x40ff | 0xbf01..=0xc000, words) => {
+                reader.skip(4 * usize::from(words))?;
+            }
+            _ => {}
+        }
+    }
+
+    (format == BAYER).then_some(PixelFormat {
+        model: Model::Bayer,
+        depth: 12,
         has_alpha: false,
     })
 }
@@ -119,6 +152,23 @@ fn position(bytes: &[u8], pattern: &[u8]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bayer_cineform_is_recognised_by_its_tags() {
+        let cases: [(&[u16], bool); 6] = [
+            (&[1, 9, 2, 1, 4, 0, 84, 2], true),
+            (&[71, 104], true),
+            (&[71, 104, 84, 1], false),
+            (&[84, 3, 71, 104], false),
+            (&[0xbffe, 1, 84, 2], false),
+            (&[4, 0x1a4a, 84, 2], false),
+        ];
+        for (tags, is_bayer) in cases {
+            let words = tags.iter().copied().chain([4, 0x1a4a]);
+            let frame: Vec<u8> = words.flat_map(u16::to_be_bytes).collect();
+            assert_eq!(cineform_bayer(&frame).is_some(), is_bayer, "{tags:?}");
+        }
+    }
 
     #[test]
     fn jpeg_formats_that_ffmpeg_cannot_write_are_recognised() {

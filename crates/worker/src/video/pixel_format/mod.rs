@@ -26,6 +26,7 @@ pub(crate) struct PixelFormat {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Model {
+    Bayer,
     Grey,
     Palette,
     Rgb,
@@ -67,6 +68,7 @@ impl PixelFormat {
 impl fmt::Display for PixelFormat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let model = match self.model {
+            Model::Bayer => "Bayer raw",
             Model::Grey => "greyscale",
             Model::Palette => "indexed colour",
             Model::Rgb => "RGB",
@@ -149,7 +151,7 @@ fn drop_unsupported_frames(decoder: &gst::Element, name: String) {
         if format.is_none_or(|format| format.is_output_of(&name)) {
             gst::PadProbeReturn::Ok
         } else {
-            gst::PadProbeReturn::Drop
+            gst::PadProbeReturn::Handled
         }
     });
 }

@@ -15,6 +15,7 @@ type Layout = (VideoFormat, Repack);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Repack {
     Nothing,
+    B48r,
     R10k,
     SwapBytes,
     V308,
@@ -43,6 +44,7 @@ pub(super) fn of_quicktime(caps: &gst::StructureRef) -> Option<Layout> {
         "BGRA" => (VideoFormat::Bgra, Repack::Nothing),
         "RGBA" => (VideoFormat::Rgba, Repack::Nothing),
         "R10k" => (VideoFormat::R210, Repack::R10k),
+        "b48r" => (VideoFormat::Argb64, Repack::B48r),
         "v410" => (VideoFormat::Y410, Repack::V410),
         "yuvs" => (VideoFormat::Yuy2, Repack::Nothing),
         _ => return None,
@@ -85,19 +87,19 @@ pub(super) fn install(element: &gst::Element, layout_of: fn(&gst::StructureRef) 
             return gst::PadProbeReturn::Ok;
         };
 
-        let is_passed = match &mut info.data {
-            Some(gst::PadProbeData::Buffer(buffer)) => correction.apply(buffer).is_some(),
-            // A downstream pool would attach the wrong format to each buffer.
-            Some(gst::PadProbeData::Query(query)) => {
-                !matches!(query.view(), gst::QueryView::Allocation(_))
-            }
-            _ => true,
-        };
-        if is_passed {
-            gst::PadProbeReturn::Ok
-        } else {
-            gst::PadProbeReturn::Drop
+        // A downstream pool would attach the wrong format to each buffer.
+        if let Some(query) = info.query()
+            && matches!(query.view(), gst::QueryView::Allocation(_))
+        {
+            return gst::PadProbeReturn::Drop;
         }
+
+        if let Some(buffer) = info.buffer_mut()
+            && correction.apply(buffer).is_none()
+        {
+            return gst::PadProbeReturn::Handled;
+        }
+        gst::PadProbeReturn::Ok
     });
 }
 
@@ -150,6 +152,7 @@ impl Repack {
         const OPAQUE: u32 = 0xc000_0000;
         match self {
             Self::Nothing => {}
+            Self::B48r => add_alpha(row),
             Self::SwapBytes => map::<2>(row, |[high, low]| [low, high]),
             Self::V308 => map::<3>(row, |[cr, luma, cb]| [luma, cb, cr]),
             // The two unused bits move to the other end of the word.
@@ -158,6 +161,19 @@ impl Repack {
                 ((u32::from_le_bytes(word) >> 2) | OPAQUE).to_le_bytes()
             }),
         }
+    }
+}
+
+/// Expands the big-endian 16-bit RGB at the start of `row` to ARGB that fills it.
+fn add_alpha(row: &mut [u8]) {
+    let (samples, _) = row.as_chunks_mut::<2>();
+
+    // Going backwards, each pixel is read before it is overwritten.
+    for pixel in (0..samples.len() / 4).rev() {
+        let rgb = &samples[3 * pixel..];
+        let argb = [[u8::MAX; 2], rgb[0], rgb[1], rgb[2]];
+        let native = argb.map(|sample| u16::from_be_bytes(sample).to_ne_bytes());
+        samples[4 * pixel..][..4].copy_from_slice(&native);
     }
 }
 

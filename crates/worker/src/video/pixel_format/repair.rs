@@ -41,7 +41,7 @@ pub(super) fn install(decoder: &gst::Element, repair: Repair) {
             let (samples, _) = bytes.as_mut_slice().as_chunks_mut::<2>();
             repair(frame.as_slice(), samples.as_chunks_mut::<4>().0)
         });
-        repaired.map_or(gst::PadProbeReturn::Drop, |()| gst::PadProbeReturn::Ok)
+        repaired.map_or(gst::PadProbeReturn::Handled, |()| gst::PadProbeReturn::Ok)
     });
 }
 

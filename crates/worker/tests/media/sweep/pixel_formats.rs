@@ -74,7 +74,6 @@ const UNCOMPRESSED: &[(&str, &str, Option<&str>)] = &[
     ("mov", "uyvy422 yuyv422", None),
     ("mov", "gray monow pal8", Some("greyscale, indexed")),
     ("mov", "gray16be", Some("b16g")),
-    ("mov", "rgb48be", Some("b48r")),
     ("mov", "rgb555le", Some("L555")),
     ("mov", "rgb565be", Some("B565")),
     ("mov", "rgb565le", Some("L565")),
@@ -144,6 +143,16 @@ fn deep_rgb_plays_in_every_container() {
             ..master("dcp.mxf", "-format j2k -f mxf_opatom", "xyz12le")
         },
         master("master.mov", "", "gbrp12le"),
+        Case {
+            is_core: true,
+            check_probe: Some(Box::new(|probe: &Probe| {
+                assert_eq!(
+                    (probe.video.bit_depth, probe.video.alpha),
+                    (16, Alpha::None)
+                );
+            })),
+            ..case("rawvideo", "rgb48be", "mov")
+        },
         case("png", "rgb48be", "mkv"),
         case("png", "rgb48be", "mp4"),
     ]);

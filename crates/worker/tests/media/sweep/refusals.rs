@@ -1,4 +1,6 @@
-//! Camera raw in MXF is refused by its name.
+//! Camera raw is refused by its name.
+
+use protocol::media::probe::Probe;
 
 use super::case::Case;
 
@@ -21,6 +23,24 @@ fn camera_raw_in_mxf_is_named() {
         })),
         refusal: Some(name.to_owned()),
         ..Case::new(&format!("{name}.mxf"), "-c:v jpeg2000 -pix_fmt yuv422p")
+    }));
+}
+
+#[test]
+fn bayer_cineform_is_named() {
+    super::run(["bayer.mov", "bayer.avi"].map(|name| Case {
+        is_core: true,
+        // The number of channels is followed by the encoded format.
+        edit: Some(Box::new(|file: &mut Vec<u8>| {
+            replace(
+                file,
+                &[0, 12, 0, 3, 0, 84, 0, 1],
+                &[0, 12, 0, 4, 0, 84, 0, 2],
+            );
+        })),
+        check_probe: Some(Box::new(|probe: &Probe| panic!("accepted: {probe:?}"))),
+        refusal: Some("Bayer".to_owned()),
+        ..Case::new(name, "-c:v cfhd -pix_fmt yuv422p10le")
     }));
 }
 

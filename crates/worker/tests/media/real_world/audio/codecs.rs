@@ -6,7 +6,7 @@ use std::process::Command;
 use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
-use super::{H264, MODES, RATE, Source, VIDEO, decoded, floats, peak, samples, tone};
+use super::{H264, MODES, Source, VIDEO, decoded, floats, peak, samples, tone};
 use crate::first_or_all;
 use crate::render::amplitude;
 

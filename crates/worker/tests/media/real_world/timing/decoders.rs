@@ -187,6 +187,21 @@ fn lose_a_frame(decoder: &gst::Element) {
     });
 }
 
+fn lose_a_frame_with_threads(decoder: &gst::Element) {
+    if decoder.property::<i32>("max-threads") != 1 {
+        lose_a_frame(decoder);
+    }
+}
+
+/// A video without frames 20 to 29, and a job that reads all of it from a demuxer.
+fn variable_rate(name: &str) -> (Source, Job) {
+    let gap = ",select=not(between(n\\,20\\,29)) -fps_mode passthrough";
+    let (source, mut probe) = generate(name, &format!("{gap} {X265}"));
+    probe.video.random_access = false;
+
+    (source, Job::segment(&probe, 0..FRAMES))
+}
+
 #[test]
 fn decoding_can_start_at_an_open_gop() {
     let cases = [
@@ -235,16 +250,34 @@ fn the_fallback_alone_gives_50_exact_subclips_of_hevc() {
 
 #[test]
 fn a_frame_that_threads_lose_is_decoded_again_on_any_path() {
-    worker::replace_race_workaround(|decoder| {
-        if decoder.property::<i32>("max-threads") != 1 {
-            lose_a_frame(decoder);
-        }
-    });
+    worker::replace_race_workaround(lose_a_frame_with_threads);
 
     let (source, probe) = generate("in.mp4", &format!(" {X265}"));
     for probe in [probe.clone(), tolerant(probe)] {
         check_exact(&source, &Job::of_every_kind(&probe, 18..40), |frame| frame);
     }
+}
+
+#[test]
+fn a_frame_that_threads_lose_is_decoded_again_at_a_variable_rate() {
+    worker::replace_race_workaround(lose_a_frame_with_threads);
+
+    for name in ["in.mkv", "in.ts"] {
+        let (source, job) = variable_rate(name);
+        check_exact(&source, &[job], |frame| match frame {
+            20..30 => 19,
+            _ => frame,
+        });
+    }
+}
+
+#[test]
+fn a_frame_that_one_thread_loses_is_reported_at_a_variable_rate() {
+    let (source, job) = variable_rate("in.mkv");
+    worker::replace_race_workaround(lose_a_frame);
+
+    let damage = job.run(&source).expect("rendered").manifest.damage;
+    assert_eq!(damage, [FrameRange { start: 8, end: 10 }]);
 }
 
 #[test]

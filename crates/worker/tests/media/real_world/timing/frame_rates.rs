@@ -81,6 +81,22 @@ fn slow_motion_with_a_fast_clock_has_the_highest_rate() {
 }
 
 #[test]
+fn a_declared_rate_just_above_the_highest_is_conformed() {
+    for (name, codec) in [
+        ("in.avi", " -c:v mjpeg"),
+        (
+            "in.mxf",
+            " -c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p -strict -1",
+        ),
+    ] {
+        let source = Source::at_rate(name, "1201/5", 24, "", codec);
+        let video = source.check(&(0..24).collect::<Vec<_>>()).video;
+        assert_eq!(video.frame_rate.to_string(), "240", "{name}");
+        assert!(video.variable_frame_rate, "{name}");
+    }
+}
+
+#[test]
 fn a_higher_rate_is_refused_with_that_reason() {
     let source = Source::at_rate("in.mkv", "1000", 60, "", &format!(" {X264}"));
     let error = probe(&source.path).expect_err("refused");
