@@ -81,7 +81,7 @@ case $version in
       GST_PLUGIN_SYSTEM_PATH="$root/lib/gstreamer-1.0"
       GST_REGISTRY="$root/registry.bin"
       # See crates/worker/tests/media/platform.rs.
-      REELMESH_TEST_MISSING="amrwbdec av1dec dvdemux theoradec theoraparse"
+      REELMESH_TEST_MISSING="amrwbdec av1dec dvdemux openjpegdec theoradec theoraparse"
       REELMESH_TEST_ENCODERS="$(pkg-config --variable pluginsdir gstreamer-1.0)"
     )
     ;;

@@ -370,7 +370,8 @@ pub struct UnitTotals {
     pub size_bytes: u64,
     /// Number of frames in each rendition, or in a subclip's file; zero for audio and stills.
     pub frames: u64,
-    /// Number of frames of an image sequence whose file can't be shown.
+    /// Number of frames of an image sequence whose file can't be shown. Except in renditions, this
+    /// includes missing frames.
     #[since(3)]
     pub bad_frames: u32,
     /// The first and the last frame that are damaged in the source.

@@ -27,6 +27,8 @@ const REQUEST_LIFETIME: Span = Span::from_secs(60);
 const REQUESTS_PER_GENERATION: usize = 2;
 /// Maximum number of requested pieces in total, to bound the cost of scheduling them.
 const REQUESTS_MAX: usize = 64;
+/// Maximum number of inherited damaged ranges, which keeps a video's record small.
+const DAMAGED_RANGES_MAX: usize = 16;
 
 /// Changes to delivery. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -55,9 +57,12 @@ pub enum DeliveryCommand {
     /// Renders a video again on a safer path. The reply is `Already` if there is none.
     #[since(4)]
     RejectPieces(RejectPieces) = 7,
-    /// Like `LoseGeneration`, at a user's request. It also updates an outdated colour description.
+    /// Like `LoseGeneration`, at a user's request. It also upgrades an outdated probe.
     #[since(5)]
     Rerender { generation: GenerationId } = 8,
+    /// Sets the `inherited_damage` of a saved string-out. The ranges are in ascending order.
+    #[since(5)]
+    InheritDamage(VideoId, Vec<(u32, u32)>) = 9,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -154,6 +159,9 @@ impl Catalog {
             DeliveryCommand::RequestSegment(request) => self.request_segment(context, &request),
             DeliveryCommand::RejectPieces(command) => self.reject_pieces(context, command),
             DeliveryCommand::Rerender { generation } => self.rerender(context, generation),
+            DeliveryCommand::InheritDamage(video, spans) => {
+                self.inherit_damage(context, video, spans)
+            }
             DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
             DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)
@@ -162,6 +170,28 @@ impl Catalog {
                 self.set_audio_choice(context, video, choice)
             }
         }
+    }
+
+    fn inherit_damage(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        mut spans: Vec<(u32, u32)>,
+    ) -> Result<Reply, Rejection> {
+        let mut video = self.video_or_refuse(id)?;
+
+        // The last range that fits also covers the later ones.
+        if let Some([kept, .., last]) = spans.get_mut(DAMAGED_RANGES_MAX - 1..) {
+            kept.1 = last.1;
+        }
+        spans.truncate(DAMAGED_RANGES_MAX);
+        if video.inherited_damage == spans {
+            return Ok(Reply::Already);
+        }
+
+        video.inherited_damage = spans;
+        self.put_video(context, video);
+        Ok(Reply::Done)
     }
 
     fn add_key(&mut self, at: Timestamp, command: AddKey) -> Reply {

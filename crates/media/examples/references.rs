@@ -98,6 +98,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
                 location: Location::Name("A001T003.wav".to_owned()),
                 audio: vec![1, 1],
             }],
+            embedded_tracks: 0,
             sample_rate: 48_000,
             samples: 48_000 * 3_600,
             first_sample: 0,

@@ -1,12 +1,52 @@
-//! Pure: removes from a probe what the workers of older format levels can't use.
+//! Pure: limits a probe to an older format level, and upgrades it afterwards.
 
 use crate::format_level::FormatLevel;
 use crate::media::audio_fit::{HELD_NOTICE, seconds};
 use crate::media::audio_roles::TrackRole;
-use crate::media::probe::{Alpha, AudioTrack, Probe};
+use crate::media::probe::{Alpha, AudioTrack, LISTED_TRACKS_MAX, Probe, SourceTimecode};
 use crate::media::{lead_in::LeadIn, programme::Programme};
 
+// Stored probes contain this text, so it can't change.
+const CAPTIONS_SKIPPED: &str =
+    "The file's caption or WebVTT tracks were skipped because reading them needs format level 5.";
+
 impl Probe {
+    /// Whether it is from before format level 5, and [`Self::upgrade`] may therefore change it.
+    pub fn can_be_upgraded(&self) -> bool {
+        let is_video = !self.is_audio() && !self.is_image_file() && self.sequence().is_none();
+        is_video && self.video.resolved_colour.is_none()
+    }
+
+    /// Takes the corrections from `new`, a later probe of the same file, that keep frame numbers and
+    /// transcript IDs valid. `apply` uses it, so a change needs a new format level.
+    pub fn upgrade(&mut self, new: &Self) {
+        self.take_colour(new);
+        self.take_caption_tracks(new);
+
+        // Earlier releases took Sony's non-drop-frame timecode for drop-frame, or missed it.
+        let is_sony = |timecode: &SourceTimecode| timecode.source == "rtmd";
+        if new.timecode.as_ref().is_some_and(is_sony)
+            && self.timecode.as_ref().is_none_or(is_sony)
+            && self.video.frame_rate == new.video.frame_rate
+        {
+            self.timecode.clone_from(&new.timecode);
+        }
+    }
+
+    /// Only appends tracks, because corrections refer to a track by its position.
+    fn take_caption_tracks(&mut self, new: &Self) {
+        if self.subtitles.iter().any(|track| track.source.is_some()) {
+            return;
+        }
+
+        let added = new.subtitles.iter().filter(|track| track.source.is_some());
+        self.subtitles.extend(added.cloned());
+        self.subtitles.truncate(LISTED_TRACKS_MAX);
+
+        self.notices.retain(|text| text != CAPTIONS_SKIPPED);
+        self.warnings.retain(|text| text != CAPTIONS_SKIPPED);
+    }
+
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
         if !level.reads_caption_tracks() {
@@ -52,7 +92,7 @@ impl Probe {
     fn remove_level_5_subtitles(&mut self) {
         if self.subtitles.iter().any(|track| track.source.is_some()) {
             self.subtitles.retain(|track| track.source.is_none());
-            self.warn("The file's caption or WebVTT tracks were skipped because reading them needs format level 5.".to_owned());
+            self.warn(CAPTIONS_SKIPPED.to_owned());
         }
     }
 

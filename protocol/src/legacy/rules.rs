@@ -220,14 +220,16 @@ rules! {
     stores_in_place_frames = 5,
     /// A probe locates the damage that the demuxer skips, so that outputs can warn about it.
     probes_locate_damage = 5,
-    /// Rendering a video again also updates an outdated colour description.
-    corrects_colour = 5,
+    /// Rendering a video again also upgrades an outdated probe.
+    upgrades_probes = 5,
     /// Closed caption tracks, and WebVTT tracks in Matroska, become subtitles.
     reads_caption_tracks = 5,
     /// Beside a language in a subtitle file's name, `hi` means hearing-impaired.
     reads_hi_as_sdh = 5,
     /// A file whose probe fails for a missing GStreamer element is rendered from its camera proxy.
     uses_proxy_without_element = 5,
+    /// A string-out that is saved as a video records which of its frames had damaged sources.
+    inherits_damage = 5,
 }
 
 impl FormatLevel {

@@ -38,14 +38,8 @@ pub enum ColourSource {
 }
 
 impl Probe {
-    /// Whether it is from before format level 5, and may therefore have missed colour tags.
-    pub fn has_outdated_colour(&self) -> bool {
-        let is_video = !self.is_audio() && !self.is_image_file() && self.sequence().is_none();
-        is_video && self.video.resolved_colour.is_none()
-    }
-
     /// Takes the colour description of `new`, a later probe of the same file, with its notices.
-    pub fn take_colour(&mut self, new: &Self) {
+    pub(crate) fn take_colour(&mut self, new: &Self) {
         if self.video.colour != new.video.colour && new.web.refused.is_some() {
             self.web.clone_from(&new.web);
         }

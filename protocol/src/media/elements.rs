@@ -182,6 +182,18 @@ impl Requirement {
     }
 }
 
+impl Purpose {
+    /// Whether it can occur in a cluster that decodes the camera raw formats `raw_formats`.
+    pub fn is_enabled(self, raw_formats: &[String]) -> bool {
+        match self {
+            CameraRaw(format) => raw_formats
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(format)),
+            _ => true,
+        }
+    }
+}
+
 impl fmt::Display for Purpose {
     /// Worded to follow "needed for".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -80,7 +80,7 @@ pub fn readings(name: &str, level: FormatLevel) -> Vec<Reading> {
             "default" => {}
             // `hi` is Hindi by itself, and means hearing-impaired beside a language.
             "hi" if reading.language.is_some() && level.reads_hi_as_sdh() => {
-                reading.label = Some("SDH")
+                reading.label = Some("SDH");
             }
             _ => match language(last) {
                 Some(tag) if reading.language.is_none() => {

@@ -16,6 +16,7 @@ import { unchangedSince } from "./unchanged";
 import { upgradeOf, upgradeState } from "./upgrade";
 import { Chip } from "../ui/StateChip";
 import { Meter, permilleOf } from "./Meter";
+import { MissingElements } from "./MissingElements";
 import { NodeChip } from "./NodeChip";
 import { usableSpace } from "./nodeStatus";
 import { usePools } from "./pools/api";
@@ -239,6 +240,7 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
       {up && node.publish_problem && (
         <p className="node-note warn">{NODES.publishProblem(node.publish_problem)}</p>
       )}
+      {up && <MissingElements elements={node.missing_elements} />}
       {up && node.hold === "paused" && <p className="node-note hint">{NODES.pausedNote}</p>}
       {up && (
         <div className="meters numeric">

@@ -50,6 +50,7 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   barred: [],
   damaged_originals: [],
   gpu_sessions: null,
+  missing_elements: [],
   gpus: [],
   cache_bytes: null,
   scratch_bytes: null,

@@ -53,6 +53,7 @@ export const NODES = texts("NODES", {
   disk: "Disk",
   free: (free: string, whole: string) => `${free} free of ${whole}`,
   encoders: "Encoders",
+  missingElements: (names: string) => `Missing GStreamer elements: ${names}`,
   noEncoders: "None (this node does not render)",
   sandbox: "Sandbox",
   sandboxFull: "Fully enabled",

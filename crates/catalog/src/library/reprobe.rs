@@ -54,7 +54,7 @@ impl Catalog {
         let video = self.video(job.video);
         job.kind == Kind::Probe
             && video.is_some_and(|video| {
-                job.is_colour_probe
+                job.is_probe_upgrade
                     || self.keeps_probe(video)
                     || video.sequence().is_some_and(Sequence::is_probed)
             })

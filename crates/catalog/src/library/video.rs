@@ -129,6 +129,10 @@ pub struct Video {
     /// The uploads that were duplicates of it, newest first.
     #[since(5)]
     pub merged_uploads: Vec<MergedUpload>,
+    /// For a saved string-out, the first and last frame of each item that had damaged or missing
+    /// frames. Its own file decodes without errors.
+    #[since(5)]
+    pub inherited_damage: Vec<(u32, u32)>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.

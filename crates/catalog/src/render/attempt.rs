@@ -389,8 +389,8 @@ impl Catalog {
             self.finish_sequence_probe(context, job, probe);
             return Ok(());
         }
-        if job.is_colour_probe {
-            self.finish_colour_probe(context, job, video, &probe);
+        if job.is_probe_upgrade {
+            self.finish_probe_upgrade(context, job, video, &probe);
             return Ok(());
         }
         if self.is_reprobe(&job) {

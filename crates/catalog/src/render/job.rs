@@ -48,9 +48,9 @@ pub struct Job {
     /// Whether it is queued, but waits for an original from an archive. `put_job` decides this.
     #[since(4)]
     pub is_parked: bool,
-    /// Whether it is a probe that only updates the colour description of its video.
+    /// Whether it is a probe that only upgrades the outdated probe of its video.
     #[since(5)]
-    pub is_colour_probe: bool,
+    pub is_probe_upgrade: bool,
 }
 
 /// A second attempt of a running job, with the same epoch as the first.

@@ -3,7 +3,6 @@
 pub(crate) mod attempt;
 mod audio_choice;
 pub(crate) mod camera_raw;
-mod colour;
 mod duplicate;
 pub mod fallback;
 pub mod finished_jobs;
@@ -15,6 +14,7 @@ pub mod optional;
 pub(crate) mod passthrough;
 pub mod plan;
 pub mod priority;
+mod probe_upgrade;
 pub mod quarantine;
 pub(crate) mod republish;
 pub mod scheduler;

@@ -163,9 +163,15 @@ impl Catalog {
             self.generation(*id)
                 .is_some_and(|it| it.units.contains_key(&Unit::Subtitles))
         });
+        let rendered = published.and_then(|id| self.probe_of(self.generation(id)?));
         let tracks = video.probe.iter().flat_map(|probe| &probe.subtitles);
         for (index, track) in (0..=u16::MAX).zip(tracks) {
-            let source = published.map(|generation| Source::Track { generation, index });
+            // An upgraded probe can have caption tracks that the published generation lacks.
+            let is_rendered = track.source.is_none()
+                || rendered.is_some_and(|probe| probe.subtitles.contains(track));
+            let source = published
+                .filter(|_| is_rendered)
+                .map(|generation| Source::Track { generation, index });
             all.push(TranscriptInfo {
                 language: track.language.clone(),
                 label: track.label.clone(),

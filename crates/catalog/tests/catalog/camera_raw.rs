@@ -8,6 +8,8 @@ use catalog::upload::card::{AddFile, CardCommand};
 use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
+use protocol::media::elements;
+use protocol::time::Span;
 use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
 use testkit::{commands, samples};
 
@@ -46,13 +48,19 @@ impl Card {
 
     /// Fails the video's probe, as if the worker could not read the file.
     fn fail_probe(&mut self, number: u64, code: &str) {
+        self.fail_attempt(
+            number,
+            Failure::new(FailureClass::Input, code, "It cannot be read.", ""),
+        );
+    }
+
+    fn fail_attempt(&mut self, number: u64, failure: Failure) {
         let jobs = self.0.catalog.jobs_of_video(video_id(number));
         let mut waiting = jobs.filter(|job| job.state == State::Waiting);
         let job = waiting.next().expect("a probe");
         let (id, epoch, node) = (job.id, job.epoch + 1, NodeId(1));
         drop(waiting);
         self.apply(Command::AssignJob(AssignJob::new(id, node, at_ms(15_000))));
-        let failure = Failure::new(FailureClass::Input, code, "It cannot be read.", "");
         self.apply(commands::fail_job(id, epoch, node, failure));
     }
 
@@ -109,6 +117,26 @@ fn a_clip_that_cannot_be_decoded_waits_for_its_proxy() {
     // The proxy is broken too, so the video fails instead of retrying forever.
     card.fail_probe(1, "undecodable");
     assert_eq!(card.status(1), Status::Failed);
+}
+
+#[test]
+fn a_missing_element_leads_to_the_camera_proxy_from_format_level_5() {
+    for (level, expected) in [(4, (Status::Failed, 1)), (5, (Status::Probing, 2))] {
+        let mut card = Card(World::at_level(FormatLevel::new(level)));
+        card.apply(commands::announce(node(1)));
+        let mut settings = card.0.catalog.settings().clone();
+        settings.retry_backoff = Span::from_secs(0);
+        let attempts = settings.max_attempts;
+        card.apply(Command::SetSettings { settings });
+        card.upload(1, "XDROOT/Clip/C0001.MXF");
+        card.upload(2, "XDROOT/Sub/C0001S01.MP4");
+
+        for _ in 0..attempts {
+            assert_eq!(card.footage(1), 1, "another node may have the element");
+            card.fail_attempt(1, elements::missing("mxfdemux"));
+        }
+        assert_eq!((card.status(1), card.footage(1)), expected);
+    }
 }
 
 #[test]

@@ -43,6 +43,8 @@ const REPORTED_MAX: usize = 1000;
 const REASON_MAX: usize = 200;
 /// The reason for a frame whose file is gone.
 const DELETED: &str = "The file was deleted from storage.";
+/// The reason for a frame that never had a file.
+const MISSING: &str = "The frame is missing.";
 
 /// The sequences of the running tasks, by the path of their frame list.
 static MOUNTED: Mutex<BTreeMap<String, Arc<Sequence>>> = Mutex::new(BTreeMap::new());
@@ -95,6 +97,8 @@ struct TaskState {
     threads: usize,
     /// The only frames that may be held over a gap. Guests must see none outside an item.
     bounds: Option<FrameRange>,
+    /// Whether missing frames count as bad. Unlike renditions, files aren't updated when they arrive.
+    reports_missing: bool,
     converter: Option<Arc<Converter>>,
     bad_frames: BTreeMap<FrameNumber, String>,
 }
@@ -114,6 +118,10 @@ impl Sequence {
         };
         *lock(&self.state) = TaskState {
             bounds,
+            reports_missing: matches!(
+                task,
+                Task::Clip(_) | Task::Proxy(_) | Task::StringoutPiece(_)
+            ),
             threads: threads.max(1).into(),
             ..TaskState::default()
         };
@@ -138,6 +146,26 @@ impl Sequence {
         let bad_frames = &mut lock(&self.state).bad_frames;
         if bad_frames.len() < REPORTED_MAX {
             bad_frames.insert(number, reason);
+        }
+    }
+
+    /// Reports the missing frames of `range`, whose index 0 has the number `first`.
+    fn report_missing(&self, first: FrameNumber, range: FrameRange) {
+        if !lock(&self.state).reports_missing {
+            return;
+        }
+
+        let frames = &self.list.frames;
+        let step = u64::from(self.list.step());
+        let numbers = (range.start..range.end).map(|index| first.saturating_add_unsigned(index));
+        let missing = numbers.filter(|&number| {
+            let earlier = &frames[..frames.partition_point(|frame| frame.number <= number)];
+            earlier
+                .last()
+                .is_none_or(|frame| frame.number.abs_diff(number) >= step)
+        });
+        for number in missing.take(REPORTED_MAX) {
+            self.report(number, MISSING.to_owned());
         }
     }
 

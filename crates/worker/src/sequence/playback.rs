@@ -68,6 +68,8 @@ impl Playback {
     }
 
     fn run(&self, sender: &Sender) -> Result<(), Failure> {
+        self.sequence.report_missing(self.first, self.range);
+
         let [_, frames, _] = self.split();
         let size = self.video.coded;
         let largest_bytes = frames.iter().map(|frame| frame.size_bytes).max();

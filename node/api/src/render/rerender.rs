@@ -28,7 +28,8 @@ use crate::state::Api;
 /// If joining the files of its recording was cancelled or failed for a transient reason, that is
 /// retried instead. The joined video is then rendered.
 ///
-/// The colour tags of a video that was analysed below format level 5 are read again.
+/// If the video was analysed below format level 5, its colour tags, caption tracks and Sony timecode
+/// are read again.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
     responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -81,12 +82,12 @@ pub(crate) async fn again(
     };
     let mut done = RenderedAgain::default();
     let mut commands = Vec::new();
-    let corrects_colour = !request.missing
+    let upgrades_probes = !request.missing
         && api
             .catalog
-            .read(|catalog| catalog.level().corrects_colour());
+            .read(|catalog| catalog.level().upgrades_probes());
     for generation in chosen {
-        commands.push(Command::Delivery(if corrects_colour {
+        commands.push(Command::Delivery(if upgrades_probes {
             DeliveryCommand::Rerender {
                 generation: generation.id,
             }

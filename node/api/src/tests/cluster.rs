@@ -1,5 +1,6 @@
 //! Tests of nodes, health checks and membership.
 
+use protocol::cluster::node_status::StatusReport;
 use protocol::http::Page;
 
 use super::*;
@@ -88,4 +89,21 @@ async fn membership_is_managed_from_local_machines_only() {
     node.send(request)
         .await
         .check_problem(404, "node_not_found");
+}
+
+#[tokio::test]
+async fn a_node_lists_its_missing_elements_except_unused_raw_decoders() {
+    let mut node = Node::new().await;
+    let status = StatusReport {
+        node: node.catalog.node(),
+        missing_elements: vec!["ac3parse".to_owned(), "camera_raw_braw".to_owned()],
+        ..Default::default()
+    };
+    node.api.live.vitals = watch::channel(Arc::new([(status.node, status)].into())).1;
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+
+    let shown: protocol::http::cluster::node::Node = node.get("/api/v1/nodes/alpha").await.json();
+    let missing = shown.missing_elements;
+    assert_eq!((missing.len(), missing[0].name.as_str()), (1, "ac3parse"));
+    assert_eq!(missing[0].needed_for, ["AC3 audio", "EAC3 audio"]);
 }

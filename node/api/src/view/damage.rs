@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::editing::stringout::render::RenderedPiece;
-use catalog::editing::stringout::timeline::Timeline;
+use catalog::editing::stringout::timeline::{ItemSource, Timeline};
 use catalog::library::video::Video;
 use catalog::render::generation::{Generation, UnitState};
 use protocol::media::FrameRange;
@@ -10,7 +10,7 @@ use protocol::media::probe::Probe;
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
-use super::sequence::shown_generation;
+use super::sequence::{bad_frames, missing_frames, shown_generation};
 
 pub(super) const ALL_FRAMES: FrameRange = FrameRange {
     start: 0,
@@ -19,9 +19,10 @@ pub(super) const ALL_FRAMES: FrameRange = FrameRange {
 /// Maximum number of damaged ranges in a warning.
 const LISTED_MAX: usize = 5;
 
-/// The warning that locates the damage that the pieces of `generation` have found.
+/// The warning that locates inherited damage, and any that the pieces of `generation` have found.
 pub(super) fn of_video(video: &Video, generation: &Generation) -> Option<String> {
-    let spans = within(generation.damage().collect(), ALL_FRAMES);
+    let inherited = video.inherited_damage.iter().copied();
+    let spans = within(generation.damage().chain(inherited).collect(), ALL_FRAMES);
     describe(video.probe.as_deref()?, &spans)
 }
 
@@ -45,14 +46,11 @@ pub(super) fn of_output(
         .chain(shown_generation(catalog, video));
     let found = renders
         .flat_map(Generation::damage)
-        .chain(probe.found.damage);
+        .chain(probe.found.damage)
+        .chain(video.inherited_damage.iter().copied());
     let damage = describe(probe, &within(found.collect(), frames));
 
-    let mut units = files.iter().flat_map(|file| file.units.values());
-    let held = units.any(has_bad_frames).then(|| {
-        "Some frames of the image sequence can't be shown. The previous frame is held.".to_owned()
-    });
-
+    let held = held_frames(catalog, video, files).map(str::to_owned);
     damage.into_iter().chain(held).collect()
 }
 
@@ -62,22 +60,77 @@ pub(super) fn of_timeline(
     timeline: &Timeline,
     pieces: &[RenderedPiece],
 ) -> Vec<String> {
-    let position = |frame: u64| pieces.partition_point(|piece| piece.record.start < frame);
-
     let mut warnings = Vec::new();
     for (number, item) in (1_u64..).zip(&timeline.items) {
-        if let Some(source) = &item.source
-            && source.kind != ItemKind::Audio
-            && let Some(video) = catalog.video(source.video)
-        {
-            let own = &pieces[position(item.record.start)..position(item.record.end)];
-            let files: Vec<&Generation> = own.iter().map(|piece| &*piece.generation).collect();
-            for warning in of_output(catalog, video, source.conform.source, &files) {
+        if let Some(source) = &item.source {
+            for warning in of_item(catalog, source, item.record, pieces) {
                 warnings.push(format!("Item {number} ({}): {warning}", source.name));
             }
         }
     }
     warnings
+}
+
+/// The first and last frame on `timeline` of each item that has a warning.
+pub(crate) fn damaged_items(
+    catalog: &Catalog,
+    timeline: &Timeline,
+    pieces: &[RenderedPiece],
+) -> Vec<(u32, u32)> {
+    let frame = |frame: u64| u32::try_from(frame).unwrap_or(u32::MAX);
+
+    let damaged = timeline.items.iter().filter(|item| {
+        item.source
+            .as_ref()
+            .is_some_and(|source| !of_item(catalog, source, item.record, pieces).is_empty())
+    });
+    damaged
+        .map(|item| {
+            (
+                frame(item.record.start),
+                frame(item.record.end.saturating_sub(1)),
+            )
+        })
+        .collect()
+}
+
+fn of_item(
+    catalog: &Catalog,
+    source: &ItemSource,
+    record: FrameRange,
+    pieces: &[RenderedPiece],
+) -> Vec<String> {
+    let video = catalog.video(source.video);
+    let Some(video) = video.filter(|_| source.kind != ItemKind::Audio) else {
+        return Vec::new();
+    };
+
+    let position = |frame: u64| pieces.partition_point(|piece| piece.record.start < frame);
+    let own = &pieces[position(record.start)..position(record.end)];
+    let files: Vec<&Generation> = own.iter().map(|piece| &*piece.generation).collect();
+    of_output(catalog, video, source.conform.source, &files)
+}
+
+/// The warning about the missing and bad frames of an image sequence. The catalogue only counts
+/// them, so it takes a render to tell whether an output contains any.
+fn held_frames(catalog: &Catalog, video: &Video, files: &[&Generation]) -> Option<&'static str> {
+    let sequence = video.sequence()?;
+    let mut units = files.iter().flat_map(|file| file.units.values());
+    if units.any(has_bad_frames) {
+        return Some(
+            "Some frames of the image sequence were missing or unreadable during the render. A neighbouring frame is held.",
+        );
+    }
+
+    // Workers take even gaps for a shot on twos, because they don't know the expected frames.
+    let has_even_gaps = sequence.contents.as_ref()?.step > 1;
+    let is_possible = if files.is_empty() {
+        missing_frames(sequence) > 0 || bad_frames(catalog, video) > 0
+    } else {
+        has_even_gaps && missing_frames(sequence) > 0
+    };
+    is_possible
+        .then_some("The image sequence has missing or unreadable frames, so frames may be held.")
 }
 
 fn has_bad_frames(unit: &UnitState) -> bool {

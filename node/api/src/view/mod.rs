@@ -9,7 +9,7 @@
 pub(crate) mod archive;
 mod card;
 pub(crate) mod clip;
-mod damage;
+pub(crate) mod damage;
 mod identity;
 pub(crate) mod job;
 mod node;

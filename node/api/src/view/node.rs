@@ -10,6 +10,7 @@ use protocol::cluster::node_status::{Hold, Link, PauseReason};
 use protocol::cluster::throughput::Processor;
 use protocol::http as body;
 use protocol::id::NodeId;
+use protocol::media::elements::Requirement;
 use protocol::time::{Span, Timestamp};
 
 use crate::cluster::node_urls::Pages;
@@ -123,6 +124,9 @@ pub(crate) fn node(
             .flat_map(|vitals| &vitals.gpus)
             .map(body::cluster::node::Gpu::from)
             .collect(),
+        missing_elements: vitals.map_or_else(Vec::new, |vitals| {
+            missing_elements(catalog, &vitals.missing_elements)
+        }),
         cache_bytes: vitals.map(|vitals| vitals.cache_bytes),
         scratch_bytes: vitals.map(|vitals| vitals.scratch_bytes),
         last_backup_at: observer.last_backup_at.filter(|_| node.id == observer.me),
@@ -133,6 +137,25 @@ pub(crate) fn node(
             .filter_map(|link| linked(catalog, link))
             .collect(),
     }
+}
+
+fn missing_elements(
+    catalog: &Catalog,
+    names: &[String],
+) -> Vec<body::cluster::node::MissingElement> {
+    let mut unmet = Requirement::unmet(names);
+    unmet.retain(|requirement| requirement.purpose.is_enabled(&catalog.settings().raw));
+
+    unmet
+        .chunk_by(|first, second| first.element == second.element)
+        .map(|group| body::cluster::node::MissingElement {
+            name: group[0].element.to_owned(),
+            needed_for: group
+                .iter()
+                .map(|requirement| requirement.purpose.to_string())
+                .collect(),
+        })
+        .collect()
 }
 
 fn pause_name(reason: PauseReason) -> String {

@@ -38,12 +38,12 @@ pub(crate) fn shown_generation<'a>(catalog: &'a Catalog, video: &Video) -> Optio
     generation.map(AsRef::as_ref)
 }
 
-fn bad_frames(catalog: &Catalog, video: &Video) -> u64 {
+pub(super) fn bad_frames(catalog: &Catalog, video: &Video) -> u64 {
     shown_generation(catalog, video).map_or(0, Generation::bad_frames)
 }
 
 /// Counts the missing files without reading the frame list.
-fn missing_frames(sequence: &Sequence) -> u64 {
+pub(super) fn missing_frames(sequence: &Sequence) -> u64 {
     match (sequence.expected_set(), &sequence.contents) {
         (None, None) => 0,
         (Some(expected), None) => expected.count(),

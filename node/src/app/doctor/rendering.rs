@@ -146,12 +146,8 @@ fn check_missing(element: &str, raw_formats: &[String]) -> Option<CheckResult> {
 
     match requirement.purpose {
         Purpose::Always => Some(failed(seen, INSTALL_GSTREAMER)),
-        Purpose::CameraRaw(format) => {
-            let is_used = raw_formats
-                .iter()
-                .any(|name| name.eq_ignore_ascii_case(format));
-            is_used.then(|| failed(seen, INSTALL_RAW_DECODER))
-        }
+        purpose if !purpose.is_enabled(raw_formats) => None,
+        Purpose::CameraRaw(_) => Some(failed(seen, INSTALL_RAW_DECODER)),
         _ => Some(warning(seen, INSTALL_ELEMENT)),
     }
 }

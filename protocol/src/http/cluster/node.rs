@@ -104,6 +104,10 @@ pub struct Node {
     /// Its GPUs, including those that it can't use. Empty below format level 3.
     #[serde(default)]
     pub gpus: Vec<Gpu>,
+    /// The GStreamer elements that it lacks. Other nodes take the jobs that need them. Camera raw
+    /// decoders are listed only for the formats in `render.raw`.
+    #[serde(default)]
+    pub missing_elements: Vec<MissingElement>,
     /// Disk space used by cached segments.
     pub cache_bytes: Option<u64>,
     /// Disk space used by unfinished work.
@@ -122,6 +126,16 @@ impl Node {
         let on_gpus = self.gpus.iter().map(|gpu| gpu.slots);
         on_gpus.fold(self.slots, u16::saturating_add)
     }
+}
+
+/// A GStreamer element that is not installed on a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MissingElement {
+    /// Its name in GStreamer, such as `av1dec`.
+    pub name: String,
+    /// What needs it, such as `AV1 video`. The wording can change.
+    pub needed_for: Vec<String>,
 }
 
 /// What the cluster would lose with a node. Only the other nodes that respond count.

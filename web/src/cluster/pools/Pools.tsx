@@ -10,6 +10,7 @@ import { LoadFailed } from "../../ui/LoadFailed";
 import { Snippet } from "../../ui/Snippet";
 import { Chip } from "../../ui/StateChip";
 import { Meter, permilleOf } from "../Meter";
+import { MissingElements } from "../MissingElements";
 import { NodeChip } from "../NodeChip";
 import { NODES } from "../strings";
 import { usePoolWorkers } from "./api";
@@ -124,6 +125,7 @@ function Workers({ pool }: { pool: string }) {
             <div>
               <p>{worker.name}</p>
               <p className="hint numeric">{NODES.slots(worker.slots_busy, worker.slots, gpuSlots)}</p>
+              <MissingElements elements={worker.missing_elements} />
             </div>
             <NodeChip node={worker} />
           </li>

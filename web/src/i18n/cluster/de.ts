@@ -47,6 +47,7 @@ export default {
     disk: "Festplatte",
     free: (free, whole) => `${free} von ${whole} frei`,
     encoders: "Encoder",
+    missingElements: (names) => `Fehlende GStreamer-Elemente: ${names}`,
     noEncoders: "Keine (dieser Knoten rendert nicht)",
     sandbox: "Sandbox",
     sandboxFull: "Vollständig",

@@ -47,6 +47,7 @@ export default {
     disk: "Disque",
     free: (free, whole) => `${free} libres sur ${whole}`,
     encoders: "Encodeurs",
+    missingElements: (names) => `Éléments GStreamer manquants : ${names}`,
     noEncoders: "Aucun (ce nœud n’effectue pas de rendu)",
     sandbox: "Sandbox",
     sandboxFull: "Complète",

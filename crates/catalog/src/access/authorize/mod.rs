@@ -400,7 +400,9 @@ impl Catalog {
             | Command::ForgetGeneration { .. }
             | Command::Ingest(_)
             | Command::Delivery(
-                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_)
+                | DeliveryCommand::RequestSegment(_)
+                | DeliveryCommand::InheritDamage(..),
             )
             | Command::InPlace(_)
             | Command::Card(CardCommand::Rename(..))

@@ -264,6 +264,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
             DeliveryCommand::Rerender { .. } => "delivery_rerender",
+            DeliveryCommand::InheritDamage(..) => "delivery_inherit_damage",
             DeliveryCommand::RetryJoin(_) => "delivery_retry_join",
             DeliveryCommand::RejectPieces(_) => "delivery_reject_pieces",
             DeliveryCommand::SetAudioChoice(..) => "delivery_set_audio_choice",

@@ -2,6 +2,7 @@
 
 use catalog::Command;
 use catalog::command::UnitTotals;
+use catalog::library::video::Video;
 use catalog::playback::DeliveryCommand;
 use catalog::render::fallback::RejectPieces;
 use catalog::render::generation::Generation;
@@ -20,7 +21,7 @@ use testkit::world::{at_ms, failure, probe, video_id};
 use crate::on_demand::audio_choice::channel;
 use crate::on_demand::colour::hlg;
 
-pub(super) fn commands() -> [Command; 6] {
+pub(super) fn commands() -> [Command; 7] {
     let request = RequestSegment {
         generation: super::generation_id(),
         stream: Stream::Audio,
@@ -41,6 +42,7 @@ pub(super) fn commands() -> [Command; 6] {
         DeliveryCommand::Rerender {
             generation: super::generation_id(),
         },
+        DeliveryCommand::InheritDamage(video_id(3), vec![(3000, 3006)]),
     ]
     .map(Command::Delivery)
 }
@@ -68,6 +70,12 @@ pub(super) fn check_render_records(golden: &mut Golden) {
 
     probe.found.damage = Some((3000, 3006));
     golden.check("probe_with_damage", &probe);
+
+    let video = Video {
+        inherited_damage: vec![(3000, 3006)],
+        ..Default::default()
+    };
+    golden.check("video_with_inherited_damage", &video);
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
@@ -101,11 +109,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 records.push(("generation_on_demand", Record::Generation(render)));
             }
             Record::Job(job) if name == "job_running" => {
-                let colour_probe = Job {
-                    is_colour_probe: true,
+                let probe_upgrade = Job {
+                    is_probe_upgrade: true,
                     ..job.clone()
                 };
-                records.push(("job_colour_probe", Record::Job(colour_probe)));
+                records.push(("job_probe_upgrade", Record::Job(probe_upgrade)));
                 let urgency = Urgency::Requested;
                 records.push(("job_requested", Record::Job(Job { urgency, ..job })));
             }

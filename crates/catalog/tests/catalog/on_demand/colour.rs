@@ -1,8 +1,9 @@
-//! Rendering a video again corrects outdated colours, and no generation mixes old and new ones.
+//! Rendering a video again upgrades its probe, and no generation mixes old and new colours.
 
 use catalog::library::video::Video;
 use protocol::http::playback::audio_choice::AudioChoiceStatus;
 use protocol::media::colour::{ColourSource, HDR_NOTICE, ResolvedColour};
+use protocol::media::probe::{SourceTimecode, SubtitleSource, SubtitleTrack};
 
 use super::*;
 
@@ -30,10 +31,10 @@ fn rerendering(probe: Probe) -> Farm {
     farm
 }
 
-fn colour_probe(farm: &Farm) -> Option<Arc<Job>> {
+fn probe_upgrade(farm: &Farm) -> Option<Arc<Job>> {
     farm.catalog()
         .jobs()
-        .find(|job| job.is_colour_probe)
+        .find(|job| job.is_probe_upgrade)
         .cloned()
 }
 
@@ -43,7 +44,7 @@ fn video(farm: &Farm) -> Arc<Video> {
 }
 
 fn report(farm: &mut Farm, probe: Probe) -> Arc<Video> {
-    let job = colour_probe(farm).expect("queued").id;
+    let job = probe_upgrade(farm).expect("queued").id;
     let lease_until = at_ms(farm.now_ms + 15_000);
     farm.must(Command::AssignJob(AssignJob::new(
         job,
@@ -87,7 +88,7 @@ fn an_unchanged_or_failed_probe_leaves_the_render_alone() {
     assert_eq!(report(&mut farm, ten_minutes()).building, Some(farm.parent));
 
     let mut farm = rerendering(ten_minutes());
-    let job = colour_probe(&farm).expect("queued");
+    let job = probe_upgrade(&farm).expect("queued");
     farm.fail(&job, FailureClass::Input);
     assert!(video(&farm).failure.is_none());
     assert!(!farm.queued_jobs(farm.parent).is_empty());
@@ -95,5 +96,61 @@ fn an_unchanged_or_failed_probe_leaves_the_render_alone() {
 
 #[test]
 fn a_current_probe_is_not_repeated() {
-    assert!(colour_probe(&rerendering(hlg())).is_none());
+    assert!(probe_upgrade(&rerendering(hlg())).is_none());
+}
+
+#[test]
+fn caption_tracks_are_added_after_the_known_subtitles() {
+    let track = |codec: &str, source| SubtitleTrack {
+        codec: codec.to_owned(),
+        language: None,
+        label: None,
+        source,
+    };
+    let mut new = ten_minutes();
+    new.subtitles = vec![
+        track("tx3g", None),
+        track("cea608", Some(SubtitleSource::default())),
+    ];
+    let mut old = new.clone();
+    old.limit_to(FormatLevel::new(4));
+    assert_eq!((old.subtitles.len(), old.warnings.len()), (1, 1));
+
+    let mut farm = rerendering(old);
+    farm.publish(farm.parent);
+    let video = report(&mut farm, new.clone());
+    assert_eq!(video.probe.as_deref(), Some(&new));
+
+    let readable = |farm: &Farm| {
+        let transcripts = farm.catalog().transcripts(video.id);
+        transcripts
+            .iter()
+            .filter(|transcript| transcript.source.is_some())
+            .count()
+    };
+    assert_eq!(readable(&farm), 1);
+    farm.publish(video.building.expect("planned"));
+    assert_eq!(readable(&farm), 2);
+}
+
+#[test]
+fn only_sony_timecode_is_corrected() {
+    let timed = |source: &str, text: &str| Probe {
+        timecode: Some(SourceTimecode {
+            text: text.to_owned(),
+            drop_frame: text.contains(';'),
+            source: source.to_owned(),
+        }),
+        ..ten_minutes()
+    };
+
+    for (old, expected) in [
+        (timed("rtmd", "14:00:00;00"), "14:00:00:00"),
+        (ten_minutes(), "14:00:00:00"),
+        (timed("tmcd", "10:00:00:00"), "10:00:00:00"),
+    ] {
+        let video = report(&mut rerendering(old), timed("rtmd", "14:00:00:00"));
+        let probe = video.probe.as_deref().expect("probed");
+        assert_eq!(probe.timecode.as_ref().expect("found").text, expected);
+    }
 }

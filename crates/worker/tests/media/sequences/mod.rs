@@ -258,6 +258,32 @@ fn a_piece_of_a_stringout_shows_the_right_frames() {
 }
 
 #[test]
+fn a_file_reports_only_the_missing_frames_that_it_holds() {
+    let with_gap = Shot::new([1001, 1002, 1004, 1005].map(numbered));
+    let on_twos = Shot::new((1001..=1021).step_by(2).map(numbered));
+
+    for (shot, item, expected) in [
+        (&with_gap, 0..2, vec![]),
+        (&with_gap, 1..4, vec![1003]),
+        (&on_twos, 1..4, vec![]),
+    ] {
+        let probe = shot.probe();
+        let piece =
+            crate::stringouts::piece(&probe, item, probe.video.display, probe.video.frame_rate);
+        let output = tempfile::tempdir().unwrap();
+        let task = Task::StringoutPiece(Box::new(piece));
+        let manifest = rendered(&shot.input, output.path(), &task).unwrap();
+
+        let reported: Vec<FrameNumber> = manifest
+            .bad_frames
+            .iter()
+            .map(|frame| frame.number)
+            .collect();
+        assert_eq!(reported, expected);
+    }
+}
+
+#[test]
 fn a_review_file_has_the_frames_and_colours_of_the_renditions() {
     let red = (1005, png(256, 128, [200, 30, 60]));
     let shot = Shot::new([1001, 1002, 1004].map(numbered).into_iter().chain([red]));

@@ -11,6 +11,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
+use catalog::playback::DeliveryCommand;
 use node_base::runtime::{join, spawn};
 use node_ingest::upload::generated::GeneratedFile;
 use protocol::http::library::video::Video;
@@ -27,6 +28,7 @@ use crate::library::video;
 use crate::server::extract::{Id, Json};
 use crate::state::Api;
 use crate::upload::tus;
+use crate::view::damage;
 
 /// How long a request waits for the copy. Shorter than the timeouts of common clients and proxies.
 const COPY_WAIT: Duration = Duration::from_secs(5);
@@ -73,6 +75,11 @@ pub(crate) async fn save_stringout_as_video(
     let caller = caller.in_project(api.catalog.node(), project);
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
+    let damaged = api.catalog.read(|catalog| {
+        let spans = damage::damaged_items(catalog, &timeline, &rendered.pieces);
+        (catalog.level().inherits_damage() && !spans.is_empty()).then_some(spans)
+    });
+
     // The task continues if the client disconnects.
     let task = spawn(async move {
         let layout = Layout::of(&api, Source::Timeline(rendered)).await?;
@@ -94,6 +101,13 @@ pub(crate) async fn save_stringout_as_video(
                 let command = Command::SetColourTransform(no_lut);
                 if let Err(error) = api.catalog.propose(Caller::Node, command).await {
                     warn!(video = %id, %error, "cannot turn off the LUT of a saved string-out");
+                }
+
+                if let Some(spans) = damaged {
+                    let command = Command::Delivery(DeliveryCommand::InheritDamage(id, spans));
+                    if let Err(error) = api.catalog.propose(Caller::Node, command).await {
+                        warn!(video = %id, %error, "cannot record the damage of a saved string-out");
+                    }
                 }
                 (StatusCode::CREATED, Json(video::shown(&api, id)?)).into_response()
             }

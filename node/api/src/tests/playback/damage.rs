@@ -2,6 +2,7 @@
 
 use catalog::access::caller::Caller;
 use catalog::command::{JobResult, UnitTotals};
+use catalog::playback::DeliveryCommand;
 use catalog::render::job::Kind;
 use protocol::http::library::video::Video;
 use protocol::id::JobId;
@@ -96,4 +97,18 @@ async fn only_outputs_with_damaged_frames_have_a_warning() {
     let items = json!([{"video": id, "in_frame": 21}, {"video": id, "name": "Wide"}]);
     let stringout = warnings("stringouts", json!({"name": "Selects", "items": items})).await;
     assert_eq!(stringout, json!([format!("Item 2 (Wide): {}", from(10))]));
+}
+
+#[tokio::test]
+async fn inherited_damage_is_a_warning_however_many_ranges_it_has() {
+    let node = Node::new().await;
+    let (id, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let spans = (0..20).map(|frame| (frame, frame)).collect();
+    let command = catalog::Command::Delivery(DeliveryCommand::InheritDamage(id, spans));
+    node.catalog.propose(Caller::Node, command).await.unwrap();
+
+    let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
+    assert!(video.warnings[0].starts_with("The original is damaged at 0:00:00"));
+    let stored = node.catalog.read(|catalog| catalog.video(id).cloned());
+    assert_eq!(stored.unwrap().inherited_damage[14..], [(14, 14), (15, 19)]);
 }

@@ -7,6 +7,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::TimelineId;
+use catalog::playback::DeliveryCommand;
 use node_ingest::upload::{self, spool::Spool};
 use protocol::cluster::settings::Settings;
 use protocol::http::editing::stringout::Stringout;
@@ -169,7 +170,11 @@ async fn a_stringout_downloads_and_is_saved_as_the_same_file() {
         upload::Handle::open(options, spool, node.api.blobs.clone(), node.catalog.clone());
     node.api.uploads = Some(uploads.unwrap());
     node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
-    let (id, _) = Box::pin(rendered_stringout(&node)).await;
+    let (id, rendered) = Box::pin(rendered_stringout(&node)).await;
+    let source = rendered.pieces[0].generation.video;
+    let damage = Command::Delivery(DeliveryCommand::InheritDamage(source, vec![(150, 151)]));
+    node.catalog.propose(Caller::Node, damage).await.unwrap();
+
     let file = node.get(&format!("/api/v1/stringouts/{id}/download")).await;
     assert_eq!(samples(&file, Kind::Video), frames(item_frames()));
 
@@ -190,6 +195,12 @@ async fn a_stringout_downloads_and_is_saved_as_the_same_file() {
         changes.changed().await.unwrap();
     }
     assert_eq!(blob(), Some(BlobHash::of(&file.body)));
+
+    // Only the second item contains the damaged frames.
+    let stored = node
+        .catalog
+        .read(|catalog| catalog.video(video.id).cloned());
+    assert_eq!(stored.unwrap().inherited_damage, [(1, 200)]);
 }
 
 #[tokio::test]

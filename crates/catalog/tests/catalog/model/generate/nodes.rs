@@ -99,7 +99,9 @@ impl Source {
                 ),
             )
             | Command::Delivery(
-                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_)
+                | DeliveryCommand::RequestSegment(_)
+                | DeliveryCommand::InheritDamage(..),
             )
             | Command::Ingest(
                 IngestCommand::Move(_)
@@ -305,7 +307,9 @@ impl Generator<'_> {
                 it.generation = self.generation_in(Stage::Building)?;
                 (it.stream, it.segment, it.abandoned) = (Stream::Video(0), 0, Vec::new());
             }
-            DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video) => {
+            DeliveryCommand::RenderAllRenditions(video)
+            | DeliveryCommand::RetryJoin(video)
+            | DeliveryCommand::InheritDamage(video, _) => {
                 *video = self.video()?;
             }
             DeliveryCommand::SetAudioChoice(video, choice) => {

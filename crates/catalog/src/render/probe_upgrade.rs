@@ -1,4 +1,4 @@
-//! Pure: corrects the colours of a video with an outdated probe when a user renders it again.
+//! Pure: upgrades a probe from before format level 5 when a user renders its video again.
 
 use protocol::id::GenerationId;
 use protocol::media::probe::Probe;
@@ -10,7 +10,7 @@ use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
 
 impl Catalog {
-    /// Renders a generation again, and queues a probe if its video's colours may be wrong.
+    /// Renders a generation again, and queues a probe if that of its video is outdated.
     pub(crate) fn rerender(
         &mut self,
         context: &mut Context,
@@ -20,17 +20,14 @@ impl Catalog {
         let is_outdated = self.video(id).is_some_and(|video| {
             video.published == Some(generation)
                 && video.sequence.is_none()
-                && video
-                    .probe
-                    .as_deref()
-                    .is_some_and(Probe::has_outdated_colour)
+                && video.probe.as_deref().is_some_and(Probe::can_be_upgraded)
         });
         let reply = self.lose_generation(context, generation)?;
 
         if is_outdated && !self.is_being_probed(id) {
             self.replace_probe_job(context, id, None);
             let job = Job {
-                is_colour_probe: true,
+                is_probe_upgrade: true,
                 ..Job::new(context.job_id(), id, Kind::Probe, context.at)
             };
             self.put_job(context, job);
@@ -38,9 +35,9 @@ impl Catalog {
         Ok(reply)
     }
 
-    /// Takes only the colours from `new`, so that frame numbers stay valid. They get a new generation,
-    /// because the pieces of one generation must match.
-    pub(crate) fn finish_colour_probe(
+    /// Applies [`Probe::upgrade`]. Other colours or subtitles get a new generation, because the units
+    /// of one generation must match.
+    pub(crate) fn finish_probe_upgrade(
         &mut self,
         context: &mut Context,
         mut job: Job,
@@ -58,9 +55,9 @@ impl Catalog {
             return;
         };
         let mut probe = old.clone();
-        probe.take_colour(new);
+        probe.upgrade(new);
 
-        if probe.video != old.video {
+        if probe.video != old.video || probe.subtitles != old.subtitles {
             let id = context.generation_id();
             let Ok(planned) = self.plan_as(id, video.id, context.at, &probe, is_lazy) else {
                 return;
