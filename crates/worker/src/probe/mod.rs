@@ -33,11 +33,10 @@ use std::path::Path;
 use protocol::failure::Failure;
 use protocol::media::fallback::{FRAMES_LOST, Fallback, RenderPath};
 use protocol::media::probe::{
-    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking,
-    VideoTrack,
+    Alpha, AudioTrack, Colour, Found, Geometry, Keyframes, Probe, Seeking, VideoTrack,
 };
 use protocol::media::programme::Programme;
-use protocol::media::{FrameRate, FrameRange, Resolution};
+use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::worker::Request;
 
 use self::codec::{Container, codec_id, display_name};

@@ -123,7 +123,8 @@ impl Numbered {
 
     fn make(&self, path: &Path) {
         let text = format!("{} mux. ! filesink name=file", self.text);
-        let pipeline = crate::platform::launch(&text).unwrap_or_else(|e| panic!("{}: {e}", self.name));
+        let pipeline =
+            crate::platform::launch(&text).unwrap_or_else(|e| panic!("{}: {e}", self.name));
         let pipeline = pipeline.downcast::<gst::Pipeline>().expect("a pipeline");
         let file = pipeline.by_name("file").expect("named above");
         file.set_property("location", path);

@@ -113,7 +113,7 @@ fn cut<'a>(movies: &'a [Movie<'a>]) -> Result<Cut<'a>, Error> {
     require(is_same, DIFFERENT_FORMATS)?;
     for (position, track) in first.tracks.iter().enumerate() {
         let mut texts = timed_text::tracks(first).chain(timed_text::caption_tracks(first));
-let is_text = texts.any(|text| text.id == track.id);
+        let is_text = texts.any(|text| text.id == track.id);
         if std::ptr::eq(track, video.track) {
             cut.main_video = cut.tracks.len();
             let chunks = std::mem::take(&mut video.chunks);
