@@ -184,7 +184,7 @@ impl Requirement {
 
 impl Purpose {
     /// Whether it can occur in a cluster that decodes the camera raw formats `raw_formats`.
-    pub fn is_enabled(self, raw_formats: &[String]) -> bool {
+    pub fn is_enabled(self, raw_formats: &BTreeSet<String>) -> bool {
         match self {
             CameraRaw(format) => raw_formats
                 .iter()

@@ -1,5 +1,7 @@
 //! Checks the worker sandbox, the GStreamer elements, the encoders and the GPUs.
 
+use std::collections::BTreeSet;
+
 use node_base::config::{self, Config};
 use node_cluster::node_status::sample::Share;
 use node_render::Hardware;
@@ -137,7 +139,7 @@ fn check_gpu(described: &body::Gpu, node_warnings: &[String]) -> CheckResult {
 
 /// The result for an element that is not installed; `None` if it reads a camera raw format that is
 /// not among `raw_formats`.
-fn check_missing(element: &str, raw_formats: &[String]) -> Option<CheckResult> {
+fn check_missing(element: &str, raw_formats: &BTreeSet<String>) -> Option<CheckResult> {
     let requirement = Requirement::all().find(|requirement| requirement.element == element)?;
     let seen = format!(
         "the GStreamer element {} is missing",
@@ -219,7 +221,7 @@ mod tests {
 
     #[test]
     fn a_missing_element_is_named_with_what_needs_it() {
-        let check = |element| check_missing(element, &["braw".to_owned()]);
+        let check = |element| check_missing(element, &["braw".to_owned()].into());
         assert_eq!(
             check("textrender").unwrap().1,
             "the GStreamer element textrender (needed for burn-ins and slates) is missing"

@@ -24,7 +24,7 @@ pub(super) struct Tracks {
     /// The subtitles that can be converted. Those with a `source` come last.
     subtitles: Vec<SubtitleTrack>,
     /// The number of audio tracks that the probe checks one by one.
-    audio_tracks: usize,
+    checked_audio: usize,
     /// The codec because of which the demuxer exposes no video.
     unsupported: Option<Unsupported>,
 }
@@ -38,7 +38,7 @@ impl Tracks {
         notices: &mut Notices,
     ) -> Result<Self, Failure> {
         let mut tracks = Self {
-            audio_tracks: match &headers.index {
+            checked_audio: match &headers.index {
                 Some(index) if !index.patches.is_empty() => index.audio.len(),
                 _ => scan.of_kind(Kind::Audio).count(),
             },
@@ -63,7 +63,7 @@ impl Tracks {
             probe.subtitles.truncate(LISTED_TRACKS_MAX);
         }
 
-        for warning in warnings::warnings(&self.listed, self.audio_tracks, &probe) {
+        for warning in warnings::warnings(&self.listed, self.checked_audio, &probe) {
             probe.warn(warning);
         }
         probe
