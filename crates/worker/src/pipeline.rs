@@ -182,7 +182,9 @@ impl Running {
         crate::video::pixel_format::install(&pipeline);
         crate::video::decoders::prepare(&pipeline);
         crate::gpu::setup::apply(&pipeline);
+        crate::video::widen::install(&pipeline);
         audio_decoders::keep_in_sync(&pipeline);
+        crate::input::lost_packets::fill(&pipeline);
         crate::input::dvd_pcm::align_groups(&pipeline);
         crate::input::adts::allow_config_elements(&pipeline);
         crate::input::flac::blank_damaged_packets(&pipeline);

@@ -151,7 +151,8 @@ fn from_gpu(
         && !colour::complete(video).full_range;
     if converts && !reads_p010 {
         let (tag, caps) = (colour::normalised(video), software::raw_caps(video));
-        let _ = write!(text, "{tag} ! videoconvert ! {caps} ! ");
+        let converter = crate::video::widen::converter(video);
+        let _ = write!(text, "{tag} ! {converter} ! {caps} ! ");
     }
     let (to_sdr, upright) = (software::to_sdr(video), upright(video));
     let text = format!("{text}{to_sdr}{upright}identity silent=true");

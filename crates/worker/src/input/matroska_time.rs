@@ -1,11 +1,20 @@
-//! Makes the stream time of a Matroska file equal to its block timestamps.
+//! Makes the stream time of a Matroska file equal to its block timestamps, and reads codec delays.
 //!
 //! matroskademux 1.22 counts stream time from the first block in the file, but switches to counting
 //! from 0 when an earlier block follows. Video with B-frames is stored before audio that starts
 //! earlier, so without the correction its first frame would be early by that difference, and all
 //! audio late.
 
+use std::io::{self, Read as _};
+
 use gst::prelude::*;
+
+use super::Input;
+use super::original::Original;
+use crate::container::audio_roles::matroska;
+
+/// The track list is within this many bytes from the start of a file.
+const HEAD_BYTES: u64 = 1 << 20;
 
 /// Corrects the GStreamer segment events that leave `pad`, if it belongs to matroskademux.
 pub(crate) fn correct(pad: &gst::Pad) {
@@ -26,4 +35,24 @@ pub(crate) fn correct(pad: &gst::Pad) {
         }
         gst::PadProbeReturn::Ok
     });
+}
+
+/// How late the demuxer's timestamps are for each audio track; empty if they need no correction.
+/// matroskademux subtracts `CodecDelay` only for Opus.
+pub(super) fn audio_delays_ns(input: Input<'_>) -> io::Result<Vec<u32>> {
+    let probe = input.probe;
+    if !matches!(probe.container.as_str(), "mkv" | "webm") {
+        return Ok(Vec::new());
+    }
+
+    let mut head = Vec::new();
+    let file = Original::open(input.path)?;
+    file.take(HEAD_BYTES).read_to_end(&mut head)?;
+
+    // Tracks are matched by position, so a list of another length is ignored.
+    let delays = matroska::codec_delays_ns(&head).filter(|all| all.len() == probe.audio.len());
+    let tracks = probe.audio.iter().zip(delays.unwrap_or_default());
+    Ok(tracks
+        .map(|(track, ns)| if track.codec == "opus" { 0 } else { ns })
+        .collect())
 }

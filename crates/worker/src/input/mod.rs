@@ -20,6 +20,7 @@ pub(crate) mod dvd_pcm;
 pub(crate) mod flac;
 pub(crate) mod guard;
 mod loas;
+pub(crate) mod lost_packets;
 pub(crate) mod matroska_time;
 pub(crate) mod numbering;
 pub(crate) mod original;
@@ -358,10 +359,48 @@ impl<'a> Input<'a> {
                 return Ok((running, clocks.collect()));
             }
         }
-        let clock = AudioClock::starting(audio::origin(self)?);
-        let selection = Selection::Audio(positions.to_vec());
-        let running = self.demux(description, selection, Vec::new())?;
-        Ok((running, vec![clock; positions.len()]))
+        self.demux_audio(description, positions)
+    }
+
+    /// Like [`Self::open_audio`], but the demuxer numbers the tracks and applies any edit lists.
+    fn demux_audio(
+        self,
+        description: &Pipeline,
+        positions: &[u16],
+    ) -> Result<(Running, Vec<AudioClock>), Failure> {
+        let origin_ns = audio::origin(self)?;
+        let delays_ns = matroska_time::audio_delays_ns(self).map_err(|error| unreadable(&error))?;
+        let clocks = positions.iter().map(|position| {
+            let late_ns = delays_ns.get(usize::from(*position)).copied().unwrap_or(0);
+            AudioClock::starting(origin_ns.saturating_add(i64::from(late_ns)))
+        });
+
+        let patches = self
+            .channel_order_patches()
+            .map_err(|error| unreadable(&error))?;
+        let running = self.demux(description, Selection::Audio(positions.to_vec()), patches)?;
+        Ok((running, clocks.collect()))
+    }
+
+    /// The patches that stop qtdemux from reordering PCM channels, also in a fragmented file.
+    fn channel_order_patches(self) -> io::Result<Vec<Patch>> {
+        let has_pcm = self
+            .probe
+            .audio
+            .iter()
+            .any(|track| track.codec.starts_with("pcm"));
+        if !has_pcm || !matches!(self.probe.container.as_str(), "mp4" | "mov") {
+            return Ok(Vec::new());
+        }
+
+        let mut file = Original::open(self.path)?;
+        let size_bytes = file.size_bytes();
+        let Some(range) = Layout::scan(&mut file, size_bytes)?.moov else {
+            return Ok(Vec::new());
+        };
+        let patches = Moov::read(&mut file, &range)?
+            .and_then(|moov| Some(demux_patch::for_channel_order(&moov.bytes, moov.offset?)));
+        Ok(patches.unwrap_or_default())
     }
 
     /// Time of the first displayed frame on the file's timeline; `None` if only a demuxer can

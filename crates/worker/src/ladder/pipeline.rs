@@ -24,7 +24,7 @@ use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
-use crate::video::{colour, half_prores, rgb_to_yuv};
+use crate::video::{colour, half_prores, widen};
 
 /// Interval in frames between the IDR frames that the worker requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -329,7 +329,7 @@ pub(crate) fn normalise(video: &VideoTrack) -> String {
         "{} ! {}{} ! {} ! ",
         colour::normalised(video),
         colour::before_matrix_conversion(video),
-        rgb_to_yuv::converter(video),
+        widen::converter(video),
         raw_caps(video),
     );
     if !is_progressive(video) {

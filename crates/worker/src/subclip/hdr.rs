@@ -13,7 +13,7 @@ use crate::ladder::pipeline::{
     KeyframeInterval, Threads, crop_to_even, encoders, is_progressive, raw_caps, scale,
 };
 use crate::pipeline::Pipeline;
-use crate::video::{colour, rgb_to_yuv};
+use crate::video::{colour, widen};
 
 /// Builds the pipeline for `task`, which has one rendition.
 pub(super) fn pipeline(task: &LadderTask) -> Result<Pipeline, Error> {
@@ -38,7 +38,7 @@ pub(super) fn pipeline(task: &LadderTask) -> Result<Pipeline, Error> {
         entry(),
         video_decoder(video, threads.decoder)?,
         colour::normalised(video),
-        rgb_to_yuv::converter(video),
+        widen::converter(video),
         raw_caps(video),
         crop(video),
         Pipeline::GATE,

@@ -244,7 +244,7 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
 }
 
 /// Whether every worker that renders `video` has the conversions of format level 5.
-fn has_exact_conversions(video: &VideoTrack) -> bool {
+pub(super) fn has_exact_conversions(video: &VideoTrack) -> bool {
     video.resolved_colour.is_some()
 }
 

@@ -19,3 +19,4 @@ pub(crate) mod scale;
 pub(crate) mod signatures;
 pub(crate) mod skip_deblocking;
 pub(crate) mod source_times;
+pub(crate) mod widen;

@@ -1,4 +1,4 @@
-//! Reads the flags of the audio tracks in a Matroska or WebM file (RFC 9559, 5.1.4.1).
+//! Reads the flags and delays of the audio tracks in a Matroska or WebM file (RFC 9559, 5.1.4.1).
 
 use protocol::media::audio_roles::{Purpose, TrackRole};
 use protocol::media::ebml::{TRACKS, Vint};
@@ -9,6 +9,7 @@ const TRACK_TYPE: u32 = 0x83;
 const AUDIO: u64 = 2;
 const DEFAULT: u32 = 0x88;
 const ENABLED: u32 = 0xb9;
+const CODEC_DELAY: u32 = 0x56aa;
 const PURPOSES: [(u32, Purpose); 3] = [
     (0x55af, Purpose::Commentary),
     (0x55ac, Purpose::Description),
@@ -17,21 +18,39 @@ const PURPOSES: [(u32, Purpose); 3] = [
 
 /// The role of each audio track in `head`, the start of a file; `None` if it has no track list.
 pub fn roles(head: &[u8]) -> Option<Vec<TrackRole>> {
+    Some(audio_tracks(head)?.map(role).collect())
+}
+
+/// Like [`roles`], for the time that must be subtracted from the timestamps of each track.
+pub fn codec_delays_ns(head: &[u8]) -> Option<Vec<u32>> {
+    let delays = audio_tracks(head)?.map(|track| {
+        let ns = value(track, CODEC_DELAY).unwrap_or(0);
+        // No encoder has a delay of several seconds.
+        u32::try_from(ns).unwrap_or(0)
+    });
+    Some(delays.collect())
+}
+
+fn audio_tracks(head: &[u8]) -> Option<impl Iterator<Item = &[u8]>> {
     let mut elements = Children(head);
     elements.next()?;
     // Enter the segment without its size, which is unknown or larger than `head`.
     let (_, segment) = Vint::parse(elements.0.get(4..)?).ok()?;
     let (_, tracks) = Children(segment).find(|(id, _)| *id == TRACKS)?;
-    Some(Children(tracks).filter_map(|(_, it)| role(it)).collect())
+    let tracks = Children(tracks).map(|(_, track)| track);
+    Some(tracks.filter(|track| value(track, TRACK_TYPE) == Some(AUDIO)))
 }
 
-fn role(track: &[u8]) -> Option<TrackRole> {
-    let value = |target: u32| number(Children(track).find(|(id, _)| *id == target)?.1);
-    let purpose = PURPOSES.iter().find(|(id, _)| value(*id) == Some(1));
-    (value(TRACK_TYPE)? == AUDIO).then(|| TrackRole {
-        is_default: value(DEFAULT) != Some(0),
-        is_disabled: value(ENABLED) == Some(0),
+fn role(track: &[u8]) -> TrackRole {
+    let purpose = PURPOSES.iter().find(|(id, _)| value(track, *id) == Some(1));
+    TrackRole {
+        is_default: value(track, DEFAULT) != Some(0),
+        is_disabled: value(track, ENABLED) == Some(0),
         purpose: purpose.map_or(Purpose::Main, |(_, purpose)| *purpose),
         ..TrackRole::default()
-    })
+    }
+}
+
+fn value(track: &[u8], target: u32) -> Option<u64> {
+    number(Children(track).find(|(id, _)| *id == target)?.1)
 }

@@ -3,8 +3,8 @@
 //! With the patches, qtdemux outputs all samples of the selected tracks with their media
 //! timestamps. Without them, qtdemux 1.22 omits tracks shorter than a fifth of the video, and loses
 //! frames when it applies edit lists. The patches hide the other tracks and all edit lists, and
-//! mark durations as unknown. They also pad the time table of PCM tracks. They are applied while
-//! the file is read, so the file itself does not change.
+//! mark durations as unknown. They also pad the time table of PCM tracks, and hide their channel
+//! layout. They are applied while the file is read, so the file itself does not change.
 
 use std::borrow::Cow;
 
@@ -23,6 +23,11 @@ pub struct Patch {
 /// Boxes of this kind are skipped (14496-12, 8.1.2).
 const SKIPPED: &[u8] = b"free";
 
+/// The sample entries of linear PCM in a MOV file.
+const PCM_ENTRIES: [&[u8; 4]; 9] = [
+    b"lpcm", b"sowt", b"twos", b"in24", b"in32", b"fl32", b"fl64", b"raw ", b"NONE",
+];
+
 /// Maximum number of PCM samples that qtdemux is given to list.
 const SAMPLES_MAX: u32 = 1 << 20;
 /// The number of samples that a longer track is shortened to.
@@ -31,8 +36,7 @@ const SHORTENED_SAMPLES: u32 = 1 << 10;
 /// Computes the patches for a `moov` box whose content `moov` starts at `moov_offset` in the file.
 /// `track_ids` lists the ids of the tracks to keep; `None` keeps all.
 pub fn patches(moov: &[u8], moov_offset: u64, track_ids: Option<&[u32]>) -> Vec<Patch> {
-    let offset_of =
-        |part: &[u8]| moov_offset + (part.as_ptr() as usize - moov.as_ptr() as usize) as u64;
+    let offset_of = |part: &[u8]| moov_offset + offset_in(moov, part);
     let mut patches = Vec::new();
     let mut hide = |kind: [u8; 4], content: &[u8]| {
         // The box type comes directly before the content, or before a 64-bit size.
@@ -84,13 +88,44 @@ pub fn patches(moov: &[u8], moov_offset: u64, track_ids: Option<&[u32]>) -> Vec<
             bytes: vec![0; length],
         })
     }));
-    patches.extend(media.into_iter().filter_map(|minf| {
-        Some(Patch {
-            offset: offset_of(minf),
-            bytes: with_padded_stts(minf)?,
-        })
-    }));
+    for minf in media {
+        let offset = offset_of(minf);
+        let padded = with_padded_stts(minf);
+        // Padding moves the sample entries, and later patches replace earlier ones.
+        let layouts = hide_chan_boxes(padded.as_deref().unwrap_or(minf), offset);
+        patches.extend(padded.map(|bytes| Patch { offset, bytes }));
+        patches.extend(layouts);
+    }
     patches
+}
+
+/// Only those [`patches`] that keep the channels of PCM tracks in the order of the file.
+pub fn for_channel_order(moov: &[u8], moov_offset: u64) -> Vec<Patch> {
+    Boxes::new(moov)
+        .filter(|(kind, _)| kind == b"trak")
+        .filter_map(|(_, trak)| descend(trak, &[*b"mdia", *b"minf"]))
+        .flat_map(|minf| hide_chan_boxes(minf, moov_offset + offset_in(moov, minf)))
+        .collect()
+}
+
+/// Hides the channel layout of a PCM track. From version 1.26, qtdemux uses it to reorder the
+/// samples, and swaps the centre and the LFE of standard 5.1.
+fn hide_chan_boxes(minf: &[u8], minf_offset: u64) -> Vec<Patch> {
+    let entries = descend(minf, &[*b"stbl", *b"stsd"]).and_then(|stsd| stsd.get(8..));
+    // The box's position depends on the version of the entry, and it can be inside `wave`.
+    Boxes::new(entries.unwrap_or_default())
+        .filter(|(kind, _)| PCM_ENTRIES.contains(&kind))
+        .flat_map(|(_, entry)| entry.windows(4))
+        .filter(|kind| *kind == b"chan")
+        .map(|kind| Patch {
+            offset: minf_offset + offset_in(minf, kind),
+            bytes: SKIPPED.to_vec(),
+        })
+        .collect()
+}
+
+fn offset_in(whole: &[u8], part: &[u8]) -> u64 {
+    (part.as_ptr() as usize - whole.as_ptr() as usize) as u64
 }
 
 /// Whether `track` must be read through the index, because qtdemux can't read it correctly.

@@ -11,7 +11,7 @@ use protocol::media::probe::Probe;
 use crate::elements::{Error, crop, entry, source, upright, video_decoder};
 use crate::ladder::pipeline as ladder;
 use crate::pipeline::Pipeline;
-use crate::video::{colour, rgb_to_yuv};
+use crate::video::{colour, widen};
 
 /// Decodes upright frames with square pixels, one at a time, to sink 0.
 ///
@@ -34,7 +34,7 @@ pub(crate) fn describe(probe: &Probe) -> Result<Pipeline, Error> {
     };
     let raw = ladder::raw_caps(video);
     let colours = colour::normalised(video);
-    let converter = rgb_to_yuv::converter(video);
+    let converter = widen::converter(video);
     source(&probe.container)?;
     let text = format!(
         "{} ! {} ! identity name={} silent=true ! {colours} ! {converter} ! {raw} ! {sdr_first}{deinterlace}{}{}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {sdr_last}appsink name={} sync=false max-buffers=1 wait-on-eos=false",

@@ -7,6 +7,7 @@ mod framing;
 mod held_frames;
 mod legacy;
 mod levels;
+mod placement;
 mod roles;
 
 use std::path::{Path, PathBuf};

@@ -56,6 +56,26 @@ fn grey_of_8_bit_h264_has_no_tint_in_a_10_bit_proxy() {
 }
 
 #[test]
+fn grey_of_8_bit_wide_gamut_video_has_no_tint() {
+    for (primaries, matrix) in [
+        ("smpte432", "bt709"),
+        ("smpte431", "bt470bg"),
+        ("bt2020", "bt2020nc"),
+    ] {
+        let tags = format!("colorprim={primaries}:transfer=bt709:colormatrix={matrix}");
+        let source = "color=s=128x64:d=0.12,geq=lum=196:cb=128:cr=128";
+        check(
+            &Video::new(
+                "a.mp4",
+                source,
+                &format!("-c:v libx264 -x264-params {tags}"),
+            ),
+            [196, 128, 128],
+        );
+    }
+}
+
+#[test]
 fn full_range_chroma_is_scaled_around_grey() {
     for format in ["yuvj422p", "yuvj420p"] {
         let source = format!("color=s=128x64:d=0.12,format={format},geq=lum=126:cb=125:cr=131");
