@@ -62,32 +62,37 @@ pub(super) fn run(
     if is_always_exact || probe.render_path() < RenderPath::OnePass {
         probe.found.fallback = None;
     }
+    // The usual parser can misread such a source without an error, so every attempt avoids it.
+    let needs_recovery = task.probe.render_path() == RenderPath::Recovery;
     // After a failure on a GPU, the node tries software first.
     let can_fall_back = gpu.is_none();
     fallback::run(probe, can_fall_back, output, progress, |probe, progress| {
         let mut task = task.clone();
-        task.probe.clone_from(probe);
-        if probe.render_path() != RenderPath::Copy {
+        if !needs_recovery {
+            task.probe.clone_from(probe);
+        }
+        let can_copy = probe.render_path() == RenderPath::Copy;
+        if !can_copy {
             task.mode = Mode::Encode;
             task.encoder.get_or_insert(Encoder::X264);
         }
-        render(&held::adapt(&task), gpu, input, output, progress)
+        render(&held::adapt(&task), can_copy, gpu, input, output, progress)
     })
 }
 
 fn render(
     task: &ClipTask,
+    can_copy: bool,
     gpu: Option<&Gpu>,
     input: &str,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let is_first_path = task.probe.render_path() == RenderPath::Copy;
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
     let mut source = Original::open(input).map_err(unreadable)?;
     let plan = pipeline::plan(task, gpu)?;
     let moov = match task.probe.container.as_str() {
-        "mp4" | "mov" if is_first_path && task.probe.video.held_frames == 0 => {
+        "mp4" | "mov" if can_copy && task.probe.video.held_frames == 0 => {
             Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)
         }
         _ => None,
