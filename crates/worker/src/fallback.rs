@@ -95,6 +95,14 @@ pub(crate) fn report_damage_of(check: &DecoderCheck) {
     });
 }
 
+/// Calls `read`, which decodes a file other than the source, without affecting the current attempt.
+pub(crate) fn outside_attempt<T>(read: impl FnOnce() -> T) -> T {
+    let attempt = ATTEMPT.take();
+    let result = read();
+    ATTEMPT.set(attempt);
+    result
+}
+
 /// Declares that the current attempt decodes an extract, whose frame 0 is the in point.
 pub(crate) fn count_from_in_point() {
     ATTEMPT.with_borrow_mut(|attempt| attempt.counts_from_in_point = true);

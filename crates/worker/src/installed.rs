@@ -37,7 +37,9 @@ pub(crate) fn launch(description: &str) -> Result<gst::Element, Failure> {
     let mut context = gst::ParseContext::new();
     let parsed = gst::parse::launch_full(description, Some(&mut context), gst::ParseFlags::empty());
 
-    parsed.map_err(|error| match context.missing_elements().first() {
+    // GStreamer 1.22 also lists an element with an unknown property.
+    let missing = context.missing_elements();
+    parsed.map_err(|error| match missing.iter().find(|name| !has(name)) {
         Some(element) => elements::missing(element),
         None => Failure::new(
             FailureClass::Internal,

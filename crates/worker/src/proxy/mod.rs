@@ -117,7 +117,7 @@ fn render(
     let map = encoded.sources.clone().or(map);
     drop((encoded, audio, stereo));
     scratch.remove()?;
-    let facts = probe_proxy(output, &object, filename)?;
+    let facts = fallback::outside_attempt(|| probe_proxy(output, &object, filename))?;
     check_facts(task, &facts, comparison, shown + slate)?;
     Ok(Manifest {
         frames: Some(FrameRange {

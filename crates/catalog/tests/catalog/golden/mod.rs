@@ -408,7 +408,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 244;
+const COMMANDS: usize = 246;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

@@ -129,12 +129,12 @@ fn correct(video: u64, number: u64, expected: Option<&str>, text: Option<&str>) 
 #[test]
 fn hi_beside_a_language_is_a_label_from_format_level_5() {
     let mut library = Library::new();
-    library.upload(1, "INT.pl.hi.srt");
-    library.upload(2, "INT.mov");
-    library.assert_files(2, &[]);
+    library.upload(11, "INT.pl.hi.srt");
+    library.upload(10, "INT.mov");
+    library.assert_files(10, &[]);
 
     library.must(commands::raise_level(FormatLevel::new(5)));
-    let found = library.0.catalog.transcripts(video_id(2)).remove(0);
+    let found = library.0.catalog.transcripts(video_id(10)).remove(0);
     assert_eq!(found.language.as_deref(), Some("pl"));
     assert_eq!(found.label.as_deref(), Some("SDH"));
 }

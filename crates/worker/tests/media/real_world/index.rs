@@ -337,14 +337,13 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         case.damaged = 15..30;
         let manifests = case.check().manifests;
         let first = manifests.iter().flat_map(|it| &it.damage).next();
-        match first {
-            Some(first) => assert!((17..=24).contains(&first.start), "{name}: {first:?}"),
+        if let Some(first) = first {
+            assert!((17..=24).contains(&first.start), "{name}: {first:?}");
+        } else {
             // matroskademux skips the damaged block, which the probe notices.
-            None => {
-                assert!(warns(&case.probe, "damaged at 0:00:00"), "{name}");
-                let (first, last) = case.probe.found.damage.expect(name);
-                assert!((first..=last).contains(&21), "{name}: {first} to {last}");
-            }
+            assert!(warns(&case.probe, "damaged at 0:00:00"), "{name}");
+            let (first, last) = case.probe.found.damage.expect(name);
+            assert!((first..=last).contains(&21), "{name}: {first} to {last}");
         }
     }
 }

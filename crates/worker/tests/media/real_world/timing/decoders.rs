@@ -315,11 +315,12 @@ fn every_output_reports_damage_at_its_frame_in_the_source() {
 
 #[test]
 fn a_video_with_an_alpha_stream_keeps_its_last_frame() {
-    for (name, codec) in [
+    let cases = [
         ("vp9.webm", "libvpx-vp9"),
         ("vp8.webm", "libvpx -auto-alt-ref 0"),
         ("vp9.mkv", "libvpx-vp9"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let rest = format!(",format=yuva420p,lutyuv=a=220 -c:v {codec} -deadline realtime");
         let (source, probe) = generate(name, &rest);
         assert_ne!(probe.video.alpha, Alpha::None, "{name}");

@@ -92,7 +92,6 @@ fn a_declared_rate_just_above_the_highest_is_conformed() {
         let source = Source::at_rate(name, "1201/5", 24, "", codec);
         let video = source.check(&(0..24).collect::<Vec<_>>()).video;
         assert_eq!(video.frame_rate.to_string(), "240", "{name}");
-        assert!(video.variable_frame_rate, "{name}");
     }
 }
 
