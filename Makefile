@@ -56,7 +56,7 @@ package: ## Build the .deb and .rpm packages in target/package
 	@rm -rf target/package
 	@scripts/package.sh $(TARGET_DIR)/release/reelmesh "$$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)"
 
-release-check: ## Run every long test at its short size with one binary; resumes, and takes about two hours
+release-check: ## Run every long test at its short size with one binary; resumes, and takes about 150 minutes
 	@$(WITH_TOOLS) node tests/run-release-check.mjs $(if $(LIST),--status,--only '$(ONLY)')
 
 release: ## Build and tag a release after its check: make release VERSION=1.2.0 [DRY_RUN=1]
