@@ -37,6 +37,14 @@ const ITEM_PATHS = {
 /** Snapshots have URLs without their playback grants. */
 export const withoutGrants = (text) => text.replaceAll(/\/hls\/s\/[^/]+\//g, "/hls/");
 
+/** Corrects a released relink report: different audio doesn't stop Resolve from linking a proxy. */
+function corrected(then) {
+  if (then.editor !== "DaVinci Resolve" || !then.blocked_by.includes("audio")) return then;
+
+  const blocking = then.blocked_by.filter((rule) => rule !== "audio");
+  return { ...then, blocked_by: blocking, relinks: blocking.length === 0, warnings: [...then.warnings, "audio"] };
+}
+
 /** Lists what is missing or different in `now` compared with `then`; additional fields are allowed. */
 function* differences(then, now, path = "") {
   if (Array.isArray(then) && Array.isArray(now)) {
@@ -44,7 +52,7 @@ function* differences(then, now, path = "") {
     if (then.length !== entries.length) yield `${path}: ${then.length} entries were ${entries.length}`;
     for (const [at, entry] of then.entries()) yield* differences(entry, entries[at], `${path}[${at}]`);
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
-    for (const [key, value] of Object.entries(then)) {
+    for (const [key, value] of Object.entries(corrected(then))) {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       if (!isText) yield* differences(value, now[key], `${path}.${key}`);
     }
