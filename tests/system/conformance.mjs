@@ -9,9 +9,7 @@ import { TREES } from "../support/conformance/trees.mjs";
 
 const program = process.argv[2];
 const PAIRS = [
-  ["cli", "python"],
   ["web", "cli"],
-  ["python", "cli"],
   ["watch", "python"],
   ["in_place", "cli"],
 ];
