@@ -37,7 +37,6 @@ const INDIRECT: [(&str, &[&str]); 18] = [
     ("crates/worker/src/elements.rs", &["from"]),
     ("crates/worker/src/fallback.rs", &["run"]),
     ("crates/worker/src/input/check.rs", &["code", "with_detail"]),
-    ("crates/worker/src/pipeline.rs", &["build"]),
     ("node/api/src/editing/error.rs", &["invalid"]),
     ("node/api/src/editing/mod.rs", &["from"]),
     ("node/api/src/error/from.rs", &["from"]),
@@ -59,6 +58,7 @@ const INDIRECT: [(&str, &[&str]); 18] = [
     ("node/render/src/process/exit.rs", &["failure", "reported"]),
     ("node/render/src/process/mod.rs", &["end", "run_with"]),
     ("node/render/src/runner/attempt.rs", &["resource"]),
+    ("protocol/src/media/elements.rs", &["missing"]),
     ("protocol/src/media/fallback.rs", &["index_mismatch"]),
 ];
 
