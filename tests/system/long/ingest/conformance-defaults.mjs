@@ -42,6 +42,10 @@ const withoutProxy = (items) => items.filter(({ path }) => path !== "C0001S03.MP
 const withSubtitles = (items) =>
   items.map((item) => (item.path === "cut_v001.mov" ? { ...item, subtitles: ["cut_v001.srt"] } : item));
 
+/** Without sign-in, a copy with the same name is the same video, but it wasn't while both were being sent. */
+const withoutCopy = (items) =>
+  items.filter(({ path }, index) => path !== "cut_v002.mov" || items[index - 1].path !== path);
+
 /** `--sequences` refused a tree with a camera card or a checksum file, so only these folders can be compared. */
 const SHOT_FOLDERS = ["Coast/ep01", "Coast/ep02", "Lighting"];
 
@@ -49,7 +53,7 @@ const SHOT_FOLDERS = ["Coast/ep01", "Coast/ep02", "Lighting"];
 const LIBRARY = "00000000-0000-0000-0000-000000000000";
 
 const SHORT_CASES = [
-  ["the CLI with folders", (studio) => studio.cli(studio.roots)],
+  ["the CLI with folders", (studio) => studio.cli(studio.roots), withoutCopy],
   ["Python", (studio) => studio.python(`client.upload(path, project="${LIBRARY}")`, named(studio)), withSubtitles],
   ["a watch folder with sequences", (studio) => studio.scanToEnd("watch", "sequences = true"), withoutProxy],
   ["in-place media with sequences", (studio) => studio.scanToEnd("in_place", "sequences = true")],
