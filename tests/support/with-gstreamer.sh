@@ -4,7 +4,7 @@
 #     tests/support/with-gstreamer.sh 1.22|1.26|1.28 COMMAND...
 #
 # 1.22 is that of a Debian 12 host. 1.26 is in a Debian 13 root, which shares the repository, the build folder and /tmp.
-# 1.28 is conda-forge's, with the host's ffmpeg. Those two need root, and are cached in $GSTREAMER_ROOTS.
+# 1.28 is the portable worker's, with the host's ffmpeg. Those two need root, and are cached in $GSTREAMER_ROOTS.
 # Exits with 3 if the version can't run on this machine.
 set -euo pipefail
 
@@ -73,7 +73,8 @@ case $version in
     variables=(PATH=/usr/local/bin:/usr/sbin:/usr/bin LC_ALL=C.UTF-8 TMPDIR=/tmp GST_REGISTRY=/registry.bin)
     ;;
   1.28)
-    install_once install_conda gstreamer=1.28 gst-plugins-{base,good,bad,ugly} gst-libav
+    mapfile -t locked < <(cut -d ' ' -f 1 "$repository/packaging/portable/gstreamer.lock")
+    install_once install_conda "${locked[@]}"
     PATH=/usr/bin write_ffmpeg_launchers "$root/launchers"
     variables=(
       PATH="$root/launchers:$root/bin:$PATH"

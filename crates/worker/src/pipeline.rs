@@ -187,7 +187,7 @@ impl Running {
         crate::input::lost_packets::fill(&pipeline);
         crate::input::dvd_pcm::align_groups(&pipeline);
         crate::input::adts::allow_config_elements(&pipeline);
-        crate::input::flac::blank_damaged_packets(&pipeline);
+        crate::input::flac::prepare(&pipeline);
         Ok(Self {
             pipeline,
             failure_slot: FailureSlot::default(),

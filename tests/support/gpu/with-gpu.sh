@@ -1,7 +1,14 @@
 #!/usr/bin/env bash
 # Runs a command on stand-in GPUs: with-gpu.sh DRIVER_FOLDER[:DRIVER_FOLDER] COMMAND...
 # Sets the library paths, and provides device files in a private mount namespace. The command keeps the process id.
+# With --check, only tests whether this user can create the namespace, and exits with 3 if not.
 set -euo pipefail
+
+if [ "${1:-}" = --check ]; then
+  { unshare --mount true || unshare --mount --map-root-user true; } 2>/dev/null && exit
+  echo "SKIPPED: the GPU tests need root or unprivileged user namespaces"
+  exit 3
+fi
 
 if [ "${1:-}" != --in-namespace ]; then
   [ $# -ge 2 ] || { echo "Usage: $0 DRIVER_FOLDER[:DRIVER_FOLDER] COMMAND..." >&2; exit 2; }

@@ -97,6 +97,10 @@ impl Headers {
         if headers.container.name == "dv"
             && let Some(dv) = Dv::read(&mut file, size_bytes).map_err(unreadable)?
         {
+            // The checks of the audio need it, and must not depend on which node probes the file.
+            if !dv.audio.is_empty() {
+                crate::installed::require(headers.container.demuxer)?;
+            }
             (headers.atom, headers.dv_audio_tracks) = (Some(dv.video), dv.audio.len());
         }
         Ok(headers)

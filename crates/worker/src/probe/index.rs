@@ -108,6 +108,10 @@ impl Index {
         let moov = moov.ok_or_else(|| Refusal::Damaged.with_detail("the moov box is too large"))?;
         let movie = Movie::parse(&moov.bytes).map_err(refuse)?;
         check_tracks(movie.tracks.len(), movie.of_kind(Kind::Video).count())?;
+        // This doesn't depend on the GStreamer version, because another node can render the file.
+        if moov.offset.is_none() && demux_patch::has_surround_pcm(&moov.bytes) {
+            notices.warn("The surround channels may play in the wrong order, because the file's header is compressed. Export it again without a compressed header.");
+        }
         let (movie, skipped) = Skipped::of_movie(movie, file);
         let video = movie.video();
         let Some(video) = video.filter(|video| !is_cover(video, &movie, &layout)) else {

@@ -190,7 +190,7 @@ pub(super) fn scan(
 ) -> Result<Scan, Failure> {
     let pipeline = Running(gst::Pipeline::new());
     crate::input::adts::allow_config_elements(&pipeline.0);
-    crate::input::flac::blank_damaged_packets(&pipeline.0);
+    crate::input::flac::prepare(&pipeline.0);
     let shared = Shared::default();
     let source = make(crate::span::source::element_for(path))?;
     set_location(&source, path)?;

@@ -36,6 +36,7 @@ const DAMAGE_MAX: usize = 1000;
 pub(crate) struct DecoderCheck(Arc<Mutex<State>>);
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 struct State {
     numbering: Numbering,
     order: FrameOrder,
@@ -44,9 +45,14 @@ struct State {
     is_gate_closed: Arc<AtomicBool>,
     /// The frame to repeat in place of a lost one.
     previous: Option<gst::Buffer>,
-    /// The number of decoder errors so far; `None` while they can be about frames before the start.
-    errors: Option<u64>,
-    /// The same number with rejected data; `None` while it can be about references before a seek.
+    /// The number of decoder errors so far, and of those that a seek can't cause.
+    errors: u64,
+    data_errors: u64,
+    /// Whether errors can still be about frames before the start.
+    is_in_lead_in: bool,
+    /// Whether a keyframe has been decoded completely, which shows that the start was valid.
+    has_intact_keyframe: bool,
+    /// The number of errors with rejected data; `None` while it can be about references before a seek.
     complaints: Option<u64>,
     /// The count of discarded frames before the latest keyframe. Those affect no further output.
     discarded: u64,
@@ -56,8 +62,8 @@ struct State {
     damage: Vec<FrameRange>,
     /// The frames around all inputs that had no output, if their numbers can't show a loss.
     skipped: Option<FrameRange>,
-    /// Whether a frame since the latest keyframe is damaged. The next ones can refer to it.
-    is_gop_damaged: bool,
+    /// A counted frame that follows a loss, so that its number and all later ones are too low.
+    miscounted: Option<u64>,
     has_seams: bool,
     seams: Vec<SeamFrame>,
     has_ended: bool,
@@ -84,14 +90,17 @@ impl DecoderCheck {
             numbering,
             order: FrameOrder::new(expected),
             previous: None,
-            errors: Some(decoder_errors::count()).filter(|_| !has_lead_in),
+            errors: decoder_errors::count(),
+            data_errors: decoder_errors::count_in_data(),
+            is_in_lead_in: has_lead_in,
+            has_intact_keyframe: false,
             complaints: has_all_references.then(decoder_errors::count_with_rejections),
             discarded: decoder_errors::discarded(),
             evidence: watch_input(coded),
             threads: fallback::threads(),
             damage: Vec::new(),
             skipped: None,
-            is_gop_damaged: false,
+            miscounted: None,
             has_seams: false,
             seams: Vec::new(),
             has_ended: false,
@@ -139,6 +148,11 @@ impl DecoderCheck {
     /// Checks that no frame was lost before the gate ended the stream.
     pub(crate) fn finish(&self) -> Result<(), Failure> {
         let state = lock(&self.0);
+        // Counting shows a loss only at the end of the video, which a subclip needn't reach.
+        if let Some(frame) = state.miscounted.filter(|_| !state.order.is_complete()) {
+            return Err(state.failure(Mismatch::Lost(frame)));
+        }
+
         state
             .order
             .check_losses()
@@ -197,7 +211,9 @@ impl State {
         let coded = lock(&self.evidence).output(pts);
         if !is_corrupt && let Some(Coded::Key { discarded }) = coded {
             self.discarded = discarded;
+            self.has_intact_keyframe = true;
         }
+        self.check_errors(coded);
 
         let Some(frame) = self.numbering.number(pts) else {
             return Ok(false);
@@ -207,26 +223,33 @@ impl State {
             return Ok(false);
         }
 
-        let step = self.order.push(frame, is_corrupt)?;
+        // libav also flags the frames whose references were lost to damage, or to a race.
+        let is_incomplete = is_corrupt && (!self.has_intact_keyframe || self.can_race());
+        let step = self.order.push(frame, is_incomplete)?;
         // A discarded frame before the range leaves no gap, but this one can refer to it.
         if step.is_shown && self.can_race() && decoder_errors::discarded() > self.discarded {
             return Err(Mismatch::Lost(frame));
         }
 
         self.check_cause(frame, &step.lost, is_corrupt);
+        let is_key = matches!(coded, Some(Coded::Key { .. }));
+        if !step.lost.is_empty() && !is_key {
+            lock(&self.evidence).mark_gop();
+        }
         self.fill(pad, step.lost, Some(buffer));
         self.record_seam(pad, buffer, frame);
 
-        self.is_gop_damaged &= coded == Some(Coded::Delta);
         if step.is_shown {
-            let errors = decoder_errors::count();
-            // The decoder works a few frames ahead, so an error appears slightly early.
-            if self.errors.replace(errors).is_some_and(|it| it < errors) || is_corrupt {
+            self.is_in_lead_in = false;
+            if is_corrupt {
                 self.order.expected.is_damaged = true;
-                self.is_gop_damaged = true;
+                lock(&self.evidence).mark_gop();
             }
-            if self.is_gop_damaged {
+            if lock(&self.evidence).is_damaged() {
                 self.record_damage(frame..frame + 1);
+                if self.numbering.is_exact() && self.numbering.first_gap() == Some(frame) {
+                    self.miscounted = Some(frame);
+                }
             }
             if self.numbering.replaces_timestamps() {
                 self.stamp(buffer, frame);
@@ -259,6 +282,22 @@ impl State {
 
     fn can_race(&self) -> bool {
         self.threads == Some(Threads::Planned)
+    }
+
+    /// Takes the errors since the previous output. Those before the range count too, because its
+    /// frames can refer to the damaged ones.
+    fn check_errors(&mut self, coded: Option<Coded>) {
+        let rises = |seen: &mut u64, count: u64| std::mem::replace(seen, count) < count;
+        let has_error = rises(&mut self.errors, decoder_errors::count());
+        let has_bad_data = rises(&mut self.data_errors, decoder_errors::count_in_data());
+
+        if has_bad_data || has_error && !self.is_in_lead_in {
+            self.order.expected.is_damaged = true;
+            lock(&self.evidence).mark_pending();
+        } else if has_error && self.has_intact_keyframe && coded == Some(Coded::Delta) {
+            // A seek causes errors in the first open GOP of H.264, so any keyframe ends these.
+            lock(&self.evidence).mark_gop();
+        }
     }
 
     /// Rejects the loss of the frames `lost` before `frame`, unless the source is damaged there.
@@ -304,7 +343,6 @@ impl State {
         if lost.is_empty() || !self.numbering.is_exact() {
             return;
         }
-        self.is_gop_damaged = true;
         self.record_damage(lost.clone());
         let source = self.previous.as_ref().or(next);
         let Some((source, peer)) = source.zip(pad.peer()).filter(|_| self.order.fills()) else {

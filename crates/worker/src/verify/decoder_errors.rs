@@ -16,10 +16,20 @@ const REJECTING_FUNCTION: &str = "_gst_video_decoder_error";
 const NO_BUFFER: &str = "get_buffer() failed";
 /// Words in errors about metadata, or about frames before an open GOP. They don't affect the image.
 const HARMLESS: [&str; 4] = ["APP fields", "SEI", "VUI", "mmco"];
+/// Words in errors about invalid MPEG-1, MPEG-2 or MPEG-4 data. Missing references never cause them.
+const BAD_DATA: [&str; 6] = [
+    "ac-tex damaged",
+    "mb incr damaged",
+    "mb type in",
+    "invalid cbp",
+    "slice mismatch",
+    "Error at MB",
+];
 /// Maximum number of errors in the job's log.
 const LOGGED_MAX: u64 = 5;
 
 static ERRORS: AtomicU64 = AtomicU64::new(0);
+static DATA_ERRORS: AtomicU64 = AtomicU64::new(0);
 static REJECTED: AtomicU64 = AtomicU64::new(0);
 static DISCARDED: AtomicU64 = AtomicU64::new(0);
 
@@ -37,6 +47,11 @@ pub(crate) fn listen() {
 /// The number of libav's errors.
 pub(super) fn count() -> u64 {
     ERRORS.load(Ordering::Relaxed)
+}
+
+/// Like [`count`], but only the errors that a seek can't cause.
+pub(super) fn count_in_data() -> u64 {
+    DATA_ERRORS.load(Ordering::Relaxed)
 }
 
 /// Like [`count`], but also rises if a decoder rejects data without giving a reason.
@@ -95,6 +110,10 @@ fn record(error: &str) {
             return;
         }
         DISCARDED.fetch_add(1, Ordering::Relaxed);
+    }
+
+    if BAD_DATA.iter().any(|word| error.contains(word)) {
+        DATA_ERRORS.fetch_add(1, Ordering::Relaxed);
     }
 
     let is_harmless = HARMLESS.iter().any(|word| error.contains(word));

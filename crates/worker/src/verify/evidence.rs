@@ -1,4 +1,4 @@
-//! Pure: decides whether lost frames are due to the source, by comparing a decoder's input and output.
+//! Pure: decides why frames are lost and how far damage reaches, from a decoder's input and output.
 
 #![deny(
     clippy::disallowed_methods,
@@ -6,7 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::frame_order::REORDERED_MAX;
 
@@ -45,6 +45,19 @@ pub(super) struct Evidence {
     skipped: u64,
     /// The frame at the latest sign of damage, until a keyframe ends its effects.
     damaged_at: Option<u64>,
+    /// The pending frames that were in the decoder when it reported an error.
+    suspects: BTreeSet<u64>,
+    gop: Gop,
+}
+
+/// Whether the latest output is damaged, or can refer to a damaged frame.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Gop {
+    #[default]
+    Intact,
+    Damaged,
+    /// Damaged, but a keyframe entered the decoder this many outputs ago.
+    Ending(u64),
 }
 
 /// A frame that enters the decoder.
@@ -62,17 +75,47 @@ impl Evidence {
         self.has_delta_frames |= frame == Coded::Delta;
         self.has_untimed_frames |= pts.is_none();
         self.pending.extend(pts.map(|pts| (pts, frame)));
+        if self.gop == Gop::Damaged && frame != Coded::Delta {
+            self.gop = Gop::Ending(0);
+        }
     }
 
     /// Takes a decoded frame, and returns its input. The end of the stream is at `u64::MAX`.
     pub(super) fn output(&mut self, pts: Option<u64>) -> Option<Coded> {
-        self.latest = None;
-        let pts = pts?;
+        self.latest = pts.and_then(|pts| self.take_pending(pts));
+        let is_suspect = pts.is_some_and(|pts| self.suspects.remove(&pts));
 
+        self.gop = match (self.latest, self.gop) {
+            (Some(Coded::Key { .. }), _) if !is_suspect => Gop::Intact,
+            // Without timestamps, the keyframe can't be recognised, but it must have left by now.
+            (None, Gop::Ending(REORDERED_MAX..)) => Gop::Intact,
+            (_, Gop::Ending(outputs)) => Gop::Ending(outputs + 1),
+            (_, gop) => gop,
+        };
+        self.latest
+    }
+
+    fn take_pending(&mut self, pts: u64) -> Option<Coded> {
         let later = self.pending.split_off(&pts);
         self.skipped += std::mem::replace(&mut self.pending, later).len() as u64;
-        self.latest = self.pending.remove(&pts);
-        self.latest
+        self.pending.remove(&pts)
+    }
+
+    /// Marks the latest output as damaged, and the rest of its GOP.
+    pub(super) const fn mark_gop(&mut self) {
+        self.gop = Gop::Damaged;
+    }
+
+    /// Takes a decoder's error. The decoder works ahead, so the error can be about any frame that it
+    /// holds, and a keyframe among those doesn't end the damage.
+    pub(super) fn mark_pending(&mut self) {
+        self.mark_gop();
+        self.suspects = self.pending.keys().copied().collect();
+    }
+
+    /// Whether the latest output is damaged, or can refer to a damaged frame.
+    pub(super) fn is_damaged(&self) -> bool {
+        self.gop != Gop::Intact
     }
 
     /// Why `lost` frames are missing before the latest output, whose number is `frame`. Call this
@@ -129,6 +172,37 @@ mod tests {
             }
         }
         causes
+    }
+
+    /// The first and last damaged frame, if frame 24 has an error and the output is `delay` behind.
+    fn damage(gop: u64, delay: u64, is_timed: bool) -> (u64, u64) {
+        let mut evidence = Evidence::default();
+        let mut damaged = Vec::new();
+        for input in 0..100 {
+            let coded = match input % gop {
+                0 => Coded::Key { discarded: 0 },
+                _ => Coded::Delta,
+            };
+            evidence.input(is_timed.then_some(input), coded);
+
+            if let Some(frame) = input.checked_sub(delay) {
+                evidence.output(Some(frame));
+                if input == 24 {
+                    evidence.mark_pending();
+                }
+                damaged.extend(evidence.is_damaged().then_some(frame));
+            }
+        }
+        (damaged[0], damaged[damaged.len() - 1])
+    }
+
+    #[test]
+    fn damage_lasts_until_an_intact_keyframe() {
+        assert_eq!(damage(12, 0, true), (24, 35));
+        assert_eq!(damage(12, 1, true), (23, 35));
+        assert_eq!(damage(11, 4, true), (20, 32));
+        assert_eq!(damage(1, 3, true), (21, 24));
+        assert_eq!(damage(12, 1, false), (23, 50));
     }
 
     #[test]

@@ -93,12 +93,12 @@ impl FrameOrder {
         self.expected.path.repeats_lost_frames() && !self.expected.is_variable
     }
 
-    /// Takes the next decoded frame. `is_corrupt` is the decoder's flag for a frame whose references
-    /// are missing.
-    pub(crate) fn push(&mut self, frame: u64, is_corrupt: bool) -> Result<Step, Mismatch> {
+    /// Takes the next decoded frame. It `is_incomplete` if it lacks references that can be before
+    /// the start.
+    pub(crate) fn push(&mut self, frame: u64, is_incomplete: bool) -> Result<Step, Mismatch> {
         let Expected { frames, start, .. } = self.expected.clone();
         let is_shown = (self.next..frames.end).contains(&frame);
-        if is_shown && is_corrupt && start == Start::Seek {
+        if is_shown && is_incomplete && start == Start::Seek {
             return Err(Mismatch::Incomplete(frame));
         }
         // GStreamer gives a frame that is late the timestamp of the one before it.
@@ -140,6 +140,11 @@ impl FrameOrder {
             return Err(Mismatch::Surplus(self.surplus));
         }
         Ok(lost)
+    }
+
+    /// Whether no more frames are expected.
+    pub(crate) const fn is_complete(&self) -> bool {
+        self.next >= self.expected.frames.end
     }
 
     /// Forbids replacing the lost frame `frame`, on any path. The failure follows once the frame

@@ -104,9 +104,10 @@ fn the_error_at_a_seam_is_no_larger_than_in_a_single_pass() {
         (TONES, "pcm_s16le"),
         (NOISE, "pcm_s16le"),
         (BURSTS, "pcm_s16le"),
+        (BURSTS, "aac -aac_pns 0"),
         ("0", "aac"),
     ];
-    for (expression, codec) in first_or_all(1, cases) {
+    for (expression, codec) in first_or_all(2, cases) {
         let signal = signal(expression, 48_000, 9);
         let input = make("in.mov", &format!("{VIDEO} {signal} -c:a {codec}"));
         let source = make("in.raw", &format!("-i {} -f f32le", input.display()));
@@ -115,10 +116,26 @@ fn the_error_at_a_seam_is_no_larger_than_in_a_single_pass() {
         let source: Vec<f32> = source.map(f32::from_le_bytes).collect();
         let (pieces, single) = pieces_and_single_pass(&input);
         let (pieces, single) = (errors(&pieces, &source), errors(&single, &source));
-        for seam in SEAMS {
+        let blocks = SEAMS.map(|seam| {
             let at = usize::try_from(first_frame(seam * 1_000_000_000)).expect("small");
-            let found = largest(&pieces[at - 2..at + 2]);
-            let usual = largest(&single[2..single.len() - 2]);
+            at - 2..at + 2
+        });
+
+        // Noise substitution (PNS) depends on where a decoder starts, so only the single pass has
+        // the same random noise as `source`. Such seams are compared with the rest of their pieces.
+        let reference = if (expression, codec) == (BURSTS, "aac") {
+            let mut rest = pieces.clone();
+            for range in blocks.clone() {
+                rest[range].fill(0.0);
+            }
+            rest
+        } else {
+            single
+        };
+        let usual = largest(&reference[2..reference.len() - 2]);
+
+        for (seam, range) in SEAMS.into_iter().zip(blocks) {
+            let found = largest(&pieces[range]);
             // Both are maxima of coding noise, which varies a little with the encoder's version.
             assert!(
                 found <= usual * 1.05,

@@ -163,8 +163,7 @@ fn a_slate_shifts_neither_timecode_nor_audio() {
 fn a_review_file_is_plain_whatever_the_source() {
     let red = "-f lavfi -i color=0xc03020:s=320x180:r=25:d=0.4";
     let gap = "-vf select=not(between(n\\,3\\,4)) -vsync vfr";
-    let pq =
-        "-pix_fmt yuv420p10le -color_primaries bt2020 -color_trc smpte2084 -colorspace bt2020nc";
+    let pq = "-pix_fmt yuv420p10le -vf setparams=color_primaries=bt2020:color_trc=smpte2084:colorspace=bt2020nc";
     let cases = [
         ("-vf setsar=2 -colorspace smpte170m", "640,180", true),
         (pq, "320,180", false),

@@ -166,7 +166,7 @@ fn describe(probe: &Probe, spans: &[(u64, u64)]) -> Option<String> {
     }
 
     let rate = probe.video.frame_rate;
-    let clock = Clock::of(probe).filter(|_| probe.timecode.is_some());
+    let clock = Clock::of(probe);
     let time = |frame: u64| protocol::time::clock(rate.frame_to_ns(frame) / 1_000_000);
     let timecodes = |first: u64, last: u64| match &clock {
         None => String::new(),
@@ -203,6 +203,14 @@ fn describe(probe: &Probe, spans: &[(u64, u64)]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_video_without_timecode_counts_from_zero() {
+        let mut probe = testkit::world::probe(1920, 1080, 100, false);
+        probe.timecode = None;
+        let warning = describe(&probe, &[(10, 20)]).unwrap();
+        assert!(warning.contains("00:00:00:10 to 00:00:00:20"), "{warning}");
+    }
 
     #[test]
     fn damage_that_several_renders_found_is_listed_once() {

@@ -104,6 +104,8 @@ const brokenFilms = async () => {
   const outcomes = async () => (await Promise.all(broken.map(outcomeOf))).join(" ");
   const areExpected = await eventually(async () => (await outcomes()) === expected, 300, 500);
   check("refused files fail, and damaged videos play with a warning", areExpected, await outcomes());
+  const { stderr } = await run(program, ["download", "--server", node.url, "lost-1.mp4", "--mp4", "-o", film("a.mp4")]);
+  check("an MP4 download prints the warning", stderr.includes("The original is damaged"), stderr);
 };
 
 /** Status and content of a response; no content if it was interrupted. */

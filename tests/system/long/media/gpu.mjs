@@ -11,7 +11,7 @@
 // @covers node/render/src/sandbox tests/support/gpu
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -23,6 +23,8 @@ import { createDriver, gpuInState, render } from "../../../support/standin-gpu.m
 import { until } from "../../../support/wait.mjs";
 
 const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no] [--report yes]", { decode: "yes", report: "no" });
+if (spawnSync("tests/support/gpu/with-gpu.sh", ["--check"], { stdio: "inherit" }).status === 3) process.exit(3);
+
 const decodes = given.decode === "yes";
 const FPS = 10;
 const work = temporaryFolder("gpu");

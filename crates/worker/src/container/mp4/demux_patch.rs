@@ -108,14 +108,38 @@ pub fn for_channel_order(moov: &[u8], moov_offset: u64) -> Vec<Patch> {
         .collect()
 }
 
+/// Whether a PCM track has more than two channels, and a layout by which qtdemux can reorder them.
+pub fn has_surround_pcm(moov: &[u8]) -> bool {
+    Boxes::new(moov)
+        .filter(|(kind, _)| kind == b"trak")
+        .filter_map(|(_, trak)| descend(trak, &[*b"mdia", *b"minf"]))
+        .flat_map(pcm_entries)
+        .any(|entry| channels(entry) > Some(2) && entry.windows(4).any(|kind| kind == b"chan"))
+}
+
+/// The number of channels in an audio sample entry. Version 2 has it in another field.
+fn channels(entry: &[u8]) -> Option<u32> {
+    if Reader::new(entry.get(8..)?).u16()? == 2 {
+        Reader::new(entry.get(40..)?).u32()
+    } else {
+        Reader::new(entry.get(16..)?).u16().map(u32::from)
+    }
+}
+
+fn pcm_entries(minf: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let entries = descend(minf, &[*b"stbl", *b"stsd"]).and_then(|stsd| stsd.get(8..));
+
+    Boxes::new(entries.unwrap_or_default())
+        .filter(|(kind, _)| PCM_ENTRIES.contains(&kind))
+        .map(|(_, entry)| entry)
+}
+
 /// Hides the channel layout of a PCM track. From version 1.26, qtdemux uses it to reorder the
 /// samples, and swaps the centre and the LFE of standard 5.1.
 fn hide_chan_boxes(minf: &[u8], minf_offset: u64) -> Vec<Patch> {
-    let entries = descend(minf, &[*b"stbl", *b"stsd"]).and_then(|stsd| stsd.get(8..));
     // The box's position depends on the version of the entry, and it can be inside `wave`.
-    Boxes::new(entries.unwrap_or_default())
-        .filter(|(kind, _)| PCM_ENTRIES.contains(&kind))
-        .flat_map(|(_, entry)| entry.windows(4))
+    pcm_entries(minf)
+        .flat_map(|entry| entry.windows(4))
         .filter(|kind| *kind == b"chan")
         .map(|kind| Patch {
             offset: minf_offset + offset_in(minf, kind),
@@ -243,6 +267,30 @@ mod tests {
     fn boxed(kind: [u8; 4], content: &[u8]) -> Vec<u8> {
         let size = u32::try_from(content.len() + 8).expect("small");
         [&size.to_be_bytes()[..], &kind, content].concat()
+    }
+
+    #[test]
+    fn only_surround_pcm_with_a_layout_can_be_reordered() {
+        for (codec, version, count, child, expected) in [
+            (b"sowt", 0, 6, b"chan", true),
+            (b"lpcm", 2, 6, b"chan", true),
+            (b"lpcm", 2, 2, b"chan", false),
+            (b"in24", 1, 2, b"chan", false),
+            (b"sowt", 0, 6, b"free", false),
+            (b"mp4a", 1, 6, b"chan", false),
+        ] {
+            let mut entry = vec![0_u8; 64];
+            entry[9] = version;
+            entry[17] = if version == 2 { 3 } else { count };
+            entry[43] = count;
+            entry.extend(boxed(*child, &[0; 16]));
+
+            let mut moov = [vec![0; 8], boxed(*codec, &entry)].concat();
+            for kind in [b"stsd", b"stbl", b"minf", b"mdia", b"trak"] {
+                moov = boxed(*kind, &moov);
+            }
+            assert_eq!(has_surround_pcm(&moov), expected, "{codec:?} {count}");
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ use protocol::failure::Failure;
 
 use super::canvas::{Canvas, Rect, Yuv};
 use super::pango::Line;
+use crate::pipeline::internal;
 
 /// Maximum width of a line in pixels. Cairo's limit is 32,767.
 const WIDTH_MAX: usize = 16_384;
@@ -94,6 +95,11 @@ impl Font {
             bar_end: 0,
         };
         font.bar_end = font.rasterise("|", size)?.ink_end();
+
+        // Without any font, Pango draws a box for every letter, which is much wider than a bar.
+        if font.bar_end > size / 2 + 2 {
+            return Err(internal("no font was found; install DejaVu Sans"));
+        }
         Ok(font)
     }
 

@@ -145,6 +145,20 @@ impl Machine {
     }
 }
 
+/// Whether this user can't create the namespaces for the stand-in devices, as on Ubuntu 24.04.
+#[allow(
+    clippy::print_stdout,
+    reason = "the test harness has no way to skip a test"
+)]
+pub(super) fn lacks_namespaces() -> bool {
+    let output = Command::new(format!("{SUPPORT}/with-gpu.sh"))
+        .arg("--check")
+        .output()
+        .expect("bash");
+    print!("{}", String::from_utf8_lossy(&output.stdout));
+    output.status.code() == Some(3)
+}
+
 #[test]
 #[ignore = "the worker process of the other tests"]
 fn worker_process() {

@@ -15,7 +15,7 @@ use protocol::worker::{ClipTask, Encoder, LadderTask, Output, Task};
 use testkit_base::samples;
 
 use self::conformance::{assert_similar, check, compare, decode, source};
-use self::machine::{Machine, Rendered};
+use self::machine::{Machine, Rendered, lacks_namespaces};
 use crate::named_or_all;
 use crate::render::{ladder, probe};
 
@@ -115,7 +115,7 @@ fn only_gpu(machine: &Machine) -> Gpu {
 
 #[test]
 fn every_encoder_conforms() {
-    if lacks_cuda_scaler() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
         return;
     }
 
@@ -213,7 +213,7 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
 
 #[test]
 fn nvidia_renders_every_kind_of_source_and_task() {
-    if lacks_cuda_scaler() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
         return;
     }
 
@@ -238,7 +238,7 @@ fn nvidia_renders_every_kind_of_source_and_task() {
 /// NVIDIA's encoders accept only progressive caps, and its GPUs have no deinterlacer.
 #[test]
 fn nvidia_encodes_interlaced_video_from_a_software_decoder() {
-    if lacks_cuda_scaler() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
         return;
     }
 
@@ -263,6 +263,10 @@ fn nvidia_encodes_interlaced_video_from_a_software_decoder() {
 
 #[test]
 fn va_api_renders_every_kind_of_source_and_task() {
+    if lacks_namespaces() {
+        return;
+    }
+
     let machine = Machine::new("va", "sessions=2");
     let mut gpu = only_gpu(&machine);
     assert!(gpu.filters.rotate.is_some());
@@ -292,6 +296,10 @@ fn va_api_renders_every_kind_of_source_and_task() {
 
 #[test]
 fn limited_gpus_do_what_they_can_and_say_why() {
+    if lacks_namespaces() {
+        return;
+    }
+
     let machine = Machine::new(
         "nvidia",
         "devices=2\nsessions=2\nnvrtc=0\nmax_decode_size=500",
@@ -319,7 +327,7 @@ fn limited_gpus_do_what_they_can_and_say_why() {
 
 #[test]
 fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
-    if lacks_cuda_scaler() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
         return;
     }
 
@@ -344,6 +352,10 @@ fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
 
 #[test]
 fn an_encoder_that_fails_its_trial_is_explained() {
+    if lacks_namespaces() {
+        return;
+    }
+
     let gpu = Machine::new("nvidia", "old_presets=0\nnvrtc=0")
         .gpus()
         .remove(0);
@@ -361,6 +373,10 @@ fn an_encoder_that_fails_its_trial_is_explained() {
 
 #[test]
 fn a_driver_without_a_gpu_is_explained() {
+    if lacks_namespaces() {
+        return;
+    }
+
     let gpus = Machine::new("nvidia", "devices=0").gpus();
     let [gpu] = <[Gpu; 1]>::try_from(gpus).expect("the driver");
     assert!(!gpu.is_usable() && gpu.problems.concat().contains("no GPU was found"));
@@ -369,7 +385,7 @@ fn a_driver_without_a_gpu_is_explained() {
 #[test]
 #[ignore = "renders eight 1080p videos"]
 fn the_report_finds_no_difference_on_a_working_gpu() {
-    if lacks_cuda_scaler() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
         return;
     }
 

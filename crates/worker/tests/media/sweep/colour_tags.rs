@@ -151,7 +151,7 @@ fn tagged(name: &str, encoder: &str, format: &str, tags: Tags) -> Case {
     let Tags { matrix, range, .. } = tags;
     let [primaries, transfer, matrix_code] = tags.codes;
     let options = format!(
-        "-vf scale=out_color_matrix={matrix}:out_range={range},format={format},setparams=color_primaries={primaries}:color_trc={transfer}:colorspace={matrix_code}:range={range} -c:v {encoder}"
+        "-vf scale=out_color_matrix={matrix}:out_range={range},format={format},setparams=color_primaries={primaries}:color_trc={transfer}:colorspace={matrix_code}:range={range} -color_range {range} -c:v {encoder}"
     );
     Case {
         size: (256, 128),

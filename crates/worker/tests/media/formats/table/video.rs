@@ -18,7 +18,7 @@ pub(super) const COLOURS: &[Row] = &[
     (
         false,
         "full-range-hidden-by-colr.mov",
-        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf scale=in_range=tv:out_range=pc:out_color_matrix=bt709,format=yuvj420p -c:v libx264 -colorspace bt709 -color_primaries bt709 -color_trc bt709 -movflags +write_colr",
+        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf scale=in_range=tv:out_range=pc:out_color_matrix=bt709,format=yuvj420p,setparams=colorspace=bt709:color_primaries=bt709:color_trc=bt709 -c:v libx264 -movflags +write_colr",
         "full=true",
     ),
     (
@@ -66,19 +66,19 @@ pub(super) const COLOURS: &[Row] = &[
     (
         false,
         "smpte240m.mp4",
-        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf scale=out_color_matrix=smpte240m $AVC -colorspace smpte240m -color_primaries smpte240m -color_trc smpte240m",
+        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf scale=out_color_matrix=smpte240m,setparams=colorspace=smpte240m:color_primaries=smpte240m:color_trc=smpte240m $AVC",
         "colour=7,7,7",
     ),
     (
         false,
         "p3.mov",
-        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -c:v prores_ks -color_primaries smpte432 -color_trc bt709 -colorspace bt709 -movflags +write_colr",
+        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf setparams=color_primaries=smpte432:color_trc=bt709:colorspace=bt709 -c:v prores_ks -movflags +write_colr",
         "colour=12,1,1 hdr=false pictures_of=none",
     ),
     (
         false,
         "p3-pq.mov",
-        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf format=yuv422p10le -c:v prores_ks -color_primaries smpte432 -color_trc smpte2084 -colorspace bt2020nc -movflags +write_colr",
+        "out -f lavfi -i smptehdbars=s=1280x720:r=25:d=1 -vf format=yuv422p10le,setparams=color_primaries=smpte432:color_trc=smpte2084:colorspace=bt2020nc -c:v prores_ks -movflags +write_colr",
         "hdr=true",
     ),
     (

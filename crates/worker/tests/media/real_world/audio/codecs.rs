@@ -261,3 +261,24 @@ fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
         assert!(peak(&source.rendition()) > 0.2, "{arguments}");
     }
 }
+
+#[test]
+fn flac_with_32_bits_plays_from_its_first_frame() {
+    // One second at a constant level of 0.25, in three frames. FFmpeg 5 can't encode it.
+    let parts: [&[u8]; 6] = [
+        b"fLaC\x80\0\0\x22",
+        b"\x3e\x80\x3e\x80\x00\x00\x0f\x00\x00\x0f\x0b\xb8\x01\xf0\x00\x00\xbb\x80",
+        &[0; 16],
+        b"\xff\xf8\x7a\x0e\x00\x3e\x7f\xe6\x01\x00\x00\x00\x09\xe5\x33",
+        b"\xff\xf8\x7a\x0e\x01\x3e\x7f\x8d\x01\x00\x00\x00\x09\xab\x3f",
+        b"\xff\xf8\x7a\x0e\x02\x3e\x7f\x30\x01\x00\x00\x00\x09\x79\x2b",
+    ];
+    let source = Source::changed("a.flac", &tone("0", "1"), |_, bytes| {
+        *bytes = parts.concat();
+    });
+
+    let heard = source.rendition();
+    for at in [8000, 24_000, 40_000] {
+        assert!((heard[at] - 0.25).abs() < 0.02, "{at}: {}", heard[at]);
+    }
+}

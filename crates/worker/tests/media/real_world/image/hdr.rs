@@ -7,7 +7,7 @@ use protocol::subclip::Mode;
 use super::{Video, ffmpeg, probe_of};
 
 const FLAT: &str = "color=s=256x128:d=0.24,format=yuv420p10le,geq=lum=602:cb=430:cr=474";
-const BT2020: &str = "-color_primaries bt2020 -colorspace bt2020nc";
+const BT2020: &str = "setparams=color_primaries=bt2020:colorspace=bt2020nc";
 
 #[test]
 fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
@@ -19,13 +19,14 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
             "dnxhd -profile:v dnxhr_hqx -pix_fmt yuv422p10le",
             16,
         ),
-        (
-            "interlaced.mkv",
-            "libx264 -qp 4 -vf setfield=tff -flags +ildct",
-            18,
-        ),
+        ("interlaced.mkv", "libx264 -qp 4 -flags +ildct", 18),
     ] {
-        let options = format!("-c:v {codec} {BT2020} -color_trc {transfer}");
+        let fields = if codec.contains("ildct") {
+            "tff"
+        } else {
+            "prog"
+        };
+        let options = format!("-vf {BT2020}:color_trc={transfer}:field_mode={fields} -c:v {codec}");
         let video = Video::new(name, FLAT, &options);
         if crate::platform::refuses(&video.path) {
             continue;
@@ -57,7 +58,7 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
 #[test]
 fn the_sei_is_found_in_a_recording_that_starts_within_a_gop() {
     let options = format!(
-        "-c:v libx264 -g 3 -bf 0 -x264-params alternative-transfer=arib-std-b67 {BT2020} -color_trc bt2020-10 -bsf:v noise=drop=not(n)"
+        "-c:v libx264 -g 3 -bf 0 -x264-params alternative-transfer=arib-std-b67 -vf {BT2020}:color_trc=bt2020-10 -bsf:v noise=drop=not(n)"
     );
     let probe = Video::new("a.ts", FLAT, &options).probe();
     assert_eq!(probe.video.colour.transfer, 18);

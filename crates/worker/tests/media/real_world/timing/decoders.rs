@@ -4,12 +4,13 @@
 
 use std::ops::Range;
 use std::path::PathBuf;
+use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
-use protocol::media::fallback::{FRAMES_LOST, Fallback, RenderPath};
+use protocol::media::fallback::{FRAMES_LOST, Fallback, INDEX_MISMATCH, RenderPath};
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::{Alpha, Probe};
 use protocol::preset::Preset;
@@ -309,7 +310,67 @@ fn every_output_reports_damage_at_its_frame_in_the_source() {
             let found = job.run(&source).expect(&label).manifest.damage;
             let is_near = |frames: &FrameRange| (18..=27).contains(&frames.start);
             assert!(found.first().is_some_and(is_near), "{label}: {found:?}");
+            assert!(found[0].end > 25, "{label}: {found:?}");
         }
+    }
+}
+
+/// Generates a video whose keyframe 15 is zeroed after its first `kept_bytes`.
+fn with_damaged_keyframe(name: &str, rest: &str, kept_bytes: usize) -> (Source, Probe) {
+    let source = Source::at_rate(name, "25", FRAMES, "", rest);
+    let options = "-v error -select_streams v -show_entries packet=size,pos,flags -of csv=p=0";
+    let mut command = Command::new("ffprobe");
+    let output = command.args(options.split(' ')).arg(&source.path).output();
+    let list = String::from_utf8(output.expect("ffprobe is installed").stdout).expect("text");
+
+    let keyframe = list.lines().filter(|line| line.contains('K')).nth(1);
+    let fields = keyframe.expect("two keyframes").split(',');
+    let numbers: Vec<usize> = fields.map_while(|field| field.parse().ok()).collect();
+    let source = source.changed(|mut bytes| {
+        bytes[numbers[1]..][kept_bytes..numbers[0]].fill(0);
+        bytes
+    });
+
+    let probe = probe(&source.path).expect(name);
+    (source, probe)
+}
+
+#[test]
+fn a_damaged_keyframe_is_reported_until_the_end_of_its_gop() {
+    let rest = format!(",noise=alls=6:allf=t {MPEG2}");
+    let (source, probe) = with_damaged_keyframe("in.mxf", &rest, 1000);
+
+    for job in Job::of_every_kind(&probe, 20..40) {
+        let label = job.label(&source);
+        let found = job.run(&source).expect(&label).manifest.damage;
+        let covers = |frames: &FrameRange| frames.start <= 20 && frames.end == 30;
+        assert!(found.first().is_some_and(covers), "{label}: {found:?}");
+    }
+}
+
+#[test]
+fn frames_after_a_lost_keyframe_keep_their_positions() {
+    let (source, mut probe) = with_damaged_keyframe("in.mp4", &format!(" {X265}"), 0);
+    let mut jobs = Job::of_every_kind(&tolerant(probe.clone()), 5..40);
+    // This subclip counts its frames, and stops before the end of the video.
+    probe.take_path(Fallback {
+        path: RenderPath::OnePass,
+        code: INDEX_MISMATCH.to_owned(),
+    });
+    jobs.push(Job::subclip(&probe, 5..40));
+
+    for job in jobs {
+        let label = job.label(&source);
+        let output = job.run(&source).expect(&label);
+        assert!(!output.manifest.damage.is_empty(), "{label}");
+
+        let numbers = frame_numbers(&[output.file.as_path()]).remove(0);
+        let intact: Vec<u8> = (30..job.frames.end).collect();
+        assert_eq!(
+            numbers[usize::from(30 - job.frames.start)..],
+            intact,
+            "{label}"
+        );
     }
 }
 

@@ -3,6 +3,7 @@
 use super::X264;
 use super::outputs::Source;
 use crate::first_or_all;
+use crate::platform::has_ffmpeg_5;
 use crate::render::probe;
 
 fn check(name: &str, rate: &str, frames: u8, codec: &str) {
@@ -71,7 +72,12 @@ fn the_highest_rate_is_found_in_milliseconds() {
 #[test]
 fn slow_motion_with_a_fast_clock_has_the_highest_rate() {
     let clock = ",settb=1/2400,setpts=N*10-floor(N/25)";
-    let rest = format!("{clock} -fps_mode passthrough -enc_time_base 1:2400 {X264}");
+    let mut rest = format!("{clock} -fps_mode passthrough -enc_time_base 1:2400 {X264}");
+    if !has_ffmpeg_5() {
+        // setpts clears the durations, so the edit list would end where the last frame starts.
+        rest.push_str(" -bsf:v setts=pts=PTS:dts=DTS:duration=1/(240*TB)");
+    }
+
     for name in ["in.mov", "in.mkv", "in.ts"] {
         let source = Source::at_rate(name, "240", 250, "", &rest);
         let video = probe(&source.path).expect("accepted").video;
