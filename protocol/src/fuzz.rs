@@ -138,6 +138,7 @@ fn samples() -> Vec<Vec<u8>> {
             public_key: vec![4; 65],
             at: Timestamp::from_millis(1),
             levels: FormatLevels::default(),
+            is_mac: false,
         }),
         record(&join::Answer::Refused("no".to_owned())),
         record(&node_status::StatusReport {
@@ -214,6 +215,7 @@ proptest! {
         check_round_trip::<spool::Answer>(&bytes);
         check_round_trip::<join::Request>(&bytes);
         check_round_trip::<join::Token>(&bytes);
+        check_round_trip::<join::MacAnswer>(&bytes);
         check_round_trip::<blob::ReadRange>(&bytes);
         check_round_trip::<raft::Request>(&bytes);
         check_round_trip::<node_status::StatusReport>(&bytes);

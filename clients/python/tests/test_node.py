@@ -164,6 +164,7 @@ class UploadTest(unittest.TestCase):
             subtitles.write_text(SUBTITLES.replace("Ahoy", episode))
             upload(subtitles)
         self.assertEqual([len(client.list_transcripts(client.wait(video))) for video in videos], [1, 1])
+        self.assertIn("ep72", client.export_transcript(videos[1], "vtt", "finale.vtt").read_text("utf-8"))
 
     def test_a_bad_field_leaves_no_video(self) -> None:
         with self.assertRaisesRegex(reelmesh.ApiError, "bad_field"):

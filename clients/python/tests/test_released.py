@@ -38,6 +38,12 @@ class ReleasedTest(unittest.TestCase):
         manifest = (RELEASES.parents[1] / "Cargo.toml").read_text()
         self.assertEqual(reelmesh.__version__, re.search(r'^version = "(.*)"', manifest, re.MULTILINE)[1])
 
+    def test_the_package_has_a_readme_and_the_licences(self) -> None:
+        package = Path(__file__).resolve().parents[1]
+        for name in ["README.md", "LICENSE-APACHE", "LICENSE-MIT"]:
+            self.assertIn(f'"{name}"', (package / "pyproject.toml").read_text())
+            self.assertTrue((package / name).read_bytes())
+
     def check_signature(self, function: Callable[..., object], released: str) -> None:
         """Parameters keep their names, positions and defaults, and new ones are optional. Types can widen."""
         then = ast.parse(f"def f{released}: ...").body[0].args

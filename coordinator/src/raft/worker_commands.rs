@@ -18,13 +18,15 @@ impl Handle {
         node.is_pool_worker() || self.read(role) == Some(Role::Worker)
     }
 
-    /// Rejects requests that a worker has no reason to send, since it neither leads nor votes. Once
-    /// the cluster has users, a worker can't manage the cluster either. A pool worker never can.
+    /// Rejects requests that a worker has no reason to send, since it neither leads nor votes. A
+    /// restricted worker or a pool worker can't manage the cluster either.
     pub(super) fn check_worker(&self, from: NodeId, kind: Kind) -> Result<(), String> {
         let is_allowed = match kind {
             Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
             _ if from.is_pool_worker() => false,
-            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_users),
+            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => {
+                !self.read(|catalog| catalog.restricts_worker(from))
+            }
             _ => self.may_vote(from),
         };
         if is_allowed || !self.is_worker(from) {

@@ -4,9 +4,14 @@ use crate::tree::{Complaint, Tree};
 
 const CLI: [&str; 2] = ["node/cli/src/", "node/src/commands/"];
 
-/// The writer itself; `__man`, which runs only while a package is built; and the speech setup, which
-/// works in temporary folders and installs a program.
-const EXEMPT: [&str; 3] = ["output/", "man_pages.rs", "transcripts/setup/"];
+/// The writer itself; `__man`, which runs only while a package is built; the speech setup, which
+/// works in temporary folders and installs a program; and `setup`, whose files belong to the service.
+const EXEMPT: [&str; 4] = [
+    "output/",
+    "man_pages.rs",
+    "transcripts/setup/",
+    "setup/host.rs",
+];
 
 /// Functions of `std::fs` and `tokio::fs` that change the disk, by the start of their names.
 const FUNCTIONS: [&str; 8] = [

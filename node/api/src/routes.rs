@@ -473,6 +473,7 @@ fn operations() -> Vec<Route> {
         route!(membership::list_tokens, Admin, Safe),
         route!(membership::revoke_token, Admin, Keyed),
         route!(membership::apply_file, Machine, REPEATABLE).body_limit(CONFIGURATION_MAX_BYTES),
+        route!(ca::https_ca, Public("users need it before they can sign in securely"), Safe),
         route!(ca::ca_status, Admin, Safe),
         route!(ca::rotate_ca, Machine, Ignored("a rotation in progress continues")),
         route!(format_level::level, Account, Safe),

@@ -1,4 +1,4 @@
-//! The public TLS certificate for browsers and players, reloaded when its files change.
+//! The public TLS certificate for browsers and players, which can change while the node runs.
 //!
 //! Nodes authenticate each other with certificates of the cluster's own CA instead.
 
@@ -40,16 +40,18 @@ pub enum Error {
 }
 
 /// Handle to the current certificate. Cheap to clone; all clones see a reload.
-#[derive(Debug, Clone)]
+///
+/// The default has no files, and handshakes fail until [`Self::replace`] is called.
+#[derive(Debug, Clone, Default)]
 pub struct Certificate {
     inner: Arc<Inner>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Inner {
     certificate: PathBuf,
     key: PathBuf,
-    current: RwLock<Arc<CertifiedKey>>,
+    current: RwLock<Option<Arc<CertifiedKey>>>,
 }
 
 impl Certificate {
@@ -59,7 +61,7 @@ impl Certificate {
     /// # Errors
     /// A file cannot be read, or certificate and key do not match.
     pub fn open(certificate: &Path, key: &Path) -> Result<Self, Error> {
-        let current = RwLock::new(Arc::new(load(certificate, key)?));
+        let current = RwLock::new(Some(Arc::new(load(certificate, key)?)));
         Ok(Self {
             inner: Arc::new(Inner {
                 certificate: certificate.to_owned(),
@@ -113,8 +115,21 @@ impl Certificate {
         Some(format!("https://{name}:{}", node.http.port()))
     }
 
-    fn validity(&self) -> Option<Validity> {
-        Validity::of(self.inner.current().cert.first()?)
+    pub fn validity(&self) -> Option<Validity> {
+        Validity::of(self.inner.current()?.cert.first()?)
+    }
+
+    /// Uses `key` for new connections.
+    pub fn replace(&self, key: CertifiedKey) {
+        self.inner.set(key);
+        self.report_expiry();
+    }
+
+    fn report_expiry(&self) {
+        if let Some(validity) = self.validity() {
+            metrics::certificate(validity.until);
+            readings::update(|it| it.certificate = Some((validity.from, validity.until)));
+        }
     }
 
     /// Reloads the files when they change, until `shutdown`, and keeps `warnings` up to date with the
@@ -133,10 +148,7 @@ impl Certificate {
                 let complaints = self.complaints(host.as_deref(), now());
                 let sentences = complaints.iter().map(ToString::to_string);
                 warnings.send_replace(sentences.chain(unfit.take()).collect());
-                if let Some(validity) = self.validity() {
-                    metrics::certificate(validity.until);
-                    readings::update(|it| it.certificate = Some((validity.from, validity.until)));
-                }
+                self.report_expiry();
                 tokio::time::sleep(POLL_INTERVAL).await;
                 let modified = self.inner.modified();
                 if modified == seen {
@@ -168,19 +180,19 @@ impl Inner {
         [&self.certificate, &self.key].map(|path| std::fs::metadata(path).ok()?.modified().ok())
     }
 
-    fn current(&self) -> Arc<CertifiedKey> {
+    fn current(&self) -> Option<Arc<CertifiedKey>> {
         let current = self.current.read().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(&current)
+        current.clone()
     }
 
     fn set(&self, key: CertifiedKey) {
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(key);
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(key));
     }
 }
 
 impl ResolvesServerCert for Inner {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.current())
+        self.current()
     }
 }
 

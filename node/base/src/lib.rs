@@ -7,6 +7,7 @@ mod checksum_ignore;
 pub mod config;
 pub mod delivery_journal;
 pub mod file_hash;
+pub mod join_secret;
 pub mod listing;
 #[cfg(target_os = "linux")]
 pub mod local_socket;

@@ -38,7 +38,7 @@ pub const GROUPS: [(&str, &str); 6] = [
     ),
     (
         "Cluster",
-        "status jobs nodes storage deletions sites pools serve work pause resume cluster join apply address backup restore recovery-key extract found origin signing-keys doctor",
+        "status jobs nodes storage deletions sites pools setup serve work pause resume cluster join apply address backup restore recovery-key extract found origin signing-keys doctor",
     ),
     ("Other", "webhooks help version completions"),
 ];

@@ -14,7 +14,7 @@ pub mod output;
 mod playback;
 mod position;
 pub mod progress;
-mod prompt;
+pub mod prompt;
 mod render;
 mod review;
 pub mod secret;

@@ -1,4 +1,4 @@
-//! Asks for confirmations and passwords. A script pipes its password to standard input.
+//! Asks for values, confirmations and passwords. A script pipes its password to standard input.
 
 use std::io::{self, IsTerminal as _};
 
@@ -7,8 +7,27 @@ use console::{Key, Term};
 use super::{Error, Kind};
 
 /// Whether a user can see and answer a question.
-pub(super) fn is_interactive() -> bool {
+pub fn is_interactive() -> bool {
     super::table::is_terminal() && io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks for a line of text. Check [`is_interactive`] first.
+pub fn ask(question: &str) -> Result<String, Error> {
+    ask_with(question, |_| first_line(io::stdin().lock()))
+}
+
+/// Like [`ask`], without echo.
+pub fn ask_secret(question: &str) -> Result<String, Error> {
+    ask_with(question, Term::read_secure_line)
+}
+
+fn ask_with(question: &str, read_line: fn(&Term) -> io::Result<String>) -> Result<String, Error> {
+    let terminal = Term::stderr();
+    terminal
+        .write_str(&format!("{question}: "))
+        .and_then(|()| read_line(&terminal))
+        .map(|line| line.trim().to_owned())
+        .map_err(|error| Error::new(Kind::Usage, format!("cannot read the answer: {error}")))
 }
 
 /// Asks a yes-or-no question. Every key but Y means no, including Ctrl-C.

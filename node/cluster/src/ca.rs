@@ -180,28 +180,13 @@ impl Service {
         Ok(())
     }
 
-    /// Asks all nodes that may have the CA's key at once, and returns the first positive response.
     async fn request(&self, ca_pem: String, needs_key: bool) -> anyhow::Result<String> {
-        let request = &Request { ca_pem, needs_key };
-        let mut sources = self.client.catalog.read(Catalog::ca_key_sources);
-        sources.remove(&self.identity.node());
-        let mut calls = FuturesUnordered::new();
-        for node in sources {
-            calls.push(async move {
-                let call = self.client.call(node, request, RESPONSE_WITHIN);
-                let response: Result<Response, rpc::Error> = call.await;
-                (node, response)
-            });
-        }
-        let mut reasons = Vec::new();
-        while let Some((node, response)) = calls.next().await {
-            match response {
-                Ok(Response(Ok(pem))) => return Ok(pem),
-                Ok(Response(Err(why))) => reasons.push(format!("node {node}: {why}")),
-                Err(error) => reasons.push(format!("node {node}: {error}")),
-            }
-        }
-        bail!("no node with the CA key responded ({})", reasons.join("; "))
+        let request = Request {
+            ca_pem,
+            needs_key,
+            https: None,
+        };
+        ask_key_holders(&self.client, &request).await
     }
 
     async fn store<T: Send + 'static>(
@@ -211,6 +196,29 @@ impl Service {
         let identity = Arc::clone(&self.identity);
         blocking(move || change(&identity)).await
     }
+}
+
+/// Asks all nodes that may have the CA's key at once, and returns the first positive response.
+pub async fn ask_key_holders(client: &rpc::Client, request: &Request) -> anyhow::Result<String> {
+    let mut sources = client.catalog.read(Catalog::ca_key_sources);
+    sources.remove(&client.catalog.node());
+    let mut calls = FuturesUnordered::new();
+    for node in sources {
+        calls.push(async move {
+            let call = client.call(node, request, RESPONSE_WITHIN);
+            let response: Result<Response, rpc::Error> = call.await;
+            (node, response)
+        });
+    }
+    let mut reasons = Vec::new();
+    while let Some((node, response)) = calls.next().await {
+        match response {
+            Ok(Response(Ok(pem))) => return Ok(pem),
+            Ok(Response(Err(why))) => reasons.push(format!("node {node}: {why}")),
+            Err(error) => reasons.push(format!("node {node}: {error}")),
+        }
+    }
+    bail!("no node with the CA key responded ({})", reasons.join("; "))
 }
 
 /// `lacking` is this node if it has failed to fetch the key, which the catalogue doesn't record

@@ -1,4 +1,4 @@
-//! Gives voters the CA key, and members a certificate from a new CA.
+//! Gives voters the CA key, and members a certificate from a new CA or for HTTPS.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,7 +41,11 @@ impl Server {
     }
 
     async fn respond(&self, node: NodeId, key: &[u8], request: Request) -> Result<String, String> {
-        let Request { ca_pem, needs_key } = request;
+        let Request {
+            ca_pem,
+            needs_key,
+            https,
+        } = request;
         let Ok(ca_key) = self.identity.key_pem_of(&ca_pem) else {
             return Err("it does not have the key".to_owned());
         };
@@ -58,6 +62,14 @@ impl Server {
         if needs_key {
             info!(%node, "sent the cluster's CA key to a voter");
             return Ok(ca_key);
+        }
+        if let Some(request) = https {
+            let ca = self
+                .identity
+                .https_ca(&ca_pem)
+                .map_err(|error| error.to_string())?;
+            let issued = super::https::respond(catalog, &ca, node, key, &request).await;
+            return issued.map_err(|error| format!("{error:#}"));
         }
         self.identity
             .certify_by(&ca_pem, node, key)

@@ -3,6 +3,7 @@
 pub mod ca;
 pub mod ca_server;
 pub mod format_level;
+pub mod https;
 pub mod membership;
 pub mod node_status;
 mod peer;

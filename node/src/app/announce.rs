@@ -6,7 +6,7 @@ use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
-use protocol::format_level::{FormatLevels, Version};
+use protocol::format_level::{FormatLevel, FormatLevels, Version};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
@@ -40,6 +40,7 @@ impl Service {
             let mut is_first = true;
             loop {
                 let abilities = self.abilities.borrow_and_update().clone();
+                let is_url_due = self.node.has_catalogue() && !catalog.level().announces_urls();
                 let announced = self.announce(abilities, is_first).await;
                 self.refused.send_replace(match &announced {
                     Err(Error::Rejected(why)) => Some(why.to_string()),
@@ -51,9 +52,11 @@ impl Service {
                     continue;
                 }
                 is_first = false;
-                if self.abilities.changed().await.is_err() {
+                tokio::select! {
+                    Ok(()) = self.abilities.changed() => {}
+                    () = wait_for_rule(&catalog, FormatLevel::announces_urls), if is_url_due => {}
                     // The media service has ended, so nothing more will change.
-                    std::future::pending::<()>().await;
+                    else => std::future::pending::<()>().await,
                 }
             }
         };
@@ -72,6 +75,7 @@ impl Service {
         });
         // `apply` may have changed the site since this node started.
         let placed = before.as_ref().filter(|_| !is_first);
+        let has_url = self.node.has_catalogue() && self.catalog.level().announces_urls();
         let node = Node {
             id: known,
             name: self.node.name.clone(),
@@ -89,9 +93,21 @@ impl Service {
             draining: before.is_some_and(|node| node.draining),
             address: self.node.peer_address().unwrap_or_default(),
             no_replica: self.node.catalogue == config::Catalogue::OwnWork,
+            url: self.node.page_url().filter(|_| has_url).unwrap_or_default(),
             ..Default::default()
         };
         self.catalog.announce(node).await
+    }
+}
+
+/// Returns once the cluster's format level has `rule`.
+pub(super) async fn wait_for_rule(catalog: &Handle, rule: fn(FormatLevel) -> bool) {
+    let mut changes = catalog.changes();
+    while !rule(catalog.level()) {
+        if changes.changed().await.is_err() {
+            // The catalogue is closed, so the node is stopping.
+            std::future::pending::<()>().await;
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Creates or loads the node's identity, and joins a cluster with a token.
+//! Creates or loads the node's identity, and joins a cluster with a token or a join secret.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -8,22 +8,34 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::open_names::OpenNames;
 use coordinator::raft;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
+use node_cluster::membership::join::Machine;
+use node_cluster::membership::secret_join;
 use node_storage::archive::marker;
 use node_storage::origin::Origin;
 use protocol::cluster::join::Token;
+use protocol::format_level::FormatLevel;
 use protocol::id::{ClusterId, NodeId};
-use tracing::warn;
+use tracing::{info, warn};
 use transport::Threads;
 
 use super::data_folder::DataFolder;
-use super::{contacts, environment};
+use super::{announce, contacts, environment};
 
 /// How long a first start waits for the origin.
 const ORIGIN_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Marker file beside the keys, from `cluster init` until the first node has opened the other names.
+const NEW_CLUSTER: &str = "new-cluster";
+/// How long the first node waits for the format level that has join secrets.
+const LEVEL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// A join token as given by the user. It is parsed only if the machine has to join: a node that has
 /// joined starts with any token, even an invalid one.
@@ -45,8 +57,8 @@ impl fmt::Debug for JoinToken {
 }
 
 /// Loads this node's identity from the data folder. If there is none, joins the cluster with the
-/// token. Without a token, creates a new identity if the configuration has only one node, and
-/// no cluster uses its origin or its archives.
+/// token or the join secret. Without either, creates a new identity if the configuration has only
+/// one node, and no cluster uses its origin or its archives.
 pub(super) async fn identify(
     config: &Config,
     node: &config::Node,
@@ -61,9 +73,12 @@ pub(super) async fn identify(
     if let Some(token) = token {
         return join(node, folder, &token.0.parse()?).await;
     }
+    if let Some(secret_file) = config.cluster.join_secret_path() {
+        return Box::pin(join_with_secret(config, node, folder, &secret_file)).await;
+    }
     if config.nodes.len() > 1 {
         anyhow::bail!(
-            "the configuration lists {} nodes, but {} does not belong to a cluster yet: run `reelmesh cluster init` on the first node, then start each of the others with REELMESH_JOIN_TOKEN set to a token from `reelmesh tokens create`",
+            "the configuration lists {} nodes, but {} does not belong to a cluster yet: run `reelmesh cluster init` on the first node, then start each of the others with REELMESH_JOIN_TOKEN set to a token from `reelmesh tokens create`, or give all nodes a join secret (cluster.join_secret_file)",
             config.nodes.len(),
             data_dir.display()
         );
@@ -138,7 +153,47 @@ pub(crate) fn found(node: &config::Node) -> anyhow::Result<ClusterId> {
             identity.cluster()
         );
     }
-    Ok(Identity::open(&tls)?.cluster())
+    let cluster = Identity::open(&tls)?.cluster();
+
+    let mark = tls.join(NEW_CLUSTER);
+    durable::replace(&mark, b"", 0o666)
+        .with_context(|| format!("cannot write {}", mark.display()))?;
+    Ok(cluster)
+}
+
+/// The names that the first node opens: those of the other nodes, if it has a join secret.
+pub(super) fn initial_names(config: &Config, node: &config::Node) -> Option<OpenNames> {
+    config.cluster.join_secret_path()?;
+    let others = config.nodes.iter().filter(|other| other.name != node.name);
+    Some(OpenNames {
+        nodes: others
+            .map(|other| (other.name.clone(), announce::role(other.role)))
+            .collect(),
+        ..Default::default()
+    })
+}
+
+/// Opens `names` at the first start after `cluster init`. Later starts don't, because that would
+/// extend the time in which a voter can join.
+pub(super) async fn open_initial_names(
+    catalog: &raft::Handle,
+    data_dir: &Path,
+    names: Option<OpenNames>,
+) -> anyhow::Result<()> {
+    let mark = data_dir.join("tls").join(NEW_CLUSTER);
+    if !mark.exists() {
+        return Ok(());
+    }
+
+    if let Some(names) = names {
+        let raised = announce::wait_for_rule(catalog, FormatLevel::has_join_secrets);
+        tokio::time::timeout(LEVEL_TIMEOUT, raised)
+            .await
+            .context("the format level is too low")?;
+        let open = Command::Cluster(ClusterCommand::OpenNames(names));
+        catalog.propose(Caller::Node, open).await?;
+    }
+    std::fs::remove_file(&mark).with_context(|| format!("cannot remove {}", mark.display()))
 }
 
 /// Joins this machine to the cluster without starting the node.
@@ -160,7 +215,48 @@ pub(crate) async fn join_only(node: &config::Node, token: &Token) -> anyhow::Res
 }
 
 async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow::Result<Identity> {
-    let data_dir = folder.path();
+    let machine = joining_machine(node, folder.path())?;
+    let tls = folder.path().join("tls");
+    let joined = node_cluster::membership::join::join(&tls, token, &machine, now()).await;
+    let (identity, level) = joined.context("cannot join the cluster")?;
+
+    record_join(folder, &token.addresses, level)?;
+    Ok(identity)
+}
+
+/// Waits until one of the other voters in the file admits this machine.
+async fn join_with_secret(
+    config: &Config,
+    node: &config::Node,
+    folder: &DataFolder,
+    secret_file: &Path,
+) -> anyhow::Result<Identity> {
+    let voters: Vec<String> = config
+        .nodes
+        .iter()
+        .filter(|other| other.name != node.name && other.role == config::Role::Voter)
+        .filter_map(config::Node::peer_address)
+        .collect();
+    if voters.is_empty() {
+        anyhow::bail!(
+            "{} does not belong to a cluster, and the configuration lists no other voter to join. To create a cluster, run `reelmesh cluster init`. If this node already had one, mount its disk, or restore a backup with `reelmesh restore`",
+            folder.path().display()
+        );
+    }
+
+    let machine = joining_machine(node, folder.path())?;
+    let tls = folder.path().join("tls");
+    info!(
+        "joining with the join secret; if the cluster doesn't exist yet, stop its first node and run `reelmesh cluster init` there"
+    );
+    let joined = secret_join::join(&tls, secret_file, node.role, &machine, &voters).await;
+    let (identity, level) = joined.context("cannot join the cluster")?;
+
+    record_join(folder, &voters, level)?;
+    Ok(identity)
+}
+
+fn joining_machine(node: &config::Node, data_dir: &Path) -> anyhow::Result<Machine> {
     if data_dir.join("raft").exists() {
         anyhow::bail!(
             "{} contains a Raft log, but the node's keys are missing; move the folder aside and join again with an empty one",
@@ -170,20 +266,22 @@ async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow
     let address = node.peer_address().context(
         "node.quic listens on all addresses; set node.peer to the address that other nodes use to reach this one",
     )?;
-    let machine = node_cluster::membership::join::Machine {
+    Ok(Machine {
         name: node.name.clone(),
         site: node.site.clone(),
         address,
-    };
-    let joined =
-        node_cluster::membership::join::join(&data_dir.join("tls"), token, &machine, now()).await;
-    let (identity, level) = joined.context("cannot join the cluster")?;
-    contacts::begin(data_dir, &token.addresses)
-        .with_context(|| format!("cannot write to {}", data_dir.display()))?;
-    folder
-        .support(level)
-        .with_context(|| format!("cannot write to {}", data_dir.display()))?;
-    Ok(identity)
+    })
+}
+
+fn record_join(
+    folder: &DataFolder,
+    addresses: &[String],
+    level: FormatLevel,
+) -> anyhow::Result<()> {
+    let failed = || format!("cannot write to {}", folder.path().display());
+    contacts::begin(folder.path(), addresses).with_context(failed)?;
+    folder.support(level).with_context(failed)?;
+    Ok(())
 }
 
 /// Marker file beside the keys, which records that this node has created a Raft log. If that log is
@@ -242,6 +340,19 @@ pub(super) fn began_at(data_dir: &Path) -> anyhow::Result<SystemTime> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_node_with_a_join_secret_creates_no_cluster_by_itself() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = Config::default();
+        config.cluster.join_secret_file = Some(dir.path().join("secret"));
+        let folder = DataFolder::open(&dir.path().join("data")).unwrap();
+
+        let started = Box::pin(identify(&config, &config.nodes[0], &folder, None)).await;
+
+        let refused = started.unwrap_err().to_string();
+        assert!(refused.contains("cluster init"), "{refused}");
+    }
 
     #[tokio::test]
     async fn an_empty_data_folder_creates_no_cluster_if_an_archive_has_an_owner() {

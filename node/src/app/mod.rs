@@ -86,19 +86,28 @@ impl App {
         node: config::Node,
         options: Start,
     ) -> anyhow::Result<Self> {
+        let _reloads = reload::ignore()?;
         for warning in config.warnings() {
             warn!("{}; {}", warning.problem, warning.remedy);
         }
         allow_open_files();
         // `reelmesh found` must wait from the moment at which the node seems to be up.
         let search = node_storage::gate::found::begin_search(&node.data_dir.join("blobs"));
-        let listeners = start::api::Listeners::open(node.http).await?;
+        let mut listeners = start::api::Listeners::open(node.http).await?;
         let address = listeners.acceptor.address();
         let folder = DataFolder::open(&node.data_dir)?;
         reserve_file::release_if_full(folder.path());
         restore::finish(folder.path())?;
         let metrics = metrics::install().context("cannot start metrics")?;
-        let identity = Arc::new(identify(&config, &node, &folder, options.token.as_ref()).await?);
+        let identity = {
+            let joined = Box::pin(identify(&config, &node, &folder, options.token.as_ref()));
+            let socket = listeners.socket.as_ref();
+            Arc::new(if config.cluster.join_secret_path().is_some() {
+                listeners.acceptor.refuse_during(socket, joined).await?
+            } else {
+                joined.await?
+            })
+        };
         let url = node
             .has_catalogue()
             .then(|| url_to_open(&config, &node, address));
@@ -130,7 +139,13 @@ impl App {
             render,
             publish,
         };
-        start::api::start(&core, listeners, handles, &mut services)?;
+        start::api::start(
+            &core,
+            listeners,
+            handles,
+            options.file.clone(),
+            &mut services,
+        )?;
         Ok(Self {
             services,
             url,
@@ -207,7 +222,7 @@ pub(crate) enum Ended {
 }
 
 /// The address at which a user opens the web UI of a node that listens on `bound`.
-fn url_to_open(config: &Config, node: &config::Node, bound: SocketAddr) -> String {
+pub(crate) fn url_to_open(config: &Config, node: &config::Node, bound: SocketAddr) -> String {
     let node = config::Node {
         http: bound,
         ..node.clone()

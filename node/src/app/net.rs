@@ -12,7 +12,7 @@ use node_ingest::upload;
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::origin::Origin;
-use protocol::cluster::alpn::{BANDWIDTH, CA, CHECK, OFFLINE, Protocol, RENDITION, VERIFY};
+use protocol::cluster::alpn::{BANDWIDTH, CA, CHECK, CONFIG, OFFLINE, Protocol, RENDITION, VERIFY};
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
@@ -51,7 +51,7 @@ impl Net {
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
-            OFFLINE, CA, CHECK,
+            OFFLINE, CA, CHECK, CONFIG,
         ]
         .map(Protocol::names);
         let mut tls = identity
@@ -60,8 +60,12 @@ impl Net {
         let public = if node.certificate.as_os_str().is_empty() {
             None
         } else {
-            let public = Certificate::open(&node.certificate, &node.private_key)
-                .context("cannot use node.certificate and node.private_key")?;
+            let public = if node.has_auto_certificate() {
+                Certificate::default()
+            } else {
+                Certificate::open(&node.certificate, &node.private_key)
+                    .context("cannot use node.certificate and node.private_key")?
+            };
             public.join(&mut tls);
             tls.alpn_protocols.push(HTTP3.to_vec());
             Some(public)
@@ -110,7 +114,7 @@ impl Net {
         runner: &node_render::Handle,
         origin: &Origin,
     ) -> transport::Router {
-        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
         let admit = || {
             let peers = peers.clone();
             Box::new(move |connection: &quinn::Connection| peers.admit(connection))
@@ -180,14 +184,6 @@ impl Net {
                 Arc::new(node_render::job_log::Server {
                     logs: runner.logs().clone(),
                     admit: admit(),
-                }),
-                PEERS_MAX,
-            )
-            .route(
-                JOIN.names(),
-                Arc::new(node_cluster::membership::join::Server {
-                    identity: Arc::clone(&self.identity),
-                    catalog: peers.catalog.clone(),
                 }),
                 PEERS_MAX,
             )

@@ -9,10 +9,33 @@ use coordinator::raft;
 use node_base::config::Config;
 use node_cluster::node_status::Table;
 use node_cluster::settings;
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::{info, warn};
 
 use super::announce;
+
+/// Keeps SIGHUP from killing the process, and logs it until the guard is dropped. The reload isn't
+/// deferred, because the file can be outdated by the time that the node has joined.
+pub(super) fn ignore() -> anyhow::Result<DropGuard> {
+    let mut hang_up = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
+    let started = CancellationToken::new();
+    let guard = started.clone().drop_guard();
+    node_base::runtime::spawn(async move {
+        while started
+            .run_until_cancelled(hang_up.recv())
+            .await
+            .flatten()
+            .is_some()
+        {
+            warn!(
+                "SIGHUP: ignored, because this node is starting or waiting to join; restart it to read a changed file"
+            );
+        }
+    });
+    Ok(guard)
+}
 
 /// Reads the file again and applies it to the cluster.
 pub(super) async fn apply_file(
@@ -32,7 +55,8 @@ pub(super) async fn apply_file(
         let mut sentences = settings::apply(catalog, Caller::Node, &config.shared()).await?;
         sentences
             .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &desired).await?);
-        sentences.extend(config.restarts(&settings::started_with(catalog, statuses)));
+        let started_with = settings::started_with(catalog, statuses);
+        sentences.extend(config.restarts(&started_with, catalog.level().announces_urls()));
         anyhow::Ok(sentences)
     };
     match applied.await {

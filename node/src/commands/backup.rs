@@ -241,7 +241,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     }
     let data_dir = node.data_dir.display();
     println!(
-        "Restored the catalogue to {data_dir}: {}. Start the node with `reelmesh serve`. Every other machine needs a new join token.",
+        "Restored the catalogue to {data_dir}: {}. Start the node with `reelmesh serve`. Every other machine needs a new join token, for example from `sudo reelmesh setup --add HOST`. If the cluster issues its HTTPS certificates, users must import the new CA from `reelmesh cluster https-ca`.",
         in_words(restored.holds)
     );
     println!(

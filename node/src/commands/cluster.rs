@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use node_base::config::{Catalogue, Config, Role};
+use node_base::join_secret::JoinSecret;
 use node_cli::client::Client;
 use node_cli::{Error, Kind, Shared, examples, secret};
 use protocol::cluster::join::Token;
@@ -22,6 +23,13 @@ pub(crate) enum Cluster {
     /// Create a cluster, and store its certificate authority (CA) in the first node's data folder.
     #[command(after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Init(machine::Args),
+    /// Print a join secret, with which the nodes in the configuration file join without tokens.
+    ///
+    /// Without options, this generates a new secret for voters. The secrets for learners and
+    /// workers are derived from it. Store each machine's secret in the file that
+    /// `cluster.join_secret_file` names, and let only the node's user read it.
+    #[command(after_help = examples!("cluster secret", "cluster secret --role worker --from voter.secret"))]
+    Secret(SecretArgs),
     /// Recover a cluster that has permanently lost most of its nodes.
     ///
     /// This node keeps all its data and becomes the first node of a new cluster. Stop the node
@@ -41,8 +49,27 @@ pub(crate) enum Cluster {
     /// The rotation waits for offline nodes unless you remove them. It revokes all join tokens, and
     /// waits until you have replaced each pool token. If a rotation is in progress, the command
     /// waits for that one.
+    ///
+    /// If nodes have `certificate = "auto"`, users can't connect to them until they have imported
+    /// the new HTTPS CA.
     #[command(after_help = examples!("cluster rotate-ca", "cluster rotate-ca --status"))]
     RotateCa(super::rotate_ca::Args),
+    /// Print the CA certificate that users import to trust the nodes' HTTPS certificates.
+    ///
+    /// The cluster has this CA if a node has `certificate = "auto"`. The names that it covers and
+    /// its SHA-256 fingerprint are printed to standard error.
+    #[command(after_help = examples!("cluster https-ca"))]
+    HttpsCa,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SecretArgs {
+    /// Derive the secret for this role.
+    #[arg(long, value_name = "ROLE", value_parser = ["learner", "worker"], requires = "from")]
+    role: Option<String>,
+    /// File with the voters' secret.
+    #[arg(long, value_name = "FILE", requires = "role")]
+    from: Option<PathBuf>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -69,11 +96,14 @@ pub(crate) struct ApplyArgs {
     /// Do not wait for the changes to take effect.
     #[arg(long)]
     no_wait: bool,
+    /// Let a removed node join again with the join secret. Can be repeated.
+    #[arg(long, value_name = "NAME")]
+    readmit: Vec<String>,
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
-    let (_, node) = args.load()?;
+    let (config, node) = args.load()?;
     super::doctor::continue_as_owner(&node.data_dir)?;
     let cluster = app::found(&node).map_err(super::failure)?;
     let data_dir = node.data_dir.display();
@@ -85,9 +115,37 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
         return Ok(());
     }
     println!("Created cluster {cluster}; its keys are in {data_dir}/tls.");
+    if config.cluster.join_secret_path().is_some() {
+        println!("Start all nodes with `reelmesh serve`, in any order.");
+        return Ok(());
+    }
     println!(
         "Start this node with `reelmesh serve`, then create a join token for each other machine with `reelmesh tokens create`."
     );
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn print_secret(shared: &Shared, args: &SecretArgs) -> Result<(), Error> {
+    let voters = match &args.from {
+        Some(path) => JoinSecret::read(path, Role::Voter)
+            .map_err(|error| Error::new(Kind::Usage, error.to_string()))?,
+        None => {
+            JoinSecret::generate().map_err(|error| Error::new(Kind::Failed, error.to_string()))?
+        }
+    };
+    let role = match args.role.as_deref() {
+        None => Role::Voter,
+        Some("learner") => Role::Learner,
+        Some(_) => Role::Worker,
+    };
+
+    let text = voters.for_role(role).to_text();
+    if shared.json {
+        println!("{}", serde_json::json!({ "secret": text }));
+    } else {
+        println!("{text}");
+    }
     Ok(())
 }
 
@@ -147,6 +205,8 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
 const POLL_EVERY: Duration = Duration::from_millis(500);
 /// The command gives up if nothing changes for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the command waits for a voter or learner that joins with a join secret.
+const JOIN_WITHIN: Duration = Duration::from_secs(20);
 /// Grace period for the first report of a node that has just joined. It is not shown as
 /// unresponsive before then.
 const FIRST_REPORT_WITHIN: Duration = Duration::from_secs(4);
@@ -156,6 +216,11 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let usage = |error: node_base::config::Error| Error::new(Kind::Usage, error.to_string());
     let config = Config::load(Some(&args.file)).map_err(usage)?;
     let desired = machines(&config)?;
+    let is_listed = |name: &str| desired.iter().any(|machine| machine.name == name);
+    if let Some(name) = args.readmit.iter().find(|name| !is_listed(name)) {
+        let message = format!("cannot readmit {name}, because the file does not list it");
+        return Err(Error::new(Kind::Usage, message).hint("add a [[node]] section for it"));
+    }
     let client = Client::new(shared)?;
     let applied: Applied = client
         .post_json(
@@ -163,10 +228,11 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             &Apply {
                 nodes: desired.clone(),
                 settings: Some(config.shared()),
+                readmit: args.readmit,
             },
         )
         .await?;
-    let restarts = config.restarts(&applied.started_with);
+    let restarts = config.restarts(&applied.started_with, applied.announces_urls);
     for sentence in applied.sentences.iter().chain(&restarts) {
         say(shared, sentence);
     }
@@ -182,11 +248,15 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let mut seen: BTreeMap<String, String> = BTreeMap::new();
     let begun = Instant::now();
     let mut changed = begun;
+    let has_secret = config.cluster.join_secret_path().is_some();
     let mut silent = loop {
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let mut waiting = Vec::new();
         for machine in &desired {
             let Some(node) = page.items.iter().find(|node| node.name == machine.name) else {
+                if has_secret && machine.role != "worker" && begun.elapsed() < JOIN_WITHIN {
+                    waiting.push(machine.name.clone());
+                }
                 continue;
             };
             let step = step(node, expected_member(&config, machine));
@@ -209,7 +279,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             }
         }
         if waiting.is_empty() {
-            break silent(&page.items, &desired);
+            break remaining(&page.items, &desired);
         }
         if changed.elapsed() > STALL_TIMEOUT {
             return Err(Error::new(
@@ -241,6 +311,16 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         println!("The cluster matches the file.");
     }
     Ok(())
+}
+
+/// Returns messages about the differences that `apply` can't resolve.
+fn remaining(nodes: &[Node], desired: &[Machine]) -> Vec<String> {
+    let mut messages = silent(nodes, desired);
+    let is_listed = |node: &Node| desired.iter().any(|machine| machine.name == node.name);
+    if !nodes.iter().all(is_listed) {
+        messages.push("The file was applied, but it doesn't list every node.".to_owned());
+    }
+    messages
 }
 
 /// Returns messages about configured nodes that have their role but do not respond.

@@ -40,9 +40,9 @@ struct Readiness {
 }
 
 /// Configuration file, data folder and environment file of a node installed from a package.
-const CONFIG: &str = "/etc/reelmesh/cluster.toml";
-const DATA_DIR: &str = "/var/lib/reelmesh";
-const VARIABLES: &str = "/etc/reelmesh/environment";
+pub(super) const CONFIG: &str = "/etc/reelmesh/cluster.toml";
+pub(super) const DATA_DIR: &str = "/var/lib/reelmesh";
+pub(super) const VARIABLES: &str = "/etc/reelmesh/environment";
 
 pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     let (config, node) = load(&args.machine)?;
@@ -163,7 +163,7 @@ fn restart(data_dir: &Path, variables: Vec<(&str, &str)>) -> Error {
 }
 
 /// Parses a systemd `EnvironmentFile`. Values can be quoted.
-fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(super) fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let lines = text.lines().map(str::trim);
     let lines = lines.filter(|line| !line.starts_with(['#', ';']));
     lines.filter_map(|line| {

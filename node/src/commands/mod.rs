@@ -5,6 +5,7 @@ mod cluster;
 mod doctor;
 mod extract;
 mod found;
+mod https_ca;
 mod machine;
 mod origin;
 mod pause;
@@ -14,6 +15,7 @@ mod recovery_key;
 mod reference;
 mod rotate_ca;
 mod serve;
+mod setup;
 #[cfg(test)]
 mod tests;
 mod work;
@@ -32,6 +34,16 @@ use crate::app::TooNew;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Create or join a cluster with HTTPS, sign-in and backups, and start the service.
+    ///
+    /// Run it with sudo on the first machine, after you have installed the package. It asks for
+    /// missing values, and prints the command for each other machine. Run it again to continue after
+    /// a failure. It never replaces a cluster or an edited file.
+    #[command(after_help = examples!("setup", "setup --nodes node-1,node-2,node-3 --origin /mnt/reelmesh --admin ana", "setup --join \"$TOKEN\"", "setup --add node-4 --role worker"))]
+    Setup(Box<setup::Args>),
+    /// Checks the machine as the service's user. Started by `setup`.
+    #[command(name = "__setup-check", hide = true)]
+    SetupCheck(setup::check::Args),
     /// Run a node.
     #[command(after_help = examples!("serve", "serve --config cluster.toml --node node-1"))]
     Serve(serve::Args),
@@ -101,10 +113,14 @@ pub(crate) enum Command {
 }
 
 impl NodeCommands for Command {
-    const OFFLINE: &[&str] = &["serve", "extract", "work", "pause", "resume", "doctor"];
+    const OFFLINE: &[&str] = &[
+        "setup", "serve", "extract", "work", "pause", "resume", "doctor",
+    ];
 
     fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
         match self {
+            Self::Setup(args) => block_on(setup::run(shared, *args)),
+            Self::SetupCheck(args) => setup::check::run(shared, &args),
             Self::Serve(args) => serve::run(args),
             Self::Work(args) => work::run(args),
             Self::Pause(args) => pause::pause(shared, &args),
@@ -112,8 +128,12 @@ impl NodeCommands for Command {
             Self::Cluster(Cluster::Init(args)) => {
                 cluster::init(shared, &args).map(|()| ExitCode::SUCCESS)
             }
+            Self::Cluster(Cluster::Secret(args)) => {
+                cluster::print_secret(shared, &args).map(|()| ExitCode::SUCCESS)
+            }
             Self::Cluster(Cluster::Recover(args)) => block_on(recover::run(shared, args)),
             Self::Cluster(Cluster::RotateCa(args)) => block_on(rotate_ca::run(shared, args)),
+            Self::Cluster(Cluster::HttpsCa) => block_on(https_ca::run(shared)),
             Self::Cluster(Cluster::Finalise) => block_on(cluster::finalise(shared)),
             Self::Join(args) => block_on(cluster::join(shared, args)),
             Self::Apply(args) => block_on(cluster::apply(shared, args)),

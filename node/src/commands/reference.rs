@@ -30,6 +30,7 @@ An empty variable counts as unset. Options take precedence over variables.
 | `REELMESH_NODE` | Default for `--node` |
 | `REELMESH_DATA_DIR` | Default for `--data-dir` |
 | `REELMESH_JOIN_TOKEN` | Join token for `serve` and `join` |
+| `REELMESH_JOIN_SECRET_FILE` | File with the join secret, instead of `cluster.join_secret_file` |
 | `REELMESH_JOIN_ADDRESS` | Default for `--address` in `work` |
 | `REELMESH_LOG` | Log filter for `serve`, such as `debug` |
 

@@ -32,6 +32,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     } else {
         client.post_json("/cluster/ca/rotate", &()).await?
     };
+    if !args.status && !shared.json && !ca.https_names.is_empty() {
+        println!(
+            "The HTTPS CA changes too. Afterwards, replace it on each user's computer with the output of `reelmesh cluster https-ca`."
+        );
+    }
     let waits = !args.status && !args.no_wait;
     let (mut shown, mut changed) = (String::new(), Instant::now());
     let mut explained: Vec<String> = Vec::new();
@@ -74,6 +79,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 
 fn print_status(ca: &CaStatus) {
     println!("CA fingerprint: {}", ca.fingerprint);
+    if !ca.https_names.is_empty() {
+        println!(
+            "This CA is for traffic between nodes. For the HTTPS CA's fingerprint, run `reelmesh cluster https-ca`."
+        );
+    }
     match ca.key_holders.as_slice() {
         [] => println!("No node is known to have its key."),
         holders => println!("Nodes that have its key: {}", holders.join(", ")),

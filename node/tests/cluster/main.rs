@@ -5,6 +5,7 @@ mod ca;
 mod download_all;
 mod folders;
 mod found;
+mod https;
 mod pool;
 mod recovery;
 mod sequences;

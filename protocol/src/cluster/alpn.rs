@@ -37,6 +37,8 @@ pub const VERIFY: Protocol = Protocol("reelmesh-verify");
 pub const CHECK: Protocol = Protocol("reelmesh-check");
 /// Requests of nodes for the CA key or for a new certificate.
 pub const CA: Protocol = Protocol("reelmesh-ca");
+/// Requests of new machines for the configuration file.
+pub const CONFIG: Protocol = Protocol("reelmesh-config");
 /// Requests of new machines to join the cluster.
 pub const JOIN: Protocol = Protocol("reelmesh-join");
 

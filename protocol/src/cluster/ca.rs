@@ -4,6 +4,7 @@ use std::fmt;
 
 use crate::Record;
 use crate::id::{BlobHash, NodeId};
+use crate::time::Timestamp;
 
 /// Maximum size of a request in bytes.
 pub const REQUEST_BYTES: usize = 16 << 10;
@@ -32,6 +33,19 @@ pub struct Request {
     /// Whether the sender wants the CA's private key. Otherwise it gets a certificate for the
     /// public key with which it connected.
     pub needs_key: bool,
+    /// Asks for an HTTPS certificate instead of a node certificate.
+    #[since(5)]
+    pub https: Option<HttpsRequest>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct HttpsRequest {
+    /// The host names and IP addresses for the certificate.
+    pub hosts: Vec<String>,
+    /// The names that the HTTPS CA must cover, according to the sender's configuration.
+    pub ca_names: Vec<String>,
+    /// The sender's clock.
+    pub at: Timestamp,
 }
 
 /// The key or certificate in PEM format, or the reason for refusing it.

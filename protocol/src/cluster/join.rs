@@ -88,6 +88,9 @@ pub struct Request {
     /// The format levels that the machine's binary supports.
     #[since(2)]
     pub levels: FormatLevels,
+    /// Whether `secret` is a MAC made with a join secret. The response is then a [`MacAnswer`].
+    #[since(5)]
+    pub is_mac: bool,
 }
 
 impl Request {
@@ -109,6 +112,14 @@ pub enum Answer {
     /// The pool or the cluster has reached its maximum number of workers.
     #[since(3)]
     PoolFull(String) = 3,
+}
+
+/// The response to a request that was authenticated with a join secret (format level 5).
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct MacAnswer {
+    /// Authenticates the responding node. `None` if it could not verify the request's MAC.
+    pub mac: Option<[u8; 32]>,
+    pub answer: Answer,
 }
 
 /// The identity and certificates that a new node needs.

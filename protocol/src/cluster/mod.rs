@@ -5,6 +5,7 @@ pub mod alpn;
 pub mod bandwidth;
 pub mod ca;
 pub mod check;
+pub mod config_file;
 pub mod join;
 pub mod node_status;
 pub mod raft;

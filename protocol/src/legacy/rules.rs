@@ -207,6 +207,8 @@ rules! {
     limits_guest_approvals = 5,
     /// Files carry their source, destination and detection, and a duplicate adds no item.
     has_intake = 5,
+    /// The catalogue has the certificate of the HTTPS CA.
+    has_https_ca = 5,
     /// Every item is in a folder of its project.
     has_folders = 5,
     /// Grades and checksum files are paired with their media, subtitles are matched by source folder,
@@ -230,6 +232,10 @@ rules! {
     uses_proxy_without_element = 5,
     /// A string-out that is saved as a video records which of its frames had damaged sources.
     inherits_damage = 5,
+    /// A listed node can join with a join secret.
+    has_join_secrets = 5,
+    /// Nodes announce the address of their web UI.
+    announces_urls = 5,
 }
 
 impl FormatLevel {

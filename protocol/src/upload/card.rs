@@ -462,7 +462,6 @@ fn common_folders(one: &str, other: &str) -> usize {
     pairs.take_while(|(one, other)| one == other).count()
 }
 
-/// Splits a path into its folder and file name.
 /// Splits a path into its directory and its name.
 pub fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))

@@ -6,13 +6,13 @@ use protocol::cluster::node_status::{
     Hold, Link, PauseReason, SiteTraffic, SpeechEngine, StatusReport, VitalsReply,
 };
 use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
-use protocol::cluster::{bandwidth, ca, join, raft, rendition, result};
+use protocol::cluster::{bandwidth, ca, config_file, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::http::job::LogLine;
-use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};
+use protocol::id::{BlobHash, CardId, ClusterId, JobId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused, card, spool};
 use testkit_base::golden::Golden;
@@ -276,8 +276,19 @@ fn joining(golden: &mut Golden) {
     let for_key = ca::Request {
         ca_pem: "authority".to_owned(),
         needs_key: true,
+        https: None,
     };
     golden.check_since(4, "ca_request", &for_key);
+    let for_https = ca::Request {
+        needs_key: false,
+        https: Some(ca::HttpsRequest {
+            hosts: vec!["a.example".to_owned()],
+            ca_names: vec!["10.0.0.0/24".to_owned()],
+            at: at(0),
+        }),
+        ..for_key
+    };
+    golden.check_since(5, "ca_request_https", &for_https);
     let responses = [Ok("key".to_owned()), Err("not a voter".to_owned())].map(ca::Response);
     golden.check_since(4, "ca_responses", &responses.to_vec());
     let token = join::Token {
@@ -287,6 +298,15 @@ fn joining(golden: &mut Golden) {
         addresses: vec!["10.0.0.1:7443".to_owned()],
     };
     golden.check("join_token", &token);
+    let request = config_file::Request { secret: [9; 32] };
+    golden.check_since(5, "config_file_request", &request);
+    let file = config_file::ConfigFile {
+        cluster: ClusterId::derived(at(0), 2, 3),
+        role: "voter".to_owned(),
+        text: "[[node]]".to_owned(),
+    };
+    let responses = [Ok(file), Err("expired".to_owned())].map(config_file::Response);
+    golden.check_since(5, "config_file_responses", &responses.to_vec());
     let request = join::Request {
         secret: [9; 32],
         name: "berlin-1".to_owned(),
@@ -295,8 +315,14 @@ fn joining(golden: &mut Golden) {
         public_key: vec![4; 65],
         at: at(0),
         levels: FormatLevels::default(),
+        is_mac: false,
     };
     golden.check("join_request", &request);
+    let request = join::Request {
+        is_mac: true,
+        ..request
+    };
+    golden.check("join_request_mac", &request);
     let admission = join::Admission {
         node: NodeId(2),
         certificate_pem: "certificate".to_owned(),
@@ -312,6 +338,11 @@ fn joining(golden: &mut Golden) {
     golden.check("join_answer_unavailable", &unavailable);
     let full = join::Answer::PoolFull("300 workers".to_owned());
     golden.check("join_answer_pool_full", &full);
+    let authenticated = join::MacAnswer {
+        mac: Some([9; 32]),
+        answer: admitted,
+    };
+    golden.check_since(5, "join_mac_answer", &authenticated);
 }
 
 fn reports(golden: &mut Golden) {

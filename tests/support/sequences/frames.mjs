@@ -62,9 +62,12 @@ export function exrFrame(number, revision, { width = 320, height = 180, isDamage
     return Buffer.concat(channels.map(() => Buffer.from(bars.buffer)));
   });
   const chunks = [];
+  let previous;
   for (let top = 0; top < height; top += ZIP_LINES) {
     const lines = numbers(top, Math.min(top + ZIP_LINES, height) - 1).map((y) => (y < height / 2 ? upper : lower));
-    const data = zip(Buffer.concat(lines));
+    const pixels = Buffer.concat(lines);
+    const data = previous?.pixels.equals(pixels) ? previous.data : zip(pixels);
+    previous = { pixels, data };
     if (isDamaged) data.fill(0xff);
     chunks.push(Buffer.concat([integers(top, data.length), data]));
   }

@@ -19,17 +19,23 @@ use crate::{Catalog, Command, Request};
 impl Catalog {
     /// Whether node `worker` is allowed to propose `request`.
     ///
-    /// Until the cluster has users, a permanent worker can do anything except manage pools. A pool
-    /// worker is always restricted.
+    /// A permanent worker that isn't [restricted](Self::restricts_worker) can do anything except
+    /// manage pools. A pool worker is always restricted.
     pub fn can_propose(&self, worker: NodeId, request: &Request) -> bool {
         let is_own = request.id.is_none_or(|id| id.session.node == worker) && request.by.is_none();
         if worker.is_pool_worker() {
             is_own && request.once.is_none() && self.is_of_pool_worker(worker, &request.command)
-        } else if self.has_users() {
+        } else if self.restricts_worker(worker) {
             is_own && self.is_of_worker(worker, &request.command)
         } else {
             !matches!(request.command, Command::Pool(_))
         }
+    }
+
+    /// Whether a permanent worker can only submit its own results. One that joined with a token can
+    /// also manage the cluster, until that has users.
+    pub fn restricts_worker(&self, worker: NodeId) -> bool {
+        self.has_users() || self.node(worker).is_some_and(|node| node.joined_by_secret)
     }
 
     fn is_of_pool_worker(&self, worker: NodeId, command: &Command) -> bool {

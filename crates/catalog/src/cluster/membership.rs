@@ -9,6 +9,7 @@ use protocol::time::{Span, Timestamp};
 
 use super::ca::{CaCommand, HoldsCaKey};
 use super::node::{Node, Role};
+use super::open_names::OpenNames;
 use super::pool::Departure;
 use crate::Catalog;
 use crate::context::Context;
@@ -59,6 +60,9 @@ pub enum ClusterCommand {
     /// Starts or continues a rotation of the CA.
     #[since(4)]
     Ca(CaCommand) = 12,
+    /// Sets the names under which a machine can join with a join secret.
+    #[since(5)]
+    OpenNames(OpenNames) = 13,
 }
 
 impl ClusterCommand {
@@ -73,6 +77,7 @@ impl ClusterCommand {
                 format!("created a join token for a {}", token.role.as_str())
             }
             Self::RevokeToken(_) => "revoked a join token".to_owned(),
+            Self::OpenNames(open) => open.subject(),
             Self::UpdateNode(update) => match catalog.node(update.node) {
                 Some(node) if node.role != update.role => {
                     format!("made {} a {}", node.name, update.role.as_str())
@@ -149,6 +154,9 @@ pub struct Token {
     pub role: Role,
     pub expires_at: Timestamp,
     pub used_by: Option<TokenUse>,
+    /// The [open name](super::open_names) that this record stands for. It then has no secret.
+    #[since(5)]
+    pub name: Option<String>,
 }
 
 /// Records which machine used a join token, so that the same machine can repeat its request if the
@@ -267,6 +275,7 @@ impl Catalog {
             ClusterCommand::RetireCopy(command) => self.retire_copy(context, &command),
             ClusterCommand::HoldsCaKey(report) => self.report_ca_key(report),
             ClusterCommand::Ca(command) => self.change_ca(context, command),
+            ClusterCommand::OpenNames(command) => self.open_names(context, command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
             ClusterCommand::RevokeToken(token) => self.revoke_join_token(token),
@@ -285,13 +294,13 @@ impl Catalog {
         } = command;
         self.tokens
             .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
-        let mut counted = self.tokens.len();
+        let mut counted = self.tokens().filter(|token| token.name.is_none()).count();
         if self.level().manages_join_tokens() && counted >= TOKENS_MAX {
             // Expired tokens are kept only for a clearer error message, so make room.
             self.tokens.retain(|_, token| token.expires_at > context.at);
             counted = self
                 .tokens()
-                .filter(|token| token.used_by.is_none())
+                .filter(|token| token.used_by.is_none() && token.name.is_none())
                 .count();
         }
         limits::at_most(
@@ -307,6 +316,7 @@ impl Catalog {
             role,
             expires_at,
             used_by: None,
+            name: None,
         };
         self.tokens.insert(hash, token);
         Ok(Reply::Done)
@@ -364,6 +374,7 @@ impl Catalog {
             return Err(refused("expired; make another"));
         }
         let role = known.role;
+        let joined_by_secret = known.name.is_some();
         self.check_levels(levels)?;
         check_address(&address)?;
         self.check_name(&name, None)?;
@@ -379,6 +390,7 @@ impl Catalog {
         record.name = name;
         record.site = site;
         record.address = address;
+        record.joined_by_secret = joined_by_secret;
         record.bound();
         self.put_node(context, record);
         Ok(Reply::NodeAdmitted { node, role })
@@ -445,6 +457,7 @@ impl Catalog {
         self.check_removal(id, is_lost)?;
         let mut node = (**node).clone();
         node.removed_at = Some(context.at);
+        self.close_name(&node.name);
         self.clear_all_strikes(node.id);
         self.unmount_all(node.id);
         self.unmount_archives(node.id);

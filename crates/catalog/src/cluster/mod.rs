@@ -4,6 +4,7 @@ pub mod ca;
 pub mod format_level;
 pub mod membership;
 pub mod node;
+pub mod open_names;
 pub mod pool;
 mod removal;
 pub(crate) mod restore;

@@ -49,6 +49,12 @@ pub struct Node {
     /// The process that announced it last; only for a permanent worker without a replica.
     #[since(3)]
     pub instance: Option<Instance>,
+    /// Address of its web UI; empty if it serves none, or hasn't announced it.
+    #[since(5)]
+    pub url: String,
+    /// Whether it joined with a join secret. The cluster sets this; a node can't announce it.
+    #[since(5)]
+    pub joined_by_secret: bool,
 }
 
 /// Identifies one run of a node's process, which tells apart machines that have the same keys.
@@ -90,6 +96,7 @@ impl Node {
         limits::cut(&mut self.version, NAME_MAX_BYTES);
         limits::cut(&mut self.sandbox, SANDBOX_MAX_BYTES);
         limits::cut(&mut self.address, ADDRESS_MAX_BYTES);
+        limits::cut(&mut self.url, ADDRESS_MAX_BYTES);
         self.encoders.truncate(ENCODERS_MAX);
         for encoder in &mut self.encoders {
             limits::cut(encoder, NAME_MAX_BYTES);
@@ -152,8 +159,20 @@ impl Catalog {
                     state: "removed from the cluster; move its data folder away and let the machine join as a new node".to_owned(),
                 });
             }
+            // Under the name of a voter that hasn't joined, the next `apply` would promote it.
+            Some(known)
+                if known.joined_by_secret
+                    && known.role == Role::Worker
+                    && known.name != node.name =>
+            {
+                return Err(Rejection::Denied(format!(
+                    "the worker {} joined with a join secret, so it can't change its name; restore the name, or remove the node and join again",
+                    known.name
+                )));
+            }
             Some(known) => {
                 node.role = known.role;
+                node.joined_by_secret = known.joined_by_secret;
                 node.draining = known.draining;
                 if node.address.is_empty() {
                     node.address.clone_from(&known.address);

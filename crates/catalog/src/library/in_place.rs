@@ -113,6 +113,18 @@ pub enum InPlaceCommand {
     /// An image sequence is a duplicate. Its path is its folder, `/` and its pattern.
     #[since(5)]
     Ignore(IgnoredFile) = 7,
+    /// Moves an in-place sequence to the trash, if an upload can replace it without any loss.
+    #[since(5)]
+    Replace(Box<EqualSequences>) = 8,
+}
+
+/// An in-place sequence and an uploaded one, with the frame lists that were found to be equal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct EqualSequences {
+    pub video: VideoId,
+    pub list: BlobHash,
+    pub upload: VideoId,
+    pub upload_list: BlobHash,
 }
 
 /// Reports whether a node can read a folder.
@@ -299,7 +311,7 @@ impl Catalog {
         let mut is_changed = false;
         // Relink after the whole batch, because its later files may also have moved or disappeared.
         let mut affected = Vec::new();
-        let mut uploaded = Vec::new();
+        let mut hashed = Vec::new();
         match command {
             InPlaceCommand::Mount(command) => return self.mount_folder(context, command),
             InPlaceCommand::Found(FoundFiles { folder, files }) => {
@@ -338,13 +350,16 @@ impl Catalog {
                 is_changed = self.left_out(&file.folder, &file.path) != Some(file.state);
                 self.in_place.load(InPlaceRecord::IgnoredFile(file));
             }
+            InPlaceCommand::Replace(equal) => is_changed = self.replace_sequence(context, &equal),
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
                 for file in files {
-                    let upload = self.upload_of_unread(&file);
+                    let was_unread = self
+                        .video(file.video)
+                        .is_some_and(|video| video.is_unread());
                     if self.file_hashed(context, file) {
                         is_changed = true;
-                        uploaded.extend(upload.map(|upload| (file.video, upload)));
+                        hashed.extend(was_unread.then_some(file.video));
                     }
                     affected.push(file.video);
                 }
@@ -356,8 +371,8 @@ impl Catalog {
         for id in affected {
             self.relink(context, id, Duplicate::Trash);
         }
-        for (id, upload) in uploaded {
-            self.replace_with_upload(context, id, upload);
+        for id in hashed {
+            self.replace_hashed(context, id);
         }
         Ok(Reply::Done)
     }

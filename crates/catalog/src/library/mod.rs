@@ -8,6 +8,7 @@ pub mod folder;
 pub mod in_place;
 pub mod query;
 pub mod relink;
+mod replace;
 mod reprobe;
 pub mod saved_search;
 pub mod tags;

@@ -8,10 +8,10 @@
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::name::TAGS_PER_VIDEO_MAX;
+use protocol::upload::Intake;
 use protocol::upload::card::check_path;
-use protocol::upload::{Detect, Intake};
 
-use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing, incoming_file};
+use super::in_place::{FoundFile, HashedFile, InPlace, Loss, Missing};
 use super::tags::BINS_PER_VIDEO_MAX;
 use super::trash::TrashCommand;
 use super::video::Video;
@@ -220,6 +220,7 @@ impl Catalog {
         let is_merged = !is_trashed
             && is_older
             && duplicate == Duplicate::Trash
+            && !self.is_in_use(source)
             && self.can_merge(source, &video);
         if is_merged {
             video.labels.tags.extend(source.labels.tags.iter().cloned());
@@ -239,61 +240,6 @@ impl Catalog {
             }
             // Scans only queue the videos that own a path.
             self.begin_render(context, id);
-        }
-    }
-
-    /// The upload that duplicates `file` because it arrived before `file` was hashed.
-    pub(super) fn upload_of_unread(&self, file: &HashedFile) -> Option<VideoId> {
-        let video = self.listed_file(file.video)?;
-        let location = video.in_place.as_deref()?;
-        if location.is_hashed || !self.level().has_intake() {
-            return None;
-        }
-
-        let intake = Intake {
-            detect: video.detection(),
-            ..Default::default()
-        };
-        let incoming = incoming_file(
-            video.project,
-            &location.folder,
-            &location.path,
-            file.state,
-            &intake,
-        );
-        let upload = self.listed_file(self.duplicate_of(&incoming, file.hash)?)?;
-
-        let can_replace = upload.in_place.is_none()
-            && upload.filename == video.filename
-            && upload.detects(Detect::DUPLICATES)
-            && !self.lacks_original(upload);
-        can_replace.then_some(upload.id)
-    }
-
-    /// Moves the in-place video `id` to the trash, if `upload` can replace it without any loss. The
-    /// upload is the one to stay, because its client and its card refer to it.
-    pub(super) fn replace_with_upload(
-        &mut self,
-        context: &mut Context,
-        id: VideoId,
-        upload: VideoId,
-    ) {
-        let (Ok(video), Ok(kept)) = (self.video_or_refuse(id), self.video_or_refuse(upload)) else {
-            return;
-        };
-        let swap = |other: VideoId| if other == id { upload } else { other };
-        let keeps_audio = self.unjoined_audio_of(&[id].into()).is_empty()
-            && self.audio_matches_of(id).all(|pair| {
-                self.synced_audio(swap(pair.video), swap(pair.recording))
-                    .is_some_and(|same| same.is_used || !pair.is_used)
-            });
-
-        if keeps_audio
-            && self.can_merge(&video, &kept)
-            && let Some(merged) = kept.merged_with(&video)
-        {
-            self.put_video(context, merged);
-            self.discard(context, id);
         }
     }
 
@@ -404,13 +350,12 @@ impl Catalog {
                 || !video.slots.is_empty())
     }
 
-    /// Whether `video` can replace `duplicate` without any loss.
-    fn can_merge(&self, duplicate: &Video, video: &Video) -> bool {
+    /// Whether `video` can replace the unused `duplicate` without any loss.
+    pub(super) fn can_merge(&self, duplicate: &Video, video: &Video) -> bool {
         let has_proxies = |id| self.proxies_of_video(id).next().is_some();
         let has_audio = |id| self.audio_matches_of(id).next().is_some();
         let (one, other) = (&duplicate.labels, &video.labels);
         duplicate.project == video.project
-            && !self.is_in_use(duplicate)
             && (duplicate.failure.is_some() || video.failure.is_none())
             && (has_proxies(video.id) || !has_proxies(duplicate.id))
             && (has_audio(video.id) || !has_audio(duplicate.id))
@@ -420,8 +365,13 @@ impl Catalog {
             && !duplicate.annotation.conflicts_with(&video.annotation)
     }
 
-    /// Whether a user has worked on `video`, apart from labelling it, or another video depends on it.
     fn is_in_use(&self, video: &Video) -> bool {
+        self.has_work(video)
+            || (self.level().joins_outside_cards() && !video.span().parts.is_empty())
+    }
+
+    /// Whether a user has worked on `video`, apart from labelling it, or another video depends on it.
+    pub(super) fn has_work(&self, video: &Video) -> bool {
         let id = video.id;
         self.markers_of_video(id).next().is_some()
             || self.has_trashed_items(id)
@@ -436,14 +386,13 @@ impl Catalog {
                 .colour_transforms
                 .contains_key(&TransformScope::Video(id))
             || video.has_own_grade()
-            || (self.level().joins_outside_cards()
-                && (video.is_part() || !video.span().parts.is_empty()))
+            || (self.level().joins_outside_cards() && video.is_part())
             || !video.slots.is_empty()
             || self.was_also_uploaded(video)
             || self.index.in_place.followers(id).next().is_some()
     }
 
-    fn discard(&mut self, context: &mut Context, video: VideoId) {
+    pub(super) fn discard(&mut self, context: &mut Context, video: VideoId) {
         // This can only fail if the video doesn't exist.
         drop(self.change_trash(context, TrashCommand::Put { video }));
     }

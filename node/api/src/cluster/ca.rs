@@ -1,6 +1,8 @@
-//! Serves `/api/v1/cluster/ca`: the cluster's certificate authority (CA), and its rotation.
+//! Serves the cluster's certificate authority (CA), its rotation, and the HTTPS CA's certificate.
 
 use axum::extract::State;
+use axum::http::header;
+use axum::response::{IntoResponse as _, Response};
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::ca::CaCommand;
@@ -39,6 +41,26 @@ pub(crate) async fn rotate_ca(
     Ok(Json(describe(&api)))
 }
 
+/// Download the HTTPS CA's certificate
+///
+/// Clients import it to trust nodes that have `certificate = "auto"`. Compare its fingerprint with
+/// the one from `reelmesh cluster https-ca` first.
+#[utoipa::path(get, path = "/api/v1/https-ca.crt", tag = "nodes",
+    responses((status = 200, content(("application/x-pem-file"))), (status = 404, body = Problem)))]
+pub(crate) async fn https_ca(State(api): State<Api>) -> Result<Response, Error> {
+    let ca = api.catalog.read(|catalog| catalog.ca().https.clone());
+    let ca = ca.ok_or_else(|| Error::route_not_found("/api/v1/https-ca.crt"))?;
+    let headers = [
+        (header::CONTENT_TYPE, "application/x-pem-file"),
+        (
+            header::CONTENT_DISPOSITION,
+            "attachment; filename=\"reelmesh-ca.crt\"",
+        ),
+        (header::CACHE_CONTROL, "no-cache"),
+    ];
+    Ok((headers, ca.certificate_pem).into_response())
+}
+
 fn describe(api: &Api) -> CaStatus {
     let fingerprint = api.membership.read().authority.to_string();
     api.catalog.without_local_view().read(|catalog| {
@@ -50,6 +72,7 @@ fn describe(api: &Api) -> CaStatus {
             id: hash.short(),
             pool: pool.to_owned(),
         });
+        let https = catalog.ca().https.as_ref();
         CaStatus {
             fingerprint,
             stage: catalog.ca().stage.as_str().to_owned(),
@@ -57,6 +80,7 @@ fn describe(api: &Api) -> CaStatus {
             key_holders: holders.map(|node| node.name.clone()).collect(),
             waiting_for_nodes: nodes.map(|node| node.name.clone()).collect(),
             waiting_for_tokens: tokens.collect(),
+            https_names: https.map(|ca| ca.names.clone()).unwrap_or_default(),
         }
     })
 }

@@ -73,10 +73,10 @@ pub(crate) async fn readyz(
 }
 
 /// The `/readyz` response until the node has loaded its catalogue.
-pub(crate) fn starting() -> Response {
+pub(crate) fn starting(reason: &str) -> Response {
     let body = Readiness {
         ready: false,
-        reasons: vec!["This node is starting.".to_owned()],
+        reasons: vec![reason.to_owned()],
         warnings: Vec::new(),
         page_url: None,
     };

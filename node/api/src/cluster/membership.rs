@@ -150,7 +150,7 @@ pub(crate) async fn revoke_token(
 }
 
 fn unused_tokens(catalog: &Catalog, now: Timestamp) -> impl Iterator<Item = &membership::Token> {
-    let tokens = catalog.tokens();
+    let tokens = catalog.tokens().filter(|token| token.name.is_none());
     tokens.filter(move |token| token.used_by.is_none() && token.expires_at > now)
 }
 
@@ -214,12 +214,13 @@ pub(crate) async fn apply_file(
             })
         })
         .collect::<Result<Vec<_>, Error>>()?;
-    let (roles, about_nodes) = plan(&api.catalog, &desired).await?;
+    let (roles, about_nodes) = plan(&api.catalog, &desired, &file.readmit).await?;
     let mut sentences = settings::apply_with(&api.catalog, caller, &shared, roles).await?;
     sentences.extend(about_nodes);
     Ok(Json(Applied {
         sentences,
         compared_settings: true,
+        announces_urls: api.catalog.level().announces_urls(),
         started_with: settings::started_with(&api.catalog, &api.live.vitals),
     }))
 }
@@ -244,7 +245,7 @@ pub async fn apply(
     caller: Caller,
     desired: &[NodeSpec],
 ) -> Result<Vec<String>, raft::Error> {
-    let (commands, sentences) = plan(catalog, desired).await?;
+    let (commands, sentences) = plan(catalog, desired, &[]).await?;
     catalog.propose_all(caller, commands).await?;
     Ok(sentences)
 }
@@ -253,6 +254,7 @@ pub async fn apply(
 async fn plan(
     catalog: &Handle,
     desired: &[NodeSpec],
+    readmit: &[String],
 ) -> Result<(Vec<Command>, Vec<String>), raft::Error> {
     catalog.linearize().await?;
     let mut found = catalog.read(|catalog| differences(catalog, desired));
@@ -260,13 +262,20 @@ async fn plan(
         !matches!(difference, Difference::Changed { desired, .. } if desired.role == Role::Voter)
     });
     let (mut commands, mut sentences) = (Vec::new(), Vec::new());
+    let now = catalog.now();
+    let is_removed = |name: &String| {
+        !readmit.contains(name) && catalog.read(|catalog| catalog.needs_readmission(name, now))
+    };
     for difference in found {
         sentences.push(match difference {
+            Difference::NotJoined { name } if is_removed(&name) => format!(
+                "Node {name} was removed, but is still in the file. To add it again, start it with an empty data folder and a token from `reelmesh tokens create`. If it has a join secret, run `reelmesh apply FILE --readmit {name}` instead of creating a token."
+            ),
             Difference::NotJoined { name } => format!(
-                "Node {name} has not joined yet. Create a join token with `reelmesh tokens create`, then start the node with the token in REELMESH_JOIN_TOKEN."
+                "Node {name} has not joined yet. Unless it has a join secret, create a join token with `reelmesh tokens create`, then start the node with the token in REELMESH_JOIN_TOKEN."
             ),
             Difference::NotInFile { name } => format!(
-                "Node {name} is in the cluster but not in the file. To remove it, run `reelmesh nodes rm {name}`."
+                "Node {name} is in the cluster but not in the file. If it was added on another node, copy its [[node]] section from there. To remove it, run `reelmesh nodes rm {name}`."
             ),
             Difference::Changed {
                 name,
@@ -295,6 +304,17 @@ async fn plan(
             }
         });
     }
+
+    for name in readmit {
+        if catalog.read(|catalog| catalog.permanent_members().any(|node| node.name == *name)) {
+            sentences.push(format!(
+                "Node {name} is a member, so --readmit has no effect. To replace its machine, first run `reelmesh nodes rm {name}`."
+            ));
+        }
+    }
+
+    let open = catalog.read(|catalog| catalog.names_to_open(desired, readmit));
+    commands.extend(open.map(ClusterCommand::OpenNames).map(Command::Cluster));
     Ok((commands, sentences))
 }
 

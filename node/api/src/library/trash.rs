@@ -13,6 +13,7 @@ use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
+use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use super::{thumbnail, video};
@@ -35,10 +36,18 @@ pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) ->
     }
 }
 
-fn shown(catalog: &Catalog, clock: ClientClock, trashed: &Trashed) -> TrashedVideo {
+fn shown(catalog: &Catalog, clock: ClientClock, now: Timestamp, trashed: &Trashed) -> TrashedVideo {
     let video = &trashed.video;
     let has_poster =
         video.published.is_some() && video.probe.as_ref().is_some_and(|probe| !probe.is_audio());
+    // A card's sidecar file can still name a folder of another project.
+    let folder = video.folder.filter(|id| {
+        catalog
+            .folder_chain(*id)
+            .all(|folder| folder.project == video.project)
+    });
+    let lock = catalog.locked_until(video).filter(|end| now < *end);
+
     TrashedVideo {
         id: trashed.video.id,
         filename: trashed.video.filename.clone(),
@@ -54,6 +63,8 @@ fn shown(catalog: &Catalog, clock: ClientClock, trashed: &Trashed) -> TrashedVid
             .as_deref()
             .map(|held| held.reason.sentence().to_owned()),
         thumbnail_url: has_poster.then(|| format!("/api/v1/trash/{}/thumbnail", video.id)),
+        folder_path: folder.map(|id| catalog.folder_path(id)).unwrap_or_default(),
+        locked_until: lock.map(|end| clock.shown(end)),
     }
 }
 
@@ -65,12 +76,13 @@ pub(crate) async fn list(
     access: Access,
     clock: ClientClock,
 ) -> Json<Page<TrashedVideo>> {
+    let now = api.catalog.now();
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
         let trash = catalog
             .trash()
             .filter(|trashed| can_list(catalog, &access, trashed));
         trash
-            .map(|trashed| shown(catalog, clock, trashed))
+            .map(|trashed| shown(catalog, clock, now, trashed))
             .collect()
     });
     items.sort_by_key(|trashed| std::cmp::Reverse((trashed.deleted_at, trashed.id)));

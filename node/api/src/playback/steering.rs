@@ -43,8 +43,8 @@ pub(crate) async fn manifest(State(api): State<Api>, request: Request) -> Respon
                 .filter_map(|node| {
                     let (name, host) = beside.iter().find(|(name, _)| *name == node.name)?;
                     Some(steering::Other {
-                        name: (*name).to_owned(),
-                        host: (*host).to_owned(),
+                        name: name.clone(),
+                        host: host.clone(),
                     })
                 })
                 .collect()

@@ -17,7 +17,9 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use node_base::local_socket::Socket;
 use node_base::runtime::spawn;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -26,6 +28,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tower::ServiceExt as _;
 use tracing::{debug, error, warn};
 
+use super::TLS_HANDSHAKE;
 use super::local_client::Peer;
 use crate::cluster::health;
 
@@ -48,12 +51,14 @@ const WATCHDOG_INTERVAL: Duration = Duration::from_secs(1);
 /// The node counts as stuck if the watchdog's task has not run within this time, whatever the load.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
+const JOINING: &str = "This node is waiting for a voter to admit it. Its log has the reason.";
+
 /// Accepts connections until it is dropped.
 #[derive(Debug)]
 pub struct Acceptor {
     address: SocketAddr,
     connections: mpsc::Receiver<(net::TcpStream, SocketAddr)>,
-    routes: Arc<OnceLock<Router>>,
+    checks: Checks,
     stop: DropGuard,
     ended: oneshot::Receiver<()>,
 }
@@ -68,15 +73,12 @@ impl Acceptor {
         let listener = listener.into_std()?;
         let (sender, connections) = mpsc::channel(WAITING_MAX);
         let (closed, ended) = oneshot::channel();
-        let routes = Arc::<OnceLock<Router>>::default();
-        let checks = Checks {
-            routes: Arc::clone(&routes),
-            is_stuck: Arc::default(),
-        };
+        let checks = Checks::default();
+        let shared = checks.clone();
         let (stop, node) = (CancellationToken::new(), runtime::Handle::current());
         let stopping = stop.clone();
         let accept = move || {
-            if let Err(error) = run(listener, &sender, &checks, &node, &stopping) {
+            if let Err(error) = run(listener, &sender, &shared, &node, &stopping) {
                 error!(%error, "cannot accept connections");
             }
             // Sending fails only if the acceptor was dropped.
@@ -88,7 +90,7 @@ impl Acceptor {
         Ok(Self {
             address,
             connections,
-            routes,
+            checks,
             stop: stop.drop_guard(),
             ended,
         })
@@ -98,10 +100,43 @@ impl Acceptor {
         self.address
     }
 
+    /// Awaits `join`, which can take hours, so requests get 503 meanwhile instead of being queued.
+    /// TLS connections are closed, because the node has no keys yet.
+    pub async fn refuse_during<T>(
+        &mut self,
+        socket: Option<&Socket>,
+        join: impl Future<Output = T>,
+    ) -> T {
+        let mut join = std::pin::pin!(join);
+        self.checks.is_joining.store(true, Ordering::Relaxed);
+
+        let joined = loop {
+            let checks = self.checks.clone();
+            tokio::select! {
+                biased;
+                joined = &mut join => break joined,
+                Some(stream) = async { socket?.accept().await.ok() } => {
+                    spawn(async move { checks.answer(stream, Peer::Socket).await });
+                }
+                Some((stream, address)) = self.next() => {
+                    spawn(async move {
+                        let mut first = [0];
+                        if stream.peek(&mut first).await.is_ok() && first[0] != TLS_HANDSHAKE {
+                            checks.answer(stream, Peer::Network(address)).await;
+                        }
+                    });
+                }
+            }
+        };
+
+        self.checks.is_joining.store(false, Ordering::Relaxed);
+        joined
+    }
+
     /// Serves health checks, including `/readyz`, with `routes` from now on.
     pub(crate) fn check_with(&self, routes: Router) {
         // Set once, when the server starts.
-        drop(self.routes.set(routes));
+        drop(self.checks.routes.set(routes));
     }
 
     /// Returns the next connection that is not a health check, or `None` once the acceptor has
@@ -161,7 +196,7 @@ async fn accept(
                 let (connections, checks) = (connections.clone(), checks.clone());
                 spawn(async move {
                     match timeout(HEAD_TIMEOUT, begins_check(&stream)).await {
-                        Ok(Ok(Some(true))) => checks.answer(stream, address).await,
+                        Ok(Ok(Some(true))) => checks.answer(stream, Peer::Network(address)).await,
                         Ok(Ok(Some(false))) => {
                             drop(permit);
                             if let Ok(stream) = stream.into_std() {
@@ -211,12 +246,13 @@ fn is_check(head: &[u8]) -> Option<bool> {
 }
 
 /// State for answering health checks.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 struct Checks {
     /// Unset while the node is starting.
     routes: Arc<OnceLock<Router>>,
     /// Whether the node's main runtime has stopped running tasks.
     is_stuck: Arc<AtomicBool>,
+    is_joining: Arc<AtomicBool>,
 }
 
 impl Checks {
@@ -231,9 +267,9 @@ impl Checks {
 
     /// Answers one request and closes the connection, because the next request might not be a
     /// health check.
-    async fn answer(&self, stream: TcpStream, address: SocketAddr) {
+    async fn answer(&self, stream: impl AsyncRead + AsyncWrite + Unpin, peer: Peer) {
         let service = service_fn(move |mut request: Request<Incoming>| {
-            request.extensions_mut().insert(Peer::Network(address));
+            request.extensions_mut().insert(peer);
             async move { Ok::<_, Infallible>(self.response(request).await) }
         });
         let served = http1::Builder::new()
@@ -252,13 +288,18 @@ impl Checks {
             let reason = "The node has been unresponsive for 30 seconds.";
             return crate::Error::unavailable("stuck", reason).into_response();
         }
+        if !matches!(request.uri().path(), "/healthz" | "/readyz") {
+            let reason = "This node has not joined the cluster yet.";
+            return crate::Error::unavailable("starting", reason).into_response();
+        }
         match self.routes.get().cloned() {
             Some(routes) => {
                 let Ok(response) = routes.oneshot(request).await;
                 response
             }
             None if request.uri().path() == "/healthz" => health::healthz().await,
-            None => health::starting(),
+            None if self.is_joining.load(Ordering::Relaxed) => health::starting(JOINING),
+            None => health::starting("This node is starting."),
         }
     }
 }
@@ -320,5 +361,23 @@ mod tests {
         assert_eq!(&head, b"GET /");
         acceptor.close().await;
         assert!(net::TcpStream::connect(address).is_err());
+    }
+
+    #[tokio::test]
+    async fn no_request_hangs_while_the_node_waits_to_join() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut acceptor = Acceptor::start(listener).unwrap();
+        let address = acceptor.address();
+        let requests = node_base::runtime::blocking(move || {
+            assert!(ask(address, "/api/v1/me").starts_with("HTTP/1.1 503 "));
+            assert!(ask(address, "/readyz").contains(JOINING));
+
+            let mut tls = net::TcpStream::connect(address).unwrap();
+            tls.write_all(&[TLS_HANDSHAKE]).unwrap();
+            assert!(tls.read_exact(&mut [0]).is_err());
+        });
+
+        acceptor.refuse_during(None, requests).await;
+        assert!(!ask(address, "/readyz").contains(JOINING));
     }
 }

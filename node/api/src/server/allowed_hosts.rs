@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use std::sync::Arc;
+
 use axum::http::{HeaderMap, HeaderValue, header};
 use node_base::config::PublicUrl;
 use node_base::url_text::without_scheme;
@@ -23,7 +25,7 @@ pub(crate) struct Names {
     /// name for the node.
     pub(crate) public: Option<PublicUrl>,
     /// Web origins of all nodes, whose web UIs can fail over to this node.
-    pub(crate) nodes: Vec<String>,
+    pub(crate) nodes: Arc<[String]>,
 }
 
 impl Names {
@@ -114,7 +116,7 @@ mod tests {
         Names {
             is_loopback,
             public,
-            nodes: Vec::new(),
+            nodes: Arc::default(),
         }
     }
 

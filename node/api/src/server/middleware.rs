@@ -99,7 +99,17 @@ pub(crate) async fn guard(
         // A cross-site upload must use its own token, not the session of the signed-in user.
         request.headers_mut().remove(header::COOKIE);
     }
+    set_host_header(&mut request);
     next.run(request).await
+}
+
+/// Gives handlers the `Host` header, which HTTP/2 and HTTP/3 don't send.
+fn set_host_header(request: &mut Request) {
+    if request.version() >= Version::HTTP_2
+        && let Some(Ok(host)) = authority(request).map(HeaderValue::from_str)
+    {
+        request.headers_mut().insert(header::HOST, host);
+    }
 }
 
 /// Handles plain HTTP from other machines on a node that has a TLS certificate.
@@ -191,7 +201,7 @@ pub(crate) async fn secure(State(pages): State<Pages>, request: Request, next: N
     }
     headers
         .entry(header::CONTENT_SECURITY_POLICY)
-        .or_insert_with(|| pages.policy().clone());
+        .or_insert_with(|| pages.policy());
     response
 }
 
@@ -330,5 +340,17 @@ mod tests {
         assert_eq!(loggable("/upload/0123abcd/uploads"), "/upload/…/uploads");
         assert_eq!(loggable("/r/0123abcd"), "/r/…/");
         assert_eq!(loggable("/hls/v/g/a.m4s"), "/hls/v/g/a.m4s");
+    }
+
+    #[test]
+    fn handlers_get_the_host_of_http2_and_http3_requests() {
+        for version in [Version::HTTP_2, Version::HTTP_3] {
+            let request = Request::builder()
+                .version(version)
+                .uri("https://a.example:8080/");
+            let mut request = request.body(axum::body::Body::empty()).unwrap();
+            set_host_header(&mut request);
+            assert_eq!(request.headers()[header::HOST], "a.example:8080");
+        }
     }
 }

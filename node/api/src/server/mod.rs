@@ -28,6 +28,7 @@ use std::time::Duration;
 use acceptor::{Acceptor, HEAD_TIMEOUT};
 use allowed_hosts::Names;
 use axum::Router;
+use axum::extract::FromRef;
 use axum::http::{HeaderValue, Request, header};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
@@ -259,13 +260,29 @@ fn builder() -> auto::Builder<TokioExecutor> {
     builder
 }
 
+/// Gives each request the [`Names`] of the nodes that the cluster has at that time.
+#[derive(Clone)]
+struct CurrentNames {
+    is_loopback: bool,
+    pages: crate::Pages,
+}
+
+impl FromRef<CurrentNames> for Names {
+    fn from_ref(current: &CurrentNames) -> Self {
+        Self {
+            is_loopback: current.is_loopback,
+            public: current.pages.public().cloned(),
+            nodes: current.pages.origins(),
+        }
+    }
+}
+
 /// Builds the router with all middleware. If `loopback` is set, only loopback host names and the
 /// public name are accepted.
 pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router {
-    let names = Names {
+    let names = CurrentNames {
         is_loopback: loopback,
-        public: api.pages.public().cloned(),
-        nodes: api.pages.origins(),
+        pages: api.pages.clone(),
     };
     let pages = api.pages.clone();
     let gate = authenticate::AuthPolicy {

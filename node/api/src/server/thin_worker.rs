@@ -33,6 +33,7 @@ async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
         voters.map(|node| node.name.clone()).collect()
     });
     let url = voters.iter().find_map(|name| api.pages.of(name));
+    let url = url.as_deref();
     if let Some(url) = url.filter(|_| accepts_pages(&headers)) {
         return Redirect::temporary(url).into_response();
     }

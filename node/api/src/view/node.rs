@@ -76,7 +76,7 @@ pub(crate) fn node(
         role: node.role.as_str().to_owned(),
         member: member.to_owned(),
         address: node.address.clone(),
-        page_url: observer.pages.of(&node.name).map(str::to_owned),
+        page_url: observer.pages.of(&node.name),
         draining: node.draining,
         sole_originals: None,
         removal: None,

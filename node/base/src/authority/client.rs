@@ -32,6 +32,19 @@ pub fn client_config(authority_pem: &str, alpn: Vec<Vec<u8>>) -> Result<ClientCo
 /// # Errors
 /// rustls rejects the configuration.
 pub fn pinned_config(authority: BlobHash, alpn: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
+    joining_config(Some(authority), alpn)
+}
+
+/// TLS configuration that accepts any certificate. The caller must authenticate the session with a
+/// join secret before it trusts the server.
+///
+/// # Errors
+/// rustls rejects the configuration.
+pub fn unverified_config(alpn: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
+    joining_config(None, alpn)
+}
+
+fn joining_config(authority: Option<BlobHash>, alpn: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
     let mut config = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])?
         .dangerous()
@@ -45,7 +58,8 @@ pub fn pinned_config(authority: BlobHash, alpn: Vec<Vec<u8>>) -> Result<ClientCo
 /// the chain as usual.
 #[derive(Debug)]
 struct PinnedAuthority {
-    hash: BlobHash,
+    /// `None` accepts any certificate.
+    hash: Option<BlobHash>,
 }
 
 impl ServerCertVerifier for PinnedAuthority {
@@ -57,9 +71,12 @@ impl ServerCertVerifier for PinnedAuthority {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
+        let Some(hash) = self.hash else {
+            return Ok(ServerCertVerified::assertion());
+        };
         let mut certificates = intermediates.iter();
         let authority = certificates
-            .find(|certificate| BlobHash::of(certificate) == self.hash)
+            .find(|certificate| BlobHash::of(certificate) == hash)
             .ok_or(rustls::Error::InvalidCertificate(
                 rustls::CertificateError::UnknownIssuer,
             ))?;

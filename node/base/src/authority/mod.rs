@@ -8,6 +8,7 @@
 mod certificate;
 mod client;
 mod credentials;
+pub mod https;
 mod live;
 pub mod peers;
 mod rotation;
@@ -33,7 +34,7 @@ use self::credentials::{Certificate, Credentials, to_pem};
 use self::live::{Live, Prepared};
 
 pub use self::certificate::check_public_key;
-pub use self::client::{client_config, pinned_config};
+pub use self::client::{client_config, pinned_config, unverified_config};
 
 const AUTHORITY_CERT: &str = "authority.pem";
 const AUTHORITY_KEY: &str = "authority.key";

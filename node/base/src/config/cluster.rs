@@ -1,5 +1,7 @@
 //! `[cluster]`: the cluster's name and the number of copies of each original.
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Error, Span};
@@ -20,6 +22,9 @@ pub struct Cluster {
     pub raise_level_after: Span,
     /// Whether the cluster does a rolling restart after the binary has been replaced.
     pub restart_after_upgrade: bool,
+    /// File with the join secret for this machine's role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub join_secret_file: Option<PathBuf>,
 }
 
 impl Default for Cluster {
@@ -30,6 +35,7 @@ impl Default for Cluster {
             archive_copies: 1,
             raise_level_after: Span::from_millis(3_600_000),
             restart_after_upgrade: true,
+            join_secret_file: None,
         }
     }
 }
@@ -38,6 +44,14 @@ impl Cluster {
     /// `None` if the format level is only raised manually.
     pub fn raise_level_after(&self) -> Option<protocol::time::Span> {
         Some(self.raise_level_after.into()).filter(|span| *span > protocol::time::Span::default())
+    }
+
+    /// The file with this machine's join secret. The environment overrides the setting.
+    pub fn join_secret_path(&self) -> Option<PathBuf> {
+        std::env::var_os("REELMESH_JOIN_SECRET_FILE")
+            .filter(|path| !path.is_empty())
+            .map(PathBuf::from)
+            .or_else(|| self.join_secret_file.clone())
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {

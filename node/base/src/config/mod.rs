@@ -219,7 +219,7 @@ impl Config {
             None => Err(Error::invalid(
                 "--node",
                 format!(
-                    "the configuration lists several nodes; use --node to specify which one this machine is: {}",
+                    "the configuration lists several nodes; use --node or REELMESH_NODE to specify which one this machine is: {}",
                     names()
                 ),
             )),
@@ -288,6 +288,7 @@ impl Config {
         self.ingest.check()?;
         self.delivery.check()?;
         self.http.check()?;
+        self.https_ca_names()?;
         self.oidc.check()?;
         self.limits.check()?;
         self.backup.check(&self.archives)?;

@@ -30,8 +30,12 @@ pub struct Node {
     /// The most that this node's originals can use. `None`: the whole disk.
     pub capacity: Option<ByteSize>,
     pub slots: Slots,
-    /// PEM file with the certificate chain for browsers and players. Empty: no TLS and no HTTP/3.
+    /// PEM file with the certificate chain for browsers and players, or `auto` for a certificate
+    /// from the cluster. Empty: no TLS and no HTTP/3.
     pub certificate: PathBuf,
+    /// Additional host names and IP addresses for a certificate from the cluster.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub certificate_names: Vec<String>,
     /// PEM file with the private key.
     pub private_key: PathBuf,
     /// When this machine renders.
@@ -54,6 +58,7 @@ impl Default for Node {
             capacity: None,
             slots: Slots::Auto,
             certificate: PathBuf::new(),
+            certificate_names: Vec::new(),
             private_key: PathBuf::new(),
             work: Work::Always,
             yields: YieldPolicy::Paused,
@@ -77,10 +82,21 @@ impl Node {
                 ),
             ));
         }
-        if self.certificate.as_os_str().is_empty() != self.private_key.as_os_str().is_empty() {
+        if self.has_auto_certificate() && self.role == Role::Worker {
             return Err(Error::invalid(
                 "node.certificate",
-                "set both node.certificate and node.private_key for TLS, or neither",
+                format!(
+                    "\"auto\" is only for voters and learners; remove it from the worker {:?}, or give that node its own certificate",
+                    self.name
+                ),
+            ));
+        }
+        if !self.has_auto_certificate()
+            && self.certificate.as_os_str().is_empty() != self.private_key.as_os_str().is_empty()
+        {
+            return Err(Error::invalid(
+                "node.certificate",
+                "set both node.certificate and node.private_key for TLS, or neither, or only certificate = \"auto\"",
             ));
         }
         if let Peer::Address(peer) = &self.peer
@@ -113,6 +129,12 @@ impl Node {
     /// Whether the node has a replica of the whole catalogue, rather than only its own jobs.
     pub fn has_catalogue(&self) -> bool {
         self.catalogue == Catalogue::All
+    }
+
+    /// Whether the cluster issues this node's HTTPS certificate. With a `private_key`, `auto` is a
+    /// file name, as in older versions.
+    pub fn has_auto_certificate(&self) -> bool {
+        self.certificate.as_os_str() == "auto" && self.private_key.as_os_str().is_empty()
     }
 
     /// URL of the web UI, or `None` if the configuration does not determine it.

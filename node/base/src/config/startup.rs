@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::cluster::node_status::Fingerprints;
 use serde_json::{Value, json};
 
-use super::{Config, InPlace, Node, shared};
+use super::{Config, InPlace, Node, Role, shared};
 
 /// The keys besides [`shared::KEYS`] that need no restart.
 const APPLIED: [&str; 5] = [
@@ -19,6 +19,9 @@ const APPLIED: [&str; 5] = [
     "node.site",
     "render.presets",
 ];
+
+/// Nodes report this fingerprint at every format level, because older versions of `apply` expect it.
+const NODE_URLS: &str = "the other nodes' web UI addresses";
 
 /// The fingerprints of each online node, by its name; `None` if its version reports none.
 pub type StartedWith = BTreeMap<String, Option<Fingerprints>>;
@@ -34,12 +37,28 @@ impl Config {
     }
 
     /// Sentences that name the nodes which must restart to match this file, and the settings.
-    pub fn restarts(&self, started_with: &StartedWith) -> Vec<String> {
+    /// With `announces_urls`, the nodes learn each other's addresses while they run.
+    pub fn restarts(&self, started_with: &StartedWith, announces_urls: bool) -> Vec<String> {
         let mut nodes_by_keys: BTreeMap<Option<String>, Vec<&str>> = BTreeMap::new();
         for (name, running) in started_with {
             let Some(expected) = self.fingerprints(name) else {
                 continue;
             };
+            let is_worker = self
+                .node(Some(name.as_str()))
+                .is_ok_and(|node| node.role == Role::Worker);
+            let relevant = |mut fingerprints: Fingerprints| {
+                if announces_urls {
+                    fingerprints.remove(NODE_URLS);
+                }
+                if is_worker {
+                    // Only the leader runs it, so a worker's file can omit it.
+                    fingerprints.remove("delivery.purge_command");
+                }
+                fingerprints
+            };
+
+            let (running, expected) = (running.clone().map(relevant), relevant(expected));
             if running.as_ref() != Some(&expected) {
                 let keys = running.as_ref().map(|it| changed_keys(it, &expected));
                 nodes_by_keys.entry(keys).or_default().push(name);
@@ -118,7 +137,7 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         ("[[watch]]", json!(watches)),
         ("[[in_place]]", json!((own_in_place, storage_names))),
         ("[[deliver]]", json!(deliveries)),
-        ("the other nodes' web UI addresses", json!(urls)),
+        (NODE_URLS, json!(urls)),
     ];
     values.extend(lists.map(|(key, value)| (key.to_owned(), value)));
     values
@@ -186,21 +205,32 @@ mod tests {
         let started = ["a", "b"].map(|name| (name.to_owned(), before.fingerprints(name)));
         let started = StartedWith::from(started);
         let live = "site = \"x\"\n[render]\nkeep_location = true\n[limits]\nupload_size = \"1GiB\"";
-        assert_eq!(file(live).restarts(&started), [""; 0]);
+        assert_eq!(file(live).restarts(&started, true), [""; 0]);
         let restart = |keys: &str, nodes: &str| {
             format!(
                 "To apply {keys}, copy this file to these nodes and restart them one at a time: {nodes}."
             )
         };
+        let added = file("[[node]]\nname = \"c\"\n[render]\nkeep_location = true");
+        assert_eq!(added.restarts(&started, true), [""; 0]);
+        assert_eq!(
+            added.restarts(&started, false),
+            [restart(NODE_URLS, "a, b")]
+        );
+        let purge = "role = \"worker\"\n[render]\nkeep_location = true\n[delivery]\npurge_command = [\"x\"]";
+        assert_eq!(
+            file(purge).restarts(&started, true),
+            [restart("delivery.purge_command", "a")]
+        );
         let both = restart("render.keep_location", "a, b");
-        assert_eq!(file("").restarts(&started), [both]);
+        assert_eq!(file("").restarts(&started, true), [both]);
         let own =
             "slots = 1\n[render]\nkeep_location = true\n[[watch]]\nnode = \"b\"\npath = \"/in\"";
         let one = restart("[[watch]] and node.slots", "b");
-        assert_eq!(file(own).restarts(&started), [one]);
+        assert_eq!(file(own).restarts(&started, true), [one]);
         let archive = "[render]\nkeep_location = true\n[[archive]]\nnode = \"a\"\nurl = \"/nas\"";
         assert_eq!(
-            file(archive).restarts(&started),
+            file(archive).restarts(&started, true),
             [restart("[[archive]]", "a")]
         );
     }

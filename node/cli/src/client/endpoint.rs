@@ -380,6 +380,11 @@ impl Endpoint {
                 "is for a different host name",
                 "use the host name in the certificate",
             ),
+            // rustls has no variant for this.
+            Bad::Other(other) if format!("{other:?}").contains("NameConstraintViolation") => (
+                "has a name that the CA on this machine does not cover",
+                "the HTTPS CA changes when a node is added; replace it with the output of `sudo reelmesh cluster https-ca` on a node",
+            ),
             _ => {
                 let message = format!("the certificate for {shown} is not valid: {bad}");
                 return Error::new(Kind::Refused, message).hint(AUTHORITIES);

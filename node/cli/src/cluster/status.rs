@@ -30,6 +30,9 @@ pub(super) struct Readiness {
 #[derive(Debug, Serialize)]
 struct Status {
     server: String,
+    /// The address for users, which can differ from `server` on a node's own machine.
+    #[serde(skip)]
+    page_url: String,
     /// Version of the node that responded.
     version: Option<String>,
     me: Me,
@@ -92,6 +95,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     }
     let status = Status {
         server: client.shown().to_owned(),
+        page_url: client.page_url().await,
         version: responding.map(|node| node.version.clone()),
         me,
         nodes,
@@ -213,7 +217,7 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
         " (in your projects)"
     };
     let mut lines = vec![
-        format!("Server   {}", status.server),
+        format!("Server   {}", status.page_url),
         format!(
             "Version  {}",
             status.version.as_deref().unwrap_or("unknown")

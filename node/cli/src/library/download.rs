@@ -88,6 +88,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             error
         });
     }
+    if args.mp4 || args.proxies {
+        for video in &videos {
+            sequence::print_warnings(video);
+        }
+    }
     if args.mp4 {
         let download = download_mp4::Download {
             output: args.output.as_deref().unwrap_or_else(|| Path::new(".")),

@@ -168,6 +168,8 @@ fn list(trash: &[TrashedVideo]) {
     let row = |one: &TrashedVideo| {
         let kept_until = if one.held_because.is_some() && table::is_terminal() {
             "held".to_owned()
+        } else if let Some(end) = one.locked_until.filter(|_| table::is_terminal()) {
+            format!("{} (locked)", table::time(end.max(one.kept_until)))
         } else {
             table::time_or_date(one.kept_until)
         };

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,15 +14,18 @@ use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error as RaftError, Handle};
 use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
-use protocol::cluster::alpn::{JOIN, SERVER_NAME};
+use protocol::cluster::alpn::{JOIN, Protocol, SERVER_NAME};
 use protocol::cluster::join::{Admission, Answer, CLOCK_SKEW_MAX_MS, MESSAGE_MAX, Request, Token};
 use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{BlobHash, NodeId};
+use protocol::record::Decode;
 use protocol::time::Timestamp;
 use quinn::Connection;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 use transport::{DialError, Handler, Pool, bind_client, stream};
+
+use super::secret_join;
 
 /// Timeout for a frame. It is long because the response waits for a catalogue commit.
 const FRAME_WITHIN: Duration = Duration::from_secs(30);
@@ -33,6 +36,8 @@ const LINGER: Duration = Duration::from_secs(5);
 pub struct Server {
     pub identity: Arc<Identity>,
     pub catalog: Handle,
+    /// The file with the voters' join secret.
+    pub secret_file: Option<PathBuf>,
 }
 
 impl fmt::Debug for Server {
@@ -48,11 +53,17 @@ impl Server {
             let request: Request = stream::read_frame(&mut receive, MESSAGE_MAX, FRAME_WITHIN)
                 .await
                 .ok()?;
-            let answer = self.answer(request, connection.remote_address()).await;
+            let remote = connection.remote_address();
             let level = transport::level(&connection);
-            stream::write_frame_at(level, &mut send, &answer, FRAME_WITHIN)
-                .await
-                .ok()?;
+            let written = if request.is_mac {
+                let session = secret_join::session_of(&connection)?;
+                let answer = self.answer_mac(request, &session, remote).await;
+                stream::write_frame_at(level, &mut send, &answer, FRAME_WITHIN).await
+            } else {
+                let answer = self.answer(request, remote).await;
+                stream::write_frame_at(level, &mut send, &answer, FRAME_WITHIN).await
+            };
+            written.ok()?;
             send.finish().ok()?;
             // The machine closes the connection once it has read the response.
             drop(tokio::time::timeout(LINGER, connection.closed()).await);
@@ -66,7 +77,8 @@ impl Server {
         let admitted = if request.is_from_pool_worker() {
             self.admit_worker(request).await
         } else {
-            self.admit(request).await.map_err(Answer::Refused)
+            let token = BlobHash::of(&request.secret);
+            self.admit(token, request).await.map_err(Answer::Refused)
         };
         let answer = admitted.map_or_else(|answer| answer, |it| Answer::Admitted(Box::new(it)));
         match &answer {
@@ -139,8 +151,11 @@ impl Server {
         }
     }
 
-    async fn admit(&self, request: Request) -> Result<Admission, String> {
-        let token = BlobHash::of(&request.secret);
+    pub(super) async fn admit(
+        &self,
+        token: BlobHash,
+        request: Request,
+    ) -> Result<Admission, String> {
         check_clocks(self.catalog.time_of_day(), request.at)?;
         // Check the keys before consuming the token, so that a failure does not waste it.
         self.identity
@@ -268,6 +283,7 @@ pub async fn join(
         public_key: authority::candidate_key(tls)?,
         at: now,
         levels: FormatLevels::OWN,
+        is_mac: false,
     };
     let mut failures = Failures::default();
     for address in &token.addresses {
@@ -340,6 +356,23 @@ impl Failures {
 
 /// Connects to a node whose CA certificate has the hash `authority`.
 pub(super) async fn connect(address: &str, authority: BlobHash) -> Result<Connection, DialError> {
+    dial(address, Some(authority)).await
+}
+
+/// Like [`connect`]. Without `authority`, the server isn't authenticated.
+pub(super) async fn dial(
+    address: &str,
+    authority: Option<BlobHash>,
+) -> Result<Connection, DialError> {
+    dial_for(JOIN, address, authority).await
+}
+
+/// Like [`dial`], for any protocol.
+pub(super) async fn dial_for(
+    protocol: Protocol,
+    address: &str,
+    authority: Option<BlobHash>,
+) -> Result<Connection, DialError> {
     let other = |error: &dyn fmt::Display| DialError::Other {
         address: address.to_owned(),
         why: error.to_string(),
@@ -351,14 +384,21 @@ pub(super) async fn connect(address: &str, authority: BlobHash) -> Result<Connec
         .await
         .map_err(|_| no_host())?;
     let target = found.next().ok_or_else(no_host)?;
-    let tls = authority::pinned_config(authority, JOIN.names()).map_err(|e| other(&e))?;
+    let tls = match authority {
+        Some(hash) => authority::pinned_config(hash, protocol.names()),
+        None => authority::unverified_config(protocol.names()),
+    };
+    let tls = tls.map_err(|e| other(&e))?;
     let endpoint = bind_client(target, tls.clone()).map_err(|e| other(&e))?;
     let pool = Pool::new(endpoint, tls).map_err(|e| other(&e))?;
     pool.connection(address, SERVER_NAME).await
 }
 
 /// Sends a join request, and closes the connection after the response.
-pub(super) async fn exchange(connection: &Connection, request: &Request) -> Result<Answer, String> {
+pub(super) async fn exchange<T: Decode<()>>(
+    connection: &Connection,
+    request: &Request,
+) -> Result<T, String> {
     let text = |error: &dyn fmt::Display| error.to_string();
     let exchange = async {
         let (mut send, mut receive) = connection.open_bi().await.map_err(|e| text(&e))?;

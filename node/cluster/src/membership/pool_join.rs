@@ -71,6 +71,7 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
             public_key: key.public_key().to_vec(),
             at: now(),
             levels: FormatLevels::OWN,
+            is_mac: false,
         };
         match exchange(&connection, &request).await {
             Ok(Answer::Admitted(admission)) => {

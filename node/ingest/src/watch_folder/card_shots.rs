@@ -94,7 +94,8 @@ impl Service {
             let path = path_on_card(&key);
             unseen.remove(&path);
             let required = shots[&key].history.required.get(&Some(card));
-            if required.is_some_and(|required| !required.frames.is_empty()) {
+            if required.is_some_and(|it| it.listing == Listing::Confirmed || !it.frames.is_empty())
+            {
                 paths.push(path);
             }
         }
@@ -125,22 +126,13 @@ impl Service {
                 continue;
             };
 
-            // A card's frames follow it if its folder is renamed.
-            let earlier = shots
-                .iter_mut()
-                .filter(|(other, _)| {
-                    card.is_some()
-                        && other.pattern == key.pattern
-                        && split(other).1 == split(&key).1
-                })
-                .find_map(|(_, other)| {
-                    let required = other.history.required.remove_entry(&card)?;
-                    other.is_unsaved = true;
-                    Some(required)
-                });
+            if let Err(error) = self.prepare_history(shots, &key, card).await {
+                debug!(folder = key.folder, %error, "cannot assign a shot to a watched card");
+                is_complete = false;
+                continue;
+            }
 
             let shot = shots.entry(key).or_default();
-            shot.history.required.extend(earlier);
             shot.history.assign(card, &present, self.options.put_away);
             if is_new {
                 shot.history.claim();
@@ -148,6 +140,36 @@ impl Service {
             shot.is_unsaved = true;
         }
         is_complete
+    }
+
+    /// Loads the history at `key`. The frames of `card` move there if its folder was renamed.
+    async fn prepare_history(
+        &self,
+        shots: &mut Shots,
+        key: &Key,
+        card: Option<CardId>,
+    ) -> Result<(), String> {
+        self.shots
+            .load(key, shots.entry(key.clone()).or_default())
+            .await?;
+
+        let earlier = shots.iter_mut().find(|(other, shot)| {
+            card.is_some()
+                && other.pattern == key.pattern
+                && split(other).1 == split(key).1
+                && shot.history.required.contains_key(&card)
+        });
+        let Some((other, shot)) = earlier else {
+            return Ok(());
+        };
+
+        self.shots.load(other, shot).await?;
+        let required = shot.history.required.remove_entry(&card);
+        shot.is_unsaved = true;
+
+        let own = shots.entry(key.clone()).or_default();
+        own.history.required.extend(required);
+        Ok(())
     }
 
     /// Confirms a card's shot if it is stored, and withdraws the confirmation if it has changed.

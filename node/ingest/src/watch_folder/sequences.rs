@@ -175,6 +175,7 @@ impl Sequences {
             let watched = state.shots.entry(key.clone()).or_default();
             watched.is_quiet = shot.tracker.is_quiet();
             if due.contains(key) || watched.changed_at != Some(shot.tracker.changed_at()) {
+                journal.load(key, watched).await?;
                 let is_refused = |number| self.checksums.refuses(key, number);
                 watched.observe(
                     &shot.tracker,
@@ -264,10 +265,6 @@ impl Sequences {
             similar.retain(|&video| {
                 !all.is_sequence_in_place(video)
                     || (all.takes_packs(video) && !has_refused_pack(all, video))
-            });
-            // `has_diverged` can't tell such a sequence from one whose watch folder was moved.
-            similar.retain(|&video| {
-                !(is_watched(all, video) && all.is_from_other_path(video, &intake))
             });
             similar.sort_by_key(|video| all.is_sequence_in_place(*video));
             similar
@@ -426,7 +423,7 @@ impl Sequences {
         let is_own = self
             .handle
             .catalogue()
-            .read(|all| is_watched(all, video) || !all.is_from_other_path(video, &intake));
+            .read(|all| !all.is_from_other_path(video, &intake));
         if is_own {
             return Ok(false);
         }
@@ -579,11 +576,6 @@ impl Sequences {
 fn has_refused_pack(catalog: &Catalog, video: VideoId) -> bool {
     let mut packs = catalog.packs_of(video).filter_map(Video::pack);
     packs.any(|pack| matches!(pack.state, PackState::Refused { .. }))
-}
-
-fn is_watched(catalog: &Catalog, video: VideoId) -> bool {
-    let sequence = catalog.video(video).and_then(|found| found.sequence());
-    sequence.is_some_and(|sequence| sequence.origin == Origin::Watched)
 }
 
 /// Moves `files` away for the time of one poll, and fails at the first whose hash isn't in `stored`.

@@ -144,6 +144,24 @@ impl ShotHistory {
         }
     }
 
+    /// Drops the frames, unless a card is still waiting for them. Returns whether it dropped any.
+    pub(super) fn unload(&mut self) -> bool {
+        let is_idle = self.required.iter().all(|(card, required)| match card {
+            Some(_) => required.listing == Listing::Confirmed || required.frames.is_empty(),
+            None => required.listing != Listing::Outdated,
+        });
+        if !is_idle || self.required.values().all(|it| it.frames.is_empty()) {
+            return false;
+        }
+
+        self.latest.clear();
+        self.unclaimed.clear();
+        for required in self.required.values_mut() {
+            required.frames.clear();
+        }
+        true
+    }
+
     /// Whether all of `present` were read in their current state.
     pub(super) fn has_read(&self, present: &Frames) -> bool {
         present.iter().all(|(number, stamp)| {

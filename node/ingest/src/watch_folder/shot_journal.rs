@@ -2,6 +2,8 @@
 //!
 //! The import of sequences records frames here before it moves them away. The import of ordinary
 //! files knows the cards, and is the only one to write their manifests.
+//!
+//! A card can return at any time, so its frames stay on disk. They are in memory only while needed.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -43,6 +45,8 @@ pub(super) struct State {
 pub(super) struct WatchedShot {
     pub(super) history: ShotHistory,
     pub(super) is_unsaved: bool,
+    /// Whether only the file has the frames. Call [`ShotJournal::load`] before changing the history.
+    is_unloaded: bool,
     pub(super) is_quiet: bool,
     /// The tracker's last change that the history has.
     pub(super) changed_at: Option<Timestamp>,
@@ -70,13 +74,27 @@ impl ShotJournal {
         Ok(state)
     }
 
-    /// Writes the histories that have changed.
+    /// Reads the frames of a shot again, if they were unloaded.
+    pub(super) async fn load(&self, key: &Key, shot: &mut WatchedShot) -> Result<(), String> {
+        if shot.is_unloaded {
+            let path = self.path_of(key);
+            let record = blocking(move || read(&path)).await;
+            shot.history = record.map_err(|error| self.failure("read", &error))?.1;
+            shot.is_unloaded = false;
+        }
+        Ok(())
+    }
+
+    /// Writes the histories that have changed, and unloads the idle ones.
     pub(super) async fn save(&self, shots: &mut Shots) -> Result<(), String> {
         for (key, shot) in shots {
             if shot.is_unsaved {
                 let written = self.write(key, &shot.history).await;
                 written.map_err(|error| self.failure("written", &error))?;
                 shot.is_unsaved = false;
+            }
+            if !shot.is_unloaded && (shot.is_quiet || shot.changed_at.is_none()) {
+                shot.is_unloaded = shot.history.unload();
             }
         }
         Ok(())
@@ -86,8 +104,12 @@ impl ShotJournal {
         let record = (&key.folder, &key.pattern, history);
         let record = bincode::encode_to_vec(record, bincode::config::standard());
         let bytes = [MAGIC, &record.map_err(io::Error::other)?].concat();
-        let path = sent_frames::path_of(&self.folder, key).with_extension(EXTENSION);
+        let path = self.path_of(key);
         blocking(move || durable::replace(&path, &bytes, 0o666)).await
+    }
+
+    fn path_of(&self, key: &Key) -> PathBuf {
+        sent_frames::path_of(&self.folder, key).with_extension(EXTENSION)
     }
 
     fn failure(&self, action: &str, error: &io::Error) -> String {
@@ -143,16 +165,23 @@ fn read_all(folder: &Path) -> io::Result<Shots> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         if path.extension().is_some_and(|it| it == EXTENSION) {
-            let bytes = fs::read(&path)?;
-            let record = bytes
-                .strip_prefix(MAGIC)
-                .ok_or(io::ErrorKind::InvalidData)?;
-            let config = bincode::config::standard().with_limit::<DECODED_BYTES>();
-            let ((folder, pattern, history), _): ((String, Pattern, ShotHistory), usize) =
-                bincode::decode_from_slice(record, config).map_err(io::Error::other)?;
-
-            shots.entry(Key { folder, pattern }).or_default().history = history;
+            let (key, history) = read(&path)?;
+            let shot = shots.entry(key).or_default();
+            shot.history = history;
+            shot.is_unloaded = shot.history.unload();
         }
     }
     Ok(shots)
+}
+
+fn read(path: &Path) -> io::Result<(Key, ShotHistory)> {
+    let bytes = fs::read(path)?;
+    let record = bytes
+        .strip_prefix(MAGIC)
+        .ok_or(io::ErrorKind::InvalidData)?;
+    let config = bincode::config::standard().with_limit::<DECODED_BYTES>();
+    let ((folder, pattern, history), _): ((String, Pattern, ShotHistory), usize) =
+        bincode::decode_from_slice(record, config).map_err(io::Error::other)?;
+
+    Ok((Key { folder, pattern }, history))
 }

@@ -8,6 +8,7 @@ use node_base::delivery_journal::dir::Dir;
 use node_base::delivery_journal::record::Delivered;
 use protocol::id::BlobHash;
 use protocol::name::folded;
+use protocol::upload::card::split;
 
 /// The hashes of the delivered files that may have been moved to `path`, where `found` is.
 ///
@@ -51,8 +52,4 @@ fn is_alias(path: &str, file: &Metadata, other_path: &str, other: &Metadata) -> 
 fn inspect(root: &Dir, path: &str) -> io::Result<Option<Metadata>> {
     let (above, name) = split(path);
     root.below(above)?.inspect(name)
-}
-
-fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
 }

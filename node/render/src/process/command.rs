@@ -16,8 +16,11 @@ const DEVICE_VARIABLES: [&str; 5] = [
     "ROCR_VISIBLE_DEVICES",
 ];
 
-/// Variables with which an administrator adds folders of libraries and plug-ins.
-const PATH_VARIABLES: [&str; 5] = [
+/// Variables with which an administrator adds folders of libraries, plug-ins and fonts. The sandbox
+/// lets workers read these folders.
+const PATH_VARIABLES: [&str; 7] = [
+    "FONTCONFIG_FILE",
+    "FONTCONFIG_PATH",
     "LD_LIBRARY_PATH",
     "GST_PLUGIN_PATH",
     "GST_PLUGIN_PATH_1_0",
@@ -76,7 +79,7 @@ pub(super) fn confined(options: &Options) -> Command {
     command
 }
 
-/// The library and plug-in path variables that are set in this node's environment.
+/// The library, plug-in and font path variables that are set in this node's environment.
 pub(super) fn library_paths() -> impl Iterator<Item = (&'static str, OsString)> {
     inherited(&PATH_VARIABLES)
 }

@@ -26,7 +26,18 @@ const LINKERS: [&str; 2] = ["/lib64/ld-linux-x86-64.so.2", "/lib/ld-linux-aarch6
 
 /// Restricts this process, and returns the Landlock features that the kernel lacks.
 pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
-    let mut rules = ruleset()?;
+    match enforce(policy) {
+        Ok(abi) => Ok(missing(abi)),
+        Err(Error::Landlock(_)) if policy.enforcement == Enforcement::BestEffort => {
+            Ok(missing(ABI::Unsupported))
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Applies the policy, and returns the ABI whose rules the kernel enforces.
+fn enforce(policy: &Policy) -> Result<ABI, Error> {
+    let (mut rules, accepted_abi) = negotiate(ruleset).map_err(refused)?;
     let read: BitFlags<AccessFs> = AccessFs::ReadFile | AccessFs::ReadDir;
     for path in &policy.read {
         if path.exists() {
@@ -65,22 +76,23 @@ pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
     }
     let status = rules.restrict_self().map_err(refused)?;
     let enforced = status.ruleset != RulesetStatus::NotEnforced;
-    if !enforced && policy.enforcement == Enforcement::Required {
-        let release = std::fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
-        return Err(Error::Landlock(unavailable_reason(
-            &status.landlock,
-            release.trim(),
-        )));
+    match status.landlock {
+        LandlockStatus::Available { effective_abi, .. } if enforced => {
+            Ok(effective_abi.min(accepted_abi))
+        }
+        _ => {
+            let release = std::fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
+            let reason = unavailable_reason(&status.landlock, release.trim());
+            Err(Error::Landlock(reason))
+        }
     }
-    let abi = match status.landlock {
-        LandlockStatus::Available { effective_abi, .. } if enforced => effective_abi,
-        _ => ABI::Unsupported,
-    };
-    Ok(missing(abi))
 }
 
 /// The first Linux release with Landlock.
 const SINCE: (u32, u32) = (5, 13);
+
+/// The kernel build of RHEL 9.6, the first release that has Landlock.
+const SINCE_RHEL_BUILD: u32 = 570;
 
 /// Explains why Landlock is unavailable. A container runtime that blocks it returns the same errors
 /// as a kernel without it, so the kernel version decides.
@@ -95,19 +107,39 @@ fn unavailable_reason(status: &LandlockStatus, release: &str) -> String {
         Some((Ok(major), Ok(minor))) if (major, minor) < SINCE => {
             format!("Linux {release} does not support it; 5.13 or later is required")
         }
+        _ if rhel_9_build(release).is_some_and(|build| build < SINCE_RHEL_BUILD) => format!(
+            "Linux {release} does not support it; update RHEL, Rocky Linux or AlmaLinux to 9.6 or later"
+        ),
         _ => format!(
             "its system calls are blocked, although Linux {release} may support it: in a container, use a newer container runtime, or a seccomp profile that allows landlock_create_ruleset, landlock_add_rule and landlock_restrict_self"
         ),
     }
 }
 
-fn ruleset() -> Result<RulesetCreated, Error> {
-    Ruleset::default()
-        .handle_access(AccessFs::from_all(ABI_KNOWN))
-        .and_then(|rules| rules.handle_access(AccessNet::from_all(ABI_KNOWN)))
-        .and_then(|rules| rules.scope(Scope::from_all(ABI_KNOWN)))
-        .and_then(Ruleset::create)
-        .map_err(refused)
+/// The build number of a RHEL 9 kernel, such as 503 for `5.14.0-503.14.1.el9_5.x86_64`.
+fn rhel_9_build(release: &str) -> Option<u32> {
+    let (build, _) = release.strip_prefix("5.14.0-")?.split_once(".el9")?;
+    build.split('.').next()?.parse().ok()
+}
+
+/// Creates a ruleset, without the scopes of ABI 6 if the kernel rejects them.
+///
+/// RHEL 9.7 reports ABI 6, but fails with EINVAL for the signal scope (RHEL-125143).
+fn negotiate<T, E>(create: impl Fn(ABI) -> Result<T, E>) -> Result<(T, ABI), E> {
+    let attempt = |abi| create(abi).map(|rules| (rules, abi));
+    attempt(ABI_KNOWN).or_else(|_| attempt(ABI::V5))
+}
+
+fn ruleset(abi: ABI) -> Result<RulesetCreated, RulesetError> {
+    let mut rules = Ruleset::default()
+        .handle_access(AccessFs::from_all(abi))?
+        .handle_access(AccessNet::from_all(abi))?;
+
+    let scopes = Scope::from_all(abi);
+    if !scopes.is_empty() {
+        rules = rules.scope(scopes)?;
+    }
+    rules.create()
 }
 
 fn allow(
@@ -167,6 +199,32 @@ mod tests {
         assert!(old.starts_with("Linux 5.10.0-8-amd64 does not"), "{old}");
         let off = said(LandlockStatus::NotEnabled, "6.1.0");
         assert!(off.contains("lsm="), "{off}");
+    }
+
+    #[test]
+    fn an_old_rhel_kernel_is_not_blamed_on_a_container() {
+        for (release, advice) in [
+            ("5.14.0-503.14.1.el9_5.x86_64", "9.6 or later"),
+            ("5.14.0-70.el9.aarch64", "9.6 or later"),
+            ("5.14.0-570.12.1.el9_6.x86_64", "container runtime"),
+            ("5.14.0-2-amd64", "container runtime"),
+            ("4.18.0-553.el8_10.x86_64", "5.13 or later"),
+        ] {
+            let reason = unavailable_reason(&LandlockStatus::NotImplemented, release);
+            assert!(reason.contains(advice), "{reason}");
+        }
+    }
+
+    #[test]
+    fn a_kernel_that_rejects_scopes_keeps_all_other_rules() {
+        let accepted = |newest: ABI| negotiate(|abi| (abi <= newest).then_some(()).ok_or("EINVAL"));
+        assert_eq!(accepted(ABI_KNOWN), Ok(((), ABI_KNOWN)));
+        assert_eq!(accepted(ABI::V5), Ok(((), ABI::V5)));
+        assert_eq!(accepted(ABI::Unsupported), Err("EINVAL"));
+
+        assert_eq!(missing(ABI::V5), ["signal rules"]);
+        assert_eq!(AccessFs::from_all(ABI::V5), AccessFs::from_all(ABI_KNOWN));
+        ruleset(ABI::V5).expect("a ruleset needs no scopes");
     }
 
     #[test]

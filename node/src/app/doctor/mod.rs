@@ -8,12 +8,14 @@ mod speech;
 use std::convert::identity;
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use node_auth::oidc;
 use node_base::config;
 use node_base::config::Config;
+use node_base::join_secret::{self, JoinSecret};
 use node_ingest::in_place;
 use node_publish::folder_delivery;
 use node_storage::mount::Mount;
@@ -79,6 +81,14 @@ pub(crate) async fn examine(
         let (began, own) = (Instant::now(), config.clone());
         let seen = check_mount(&node.data_dir, move |path| keys(path, &own)).await;
         timed("keys", began, seen);
+        if let Some(path) = config.cluster.join_secret_path() {
+            let (began, role, data_dir) = (Instant::now(), node.role, node.data_dir.clone());
+            let seen = check_mount(&path, move |path| {
+                secret_file(path, role, has_joined(&data_dir))
+            })
+            .await;
+            timed("join_secret", began, seen);
+        }
         // A running node reports them as an alert.
         if !runs && let Ok(Some(seen)) = on_mount(&node.data_dir, found_originals).await {
             timed("originals", Instant::now(), seen);
@@ -280,7 +290,9 @@ fn port(
     match bound {
         Ok(()) if runs => warning(
             format!("the node is running, but not on {what} {address}"),
-            format!("check that it uses this configuration file, in which {key} is {address}"),
+            format!(
+                "unless it is waiting to join, check that it uses this configuration file, in which {key} is {address}"
+            ),
         ),
         Ok(()) => ok(format!("{what} {address} is free")),
         Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && runs => {
@@ -484,7 +496,13 @@ fn sync(data_dir: &Path) -> CheckResult {
 /// Checks the node's keys: they must exist in a cluster, and be readable only by their owner. They
 /// are valid for a century.
 fn keys(data_dir: &Path, config: &Config) -> CheckResult {
-    use std::os::unix::fs::PermissionsExt as _;
+    if config.cluster.join_secret_path().is_some() && !has_joined(data_dir) {
+        return warning(
+            "this machine has not joined the cluster",
+            "start the node, which joins with its join secret and logs why it can't; for a new cluster, first run `reelmesh cluster init` on one voter",
+        );
+    }
+
     let folder = data_dir.join("tls");
     let files = match std::fs::read_dir(&folder) {
         Ok(files) => files,
@@ -494,7 +512,7 @@ fn keys(data_dir: &Path, config: &Config) -> CheckResult {
         Err(_) => {
             return warning(
                 "this machine has not joined the cluster",
-                "create a cluster with `reelmesh cluster init`, or join one with a token from `reelmesh tokens create`",
+                "create a cluster with `reelmesh cluster init`, or join one with a token from `reelmesh tokens create` or with a join secret (cluster.join_secret_file)",
             );
         }
     };
@@ -511,9 +529,59 @@ fn keys(data_dir: &Path, config: &Config) -> CheckResult {
     ok("the node's keys exist and are readable only by their owner")
 }
 
+/// A machine that is still trying to join has a key, but no certificate.
+fn has_joined(data_dir: &Path) -> bool {
+    data_dir.join("tls/node.pem").exists()
+}
+
+/// Checks the file with the join secret. After joining, only a voter needs it, to admit others.
+fn secret_file(path: &Path, role: config::Role, is_member: bool) -> CheckResult {
+    let name = path.display();
+    let remedy =
+        "store the secret for this node's role in that file, and let only the node's user read it";
+
+    match JoinSecret::read(path, role) {
+        Ok(_)
+            if path
+                .metadata()
+                .is_ok_and(|file| file.permissions().mode() & 0o004 != 0) =>
+        {
+            warning(
+                format!("other users can read {name}"),
+                format!("chmod o-r {name}"),
+            )
+        }
+        Ok(_) => ok(format!("{name} has a join secret for this node's role")),
+        Err(error) if !is_member => failed(error.to_string(), remedy),
+        Err(join_secret::Error::Read { .. }) if role != config::Role::Voter => {
+            ok("the node has joined, and no longer needs its join secret")
+        }
+        Err(error) => warning(error.to_string(), remedy),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_join_secret_must_be_private_and_match_the_role() {
+        use config::Role::{Voter, Worker};
+
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let path = file.path();
+        std::fs::write(path, JoinSecret::generate().unwrap().to_text()).unwrap();
+        assert_eq!(secret_file(path, Voter, false).0, Outcome::Ok);
+        assert_eq!(secret_file(path, Worker, false).0, Outcome::Failed);
+        assert_eq!(secret_file(path, Worker, true).0, Outcome::Warning);
+
+        std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o644)).unwrap();
+        assert_eq!(secret_file(path, Voter, true).0, Outcome::Warning);
+
+        std::fs::remove_file(path).unwrap();
+        assert_eq!(secret_file(path, Voter, true).0, Outcome::Warning);
+        assert_eq!(secret_file(path, Worker, true).0, Outcome::Ok);
+    }
 
     #[tokio::test]
     async fn the_client_is_not_blamed_when_the_own_address_is_missing() {

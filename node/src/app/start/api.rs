@@ -1,6 +1,7 @@
 //! Builds the state of the HTTP API, and starts the HTTP and QUIC servers.
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
@@ -14,7 +15,7 @@ use node_auth::oidc;
 use node_auth::public_certificate::HTTP3;
 use node_base::config::Node;
 use node_base::local_socket::Socket;
-use node_base::runtime::{Reading, now};
+use node_base::runtime::Reading;
 use protocol::cluster::alpn;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -34,7 +35,7 @@ use crate::app::{deliveries, environment, net};
 /// instead of failing.
 pub(crate) struct Listeners {
     pub(crate) acceptor: Acceptor,
-    socket: Option<Socket>,
+    pub(crate) socket: Option<Socket>,
 }
 
 impl Listeners {
@@ -67,6 +68,7 @@ pub(crate) fn start(
     core: &Core,
     listeners: Listeners,
     handles: Handles,
+    config_path: Option<PathBuf>,
     services: &mut Services,
 ) -> anyhow::Result<()> {
     let Listeners { acceptor, socket } = listeners;
@@ -86,6 +88,13 @@ pub(crate) fn start(
 
     protocols = route_renditions(protocols, core, peers.clone());
 
+    let config_file = node_cluster::membership::config_file::Server {
+        peers: peers.clone(),
+        path: config_path,
+    };
+    protocols = protocols.route(alpn::CONFIG.names(), Arc::new(config_file), net::PEERS_MAX);
+    protocols = route_join(protocols, core);
+
     if core.node.has_catalogue() {
         protocols = net::route_verifier(protocols, &peers, &core.originals);
     }
@@ -93,6 +102,9 @@ pub(crate) fn start(
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
     let mut api = state(core, handles, certificate_warnings)?;
     api.warnings.push(start_ca(core, services)?);
+    services.add("node addresses", |stop| {
+        api.pages.clone().follow(core.catalog.clone(), stop)
+    });
     let api = Api::from(api);
     services.add_on_replica("alerts", |stop| {
         let conditions = core.render_status.conditions.clone();
@@ -112,9 +124,7 @@ pub(crate) fn start(
     if let Some(public) = core.net.public.clone() {
         let server = Arc::new(h3::Server::new(routes.clone()));
         protocols = protocols.route(vec![HTTP3.to_vec()], server, net::PAGES_MAX);
-        services.add("certificate", |stop| {
-            public.follow(core.node.page_host(), now, certificate, stop)
-        });
+        super::https::start(core, public, certificate, services)?;
     }
     // QUIC stops last, because the other services use it to hand over their work.
     services.add_first("quic", |stop| {
@@ -156,7 +166,9 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     let url = |node: &Node| Some((node.name.clone(), node.page_url()?));
     let public = core.net.public.as_ref();
     let certified = public.and_then(|public| public.url_by_name(&core.node));
-    let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
+    let pages = Pages::new(config.nodes.iter().filter_map(url))
+        .certified_as(certified)
+        .with_https(public.is_some());
     let (contact, connection) = (catalog.clone(), catalog.clone());
     Ok(ApiState {
         web_ui: node_api::WebUi::new(crate::app::web_ui::FILES),
@@ -242,6 +254,15 @@ fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
     };
     services.add("CA", |stop| service.run(stop));
     Ok(warnings)
+}
+
+fn route_join(router: transport::Router, core: &Core) -> transport::Router {
+    let server = node_cluster::membership::join::Server {
+        identity: Arc::clone(&core.identity),
+        catalog: core.catalog.clone(),
+        secret_file: core.config.cluster.join_secret_path(),
+    };
+    router.route(alpn::JOIN.names(), Arc::new(server), net::PEERS_MAX)
 }
 
 fn route_renditions(

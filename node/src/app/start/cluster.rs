@@ -10,10 +10,11 @@ use node_cluster::format_level;
 use node_cluster::membership::members;
 use node_cluster::rolling_upgrade;
 use tokio::sync::watch;
+use tracing::warn;
 
 use super::core::Core;
 use crate::app::services::Services;
-use crate::app::{announce, settings};
+use crate::app::{announce, identity, settings};
 
 pub(crate) struct Cluster {
     /// The cluster-wide settings in this node's configuration file.
@@ -35,6 +36,7 @@ pub(crate) fn start(
         ..
     } = core;
     services.add_on_replica("members", |stop| members::run(catalog.clone(), stop));
+    open_initial_names(core, services);
     let after = config.cluster.raise_level_after();
     services.add_on_replica("format level", |stop| {
         format_level::run(catalog.clone(), after, stop)
@@ -81,4 +83,17 @@ pub(crate) fn start(
         raft::stringouts::run(catalog.clone(), stop)
     });
     Cluster { file, unannounced }
+}
+
+fn open_initial_names(core: &Core, services: &mut Services) {
+    let catalog = core.catalog.clone();
+    let data_dir = core.data_dir.clone();
+    let names = identity::initial_names(&core.config, &core.node);
+    services.add_on_replica("open names", |stop| async move {
+        let open = identity::open_initial_names(&catalog, &data_dir, names);
+        if let Some(Err(error)) = stop.run_until_cancelled(open).await {
+            warn!("the other nodes cannot join until you run `reelmesh apply`: {error:#}");
+        }
+        stop.cancelled().await;
+    });
 }

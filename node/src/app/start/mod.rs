@@ -4,6 +4,7 @@ pub(super) mod api;
 pub(super) mod backups;
 pub(super) mod cluster;
 pub(super) mod core;
+mod https;
 pub(super) mod ingest;
 pub(super) mod notify;
 pub(super) mod publish;

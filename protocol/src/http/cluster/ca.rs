@@ -21,6 +21,9 @@ pub struct CaStatus {
     pub waiting_for_nodes: Vec<String>,
     /// Pool tokens that must be revoked before the rotation continues.
     pub waiting_for_tokens: Vec<OldPoolToken>,
+    /// The names that the HTTPS CA covers; empty if the cluster has no HTTPS CA.
+    #[serde(default)]
+    pub https_names: Vec<String>,
 }
 
 /// A pool token that pins the old CA.

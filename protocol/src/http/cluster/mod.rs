@@ -64,6 +64,9 @@ pub struct Apply {
     /// keep their value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<BTreeMap<String, Value>>,
+    /// Names of removed nodes that can join again with a join secret.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub readmit: Vec<String>,
 }
 
 /// A node of the cluster, as configured.
@@ -92,6 +95,9 @@ pub struct Applied {
     /// its version doesn't report them. `reelmesh apply` uses them to name the nodes to restart.
     #[serde(default)]
     pub started_with: BTreeMap<String, Option<BTreeMap<String, u32>>>,
+    /// Whether the nodes learn each other's web UI addresses without a restart (format level 5).
+    #[serde(default)]
+    pub announces_urls: bool,
 }
 
 /// Whether to drain a node.

@@ -26,6 +26,12 @@ pub struct TrashedVideo {
     /// URL of a small poster image; `null` if the video wasn't rendered, or has only audio.
     #[serde(default)]
     pub thumbnail_url: Option<String>,
+    /// Path of the folder that it was deleted from; empty for the project's top folder.
+    #[serde(default)]
+    pub folder_path: String,
+    /// The end of its deletion lock; `null` if it isn't locked.
+    #[serde(default)]
+    pub locked_until: Option<Timestamp>,
 }
 
 /// A deleted comment that can be restored with its replies and drawings, or a deleted reply.

@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::Record;
 use crate::media::probe::{Ends, Probe};
-use names::{Name, split};
+use crate::upload::card::split;
+use names::Name;
 
 /// Maximum size of a clip metadata file that is read.
 pub const METADATA_MAX_BYTES: u64 = 256 << 10;

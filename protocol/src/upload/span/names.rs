@@ -1,5 +1,7 @@
 //! Pure: the naming schemes of cameras that split recordings.
 
+use crate::upload::card::split;
+
 /// The role of a file, according to its path. All text is in lower case.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Name {
@@ -152,8 +154,4 @@ fn is_canon_clip(name: &str) -> bool {
 fn digits(text: &str) -> Option<u32> {
     let is_number = text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| is_number)
-}
-
-pub(super) fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
 }

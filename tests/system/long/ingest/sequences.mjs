@@ -13,6 +13,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { readArguments } from "../../../support/arguments.mjs";
 import { seeded } from "../../../support/chance.mjs";
@@ -65,11 +66,13 @@ class Shot {
   }
 
   /** Writes the next revision of each frame. */
-  write(frames) {
+  async write(frames) {
     for (const number of frames) {
       const revision = (this.revisions.get(number) ?? 0) + 1;
       writeFileSync(this.#path(number), exrFrame(number, revision, { isDamaged: number === DAMAGED }));
       this.#record(number, revision);
+      // The viewers share this event loop. Blocking it for a whole batch would make their requests time out.
+      await setImmediate();
     }
   }
 
@@ -215,7 +218,7 @@ ok("gaps and the damaged frame follow the frame that they hold");
 
 await forAll(async (shot) => {
   const before = new Set((await shot.pieceJobs()).map(({ id }) => id));
-  shot.write([RETAKE]);
+  await shot.write([RETAKE]);
   await shot.waitUntilCurrent();
   const added = (await shot.pieceJobs()).filter(({ id }) => !before.has(id));
   assert.equal(added.length, 1, `new jobs of ${shot.name}: ${added.map(({ kind }) => kind)}`);

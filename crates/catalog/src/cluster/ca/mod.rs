@@ -28,7 +28,7 @@ pub struct HoldsCaKey {
     pub holds: bool,
 }
 
-/// The commands of a rotation. Append only.
+/// The commands of a rotation and of the HTTPS CA. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum CaCommand {
@@ -47,6 +47,18 @@ pub enum CaCommand {
     Confirm(Confirm) = 3,
     /// Begins the next stage if the current one is complete.
     Advance = 4,
+    /// Replaces the HTTPS CA's certificate. The first proposal of the next revision wins.
+    #[since(5)]
+    SetHttps(HttpsCa) = 5,
+}
+
+/// The CA certificate that users import. It is stored so that all nodes offer the same bytes.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct HttpsCa {
+    pub revision: u64,
+    pub certificate_pem: String,
+    /// The names that its constraints permit.
+    pub names: Vec<String>,
 }
 
 /// A node has stored its part of a stage.
@@ -123,9 +135,18 @@ pub struct CaState {
     pub removed: u64,
     /// In [`Stage::ReplaceTokens`], the pool tokens that may pin the old CA.
     pub old_tokens: BTreeSet<BlobHash>,
+    /// `None` until a node needs an HTTPS certificate from the cluster.
+    #[since(5)]
+    pub https: Option<HttpsCa>,
 }
 
 impl CaState {
+    pub fn next_https_revision(&self) -> u64 {
+        self.https
+            .as_ref()
+            .map_or(1, |ca| ca.revision.saturating_add(1))
+    }
+
     /// The state with only the entries of `nodes`, for a worker without a replica.
     pub(super) fn subset(&self, nodes: &[NodeId]) -> Self {
         fn select<T: Copy>(all: &BTreeMap<NodeId, T>, nodes: &[NodeId]) -> BTreeMap<NodeId, T> {
@@ -138,6 +159,7 @@ impl CaState {
             holders: select(&self.holders, nodes),
             confirmed: select(&self.confirmed, nodes),
             old_tokens: BTreeSet::new(),
+            https: None,
             ..*self
         }
     }
@@ -301,7 +323,13 @@ impl Catalog {
                 Some(next) => self.begin_ca_stage(context, next),
                 None => return Ok(Reply::Already),
             },
-            CaCommand::RecordKey { .. } | CaCommand::Rotate | CaCommand::Create { .. } => {
+            CaCommand::SetHttps(ca) if ca.revision == self.ca.next_https_revision() => {
+                self.ca.https = Some(ca);
+            }
+            CaCommand::RecordKey { .. }
+            | CaCommand::SetHttps(_)
+            | CaCommand::Rotate
+            | CaCommand::Create { .. } => {
                 return Ok(Reply::Already);
             }
         }

@@ -224,3 +224,18 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
     assert_eq!(cluster.progress(), (Stage::Idle, vec![]));
     assert!(cluster.catalog.ca.rotated_at.is_some());
 }
+
+#[test]
+fn the_first_proposal_of_each_https_revision_wins() {
+    let mut cluster = Cluster::new(FormatLevel::NEWEST);
+    for (revision, proposed, stored) in [(1, "a", "a"), (1, "b", "a"), (3, "c", "a"), (2, "d", "d")]
+    {
+        cluster.propose(CaCommand::SetHttps(HttpsCa {
+            revision,
+            certificate_pem: proposed.to_owned(),
+            ..Default::default()
+        }));
+        let current = cluster.catalog.ca().https.as_ref().unwrap();
+        assert_eq!(current.certificate_pem, stored);
+    }
+}

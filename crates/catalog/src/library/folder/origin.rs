@@ -1,5 +1,7 @@
 //! Pure: the directories that a file came from, as lists of folder names.
 
+use protocol::upload::card::split;
+
 use super::FOLDER_NAME_MAX_CHARS;
 use crate::Catalog;
 use crate::library::video::Video;
@@ -28,7 +30,7 @@ pub(super) fn on_cards<'a>(
 ) -> impl Iterator<Item = (&'a str, &'a str)> {
     file.slots.iter().filter_map(move |slot| {
         let card = catalog.card(slot.card)?;
-        Some((card.name.as_str(), directory_of(&slot.path)))
+        Some((card.name.as_str(), split(&slot.path).0))
     })
 }
 
@@ -39,7 +41,7 @@ pub(super) fn in_place(file: &Video) -> Option<(&str, &str)> {
     }
 
     let location = file.in_place.as_deref()?;
-    Some((location.folder.as_str(), directory_of(&location.path)))
+    Some((location.folder.as_str(), split(&location.path).0))
 }
 
 /// The first directory that a client has named for the file.
@@ -50,14 +52,25 @@ pub(super) fn source(file: &Video) -> Option<&str> {
     Some(source.as_str()).filter(|source| !source.is_empty())
 }
 
-/// Whether a path starts at the root of a Unix or Windows file system.
+/// Whether a path starts at the root of a Unix or Windows file system. Clients send the network
+/// path `\\server\share` as `UNC/server/share`.
 pub(super) fn is_absolute(path: &str) -> bool {
-    matches!(
-        path.as_bytes(),
-        [b'/' | b'\\', ..] | [_, b':', b'/' | b'\\', ..]
-    )
+    path.starts_with("UNC/")
+        || matches!(
+            path.as_bytes(),
+            [b'/' | b'\\', ..] | [_, b':', b'/' | b'\\', ..]
+        )
 }
 
-fn directory_of(path: &str) -> &str {
-    path.rsplit_once('/').map_or("", |(directory, _)| directory)
+#[cfg(test)]
+mod tests {
+    use super::is_absolute;
+
+    #[test]
+    fn a_windows_network_path_is_absolute() {
+        for path in ["UNC/nas/media/Day 1", "D:/Day 1", "/mnt/Day 1"] {
+            assert!(is_absolute(path), "{path}");
+        }
+        assert!(!is_absolute("UNCUT/Day 1"));
+    }
 }

@@ -55,6 +55,18 @@ impl Catalog {
             .map(|item| item.id)
     }
 
+    /// Like [`Self::duplicate_of`], but leaves out in-place media.
+    pub(crate) fn uploaded_duplicate_of(
+        &self,
+        file: &Incoming<'_>,
+        hash: BlobHash,
+    ) -> Option<&Video> {
+        self.duplicate_candidates(file, Some(file.size_bytes))
+            .into_iter()
+            .filter(|item| item.in_place.is_none() && item.blob == Some(hash))
+            .find(|item| self.matches_incoming(item, file))
+    }
+
     /// The sequences that `shot` is a duplicate of if their frames are equal, oldest first.
     pub fn similar_sequences(&self, shot: &Incoming<'_>) -> Vec<VideoId> {
         let Ok(given) = shot.filename.parse::<Pattern>() else {

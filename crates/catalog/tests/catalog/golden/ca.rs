@@ -1,11 +1,14 @@
-//! Samples of the CA's commands and record.
+//! Samples of the commands and records of the CA and of open names.
 
 use catalog::Command;
-use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, Stage};
-use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, HttpsCa, Stage};
+use catalog::cluster::membership::{ClusterCommand, Token};
+use catalog::cluster::node::{Node, Role};
+use catalog::cluster::open_names::{OpenNames, token_hash};
 use catalog::snapshot::Record;
 use protocol::cluster::ca::NewCa;
 use protocol::id::NodeId;
+use testkit::golden::Golden;
 use testkit::world::{at_ms, blob};
 
 pub(super) const fn name_of(command: &CaCommand) -> &'static str {
@@ -15,6 +18,7 @@ pub(super) const fn name_of(command: &CaCommand) -> &'static str {
         CaCommand::Create { .. } => "ca_create",
         CaCommand::Confirm(_) => "ca_confirm",
         CaCommand::Advance => "ca_advance",
+        CaCommand::SetHttps(_) => "ca_set_https",
     }
 }
 
@@ -22,6 +26,14 @@ fn new_ca() -> NewCa {
     NewCa {
         certificate_pem: "certificate".to_owned(),
         cross_signed_pem: "cross-signed".to_owned(),
+    }
+}
+
+fn https_ca() -> HttpsCa {
+    HttpsCa {
+        revision: 1,
+        certificate_pem: "certificate".to_owned(),
+        names: vec!["a.example".to_owned()],
     }
 }
 
@@ -38,6 +50,7 @@ pub(super) fn commands() -> Vec<Command> {
             has_key: true,
         }),
         CaCommand::Advance,
+        CaCommand::SetHttps(https_ca()),
     ];
     let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds: true });
     let commands = rotation.map(ClusterCommand::Ca);
@@ -45,7 +58,32 @@ pub(super) fn commands() -> Vec<Command> {
     commands.map(Command::Cluster).collect()
 }
 
-pub(super) fn records() -> [(&'static str, Record); 1] {
+pub(super) fn open_names() -> Command {
+    Command::Cluster(ClusterCommand::OpenNames(OpenNames {
+        nodes: [("lyon-1".to_owned(), Role::Learner)].into(),
+        readmit: ["lyon-1".to_owned()].into(),
+    }))
+}
+
+pub(super) fn check_join_records(golden: &mut Golden) {
+    let token = Token {
+        hash: token_hash("lyon-1", Role::Learner),
+        role: Role::Learner,
+        expires_at: at_ms(1),
+        used_by: None,
+        name: Some("lyon-1".to_owned()),
+    };
+    golden.check("record_open_name", &Record::Token(token));
+
+    let node = Node {
+        url: "https://10.0.0.3:8080".to_owned(),
+        joined_by_secret: true,
+        ..Default::default()
+    };
+    golden.check("record_node_with_url", &Record::Node(node));
+}
+
+pub(super) fn records() -> [(&'static str, Record); 2] {
     let state = CaState {
         stage: Stage::ReplaceTokens,
         newest: Some(new_ca()),
@@ -55,6 +93,14 @@ pub(super) fn records() -> [(&'static str, Record); 1] {
         confirmed: [(NodeId(3), false)].into(),
         removed: 300,
         old_tokens: [blob(2)].into(),
+        https: None,
     };
-    [("ca", Record::Ca(state))]
+    let with_https = CaState {
+        https: Some(https_ca()),
+        ..state.clone()
+    };
+    [
+        ("ca", Record::Ca(state)),
+        ("ca_https", Record::Ca(with_https)),
+    ]
 }

@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::library::in_place::{
-    Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace, InPlaceCommand, InPlaceRecord,
-    Loss, Missing, Mount,
+    EqualSequences, Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace,
+    InPlaceCommand, InPlaceRecord, Loss, Missing, Mount,
 };
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
@@ -79,6 +79,12 @@ pub(super) fn commands() -> Vec<Command> {
             path: "sh010/a.####.exr".to_owned(),
             state: state(),
         }),
+        InPlaceCommand::Replace(Box::new(EqualSequences {
+            video,
+            list: blob(1),
+            upload: video_id(4),
+            upload_list: blob(2),
+        })),
     ];
     let commands = commands.into_iter();
     commands.map(Command::InPlace).collect()
@@ -114,6 +120,7 @@ pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
         InPlaceCommand::Added(_) => "in_place_added",
         InPlaceCommand::Archived(_) => "in_place_archived",
         InPlaceCommand::Ignore(_) => "in_place_ignore",
+        InPlaceCommand::Replace(_) => "in_place_replace",
     }
 }
 

@@ -328,6 +328,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::MarkDamaged(_) => "cluster_mark_damaged",
         ClusterCommand::RetireCopy(_) => "cluster_retire_copy",
         ClusterCommand::HoldsCaKey(_) => "cluster_holds_ca_key",
+        ClusterCommand::OpenNames(_) => "cluster_open_names",
         ClusterCommand::Ca(command) => ca::name_of(command),
     }
 }
@@ -408,7 +409,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 246;
+const COMMANDS: usize = 249;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1066,6 +1067,7 @@ fn token() -> Record {
         hash: blob(1),
         role: Role::Learner,
         expires_at: at_ms(3_600_000),
+        name: None,
         used_by: Some(TokenUse {
             node: NodeId(2),
             key: blob(2),
@@ -1330,6 +1332,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(upload_links::commands());
     commands.extend(pools::commands());
     commands.extend(ca::commands());
+    commands.push(ca::open_names());
     commands.extend(archive::commands());
     commands.extend(archive_names::commands());
     commands.extend(deletions::commands());
@@ -1423,6 +1426,7 @@ fn stored_bytes_never_change() {
     );
     archive_names::check(&mut golden);
     intake::check(&mut golden);
+    ca::check_join_records(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

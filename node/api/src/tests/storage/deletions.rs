@@ -252,6 +252,31 @@ async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
         .as_millis()
         .div_ceil(3_600_000);
     assert_eq!(hours_left, 30 * 24);
+    assert_eq!(trash.items[0].locked_until, None);
+}
+
+#[tokio::test]
+async fn the_trash_shows_a_deleted_folder_and_a_later_lock() {
+    let (node, video) = Node::studio().await;
+    let project = format!("/api/v1/projects/{}", test_project());
+    let folders = format!("{project}/folders");
+    let created: Value = node
+        .by("admin", "POST", &folders, r#"{"path":"ep1/sh020"}"#)
+        .await
+        .json();
+    let folder = format!("{folders}/{}", created["id"].as_str().unwrap());
+    let moved = json!({ "videos": [video] }).to_string();
+    node.by("admin", "POST", &format!("{folder}/videos"), &moved)
+        .await;
+    node.by("admin", "DELETE", &folder, "").await;
+    let end = node.catalog.now() + Span::from_secs(90 * 24 * 3600);
+    let lock = json!({ "locked_until": end }).to_string();
+    node.by("admin", "PATCH", &project, &lock).await;
+
+    let trash: Page<TrashedVideo> = node.by("admin", "GET", "/api/v1/trash", "").await.json();
+
+    assert_eq!(trash.items[0].folder_path, "ep1/sh020");
+    assert_eq!(trash.items[0].locked_until, Some(end));
 }
 
 #[tokio::test]

@@ -84,6 +84,7 @@ fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Ser
     values.set("port", [port]);
     // A proxy on the same machine as a node can use that node's certificate.
     let files = own
+        .filter(|node| !node.has_auto_certificate())
         .map(|node| [&node.certificate, &node.private_key].map(|file| file.display().to_string()));
     let pair = files.as_ref().map(|files| files.join(" "));
     values.keep("own-pair", pair.is_some() && public.is_https());

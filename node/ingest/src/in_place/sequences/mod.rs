@@ -7,6 +7,7 @@ mod hash;
 mod list;
 mod lists;
 pub(super) mod objects;
+mod replace;
 mod sync;
 #[cfg(test)]
 mod tests;
@@ -22,7 +23,7 @@ use node_base::listing::frames::FrameFilter;
 use node_base::runtime::now;
 use node_storage::blob::Fetcher;
 use node_storage::sequence::{ProposeError, Reader};
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
 use tracing::debug;
@@ -80,6 +81,8 @@ pub(super) struct Sequences {
     lists: Lists,
     shared: Arc<Mutex<Shared>>,
     unhashed: hash::Queue,
+    /// When each sequence last lacked hashes, so that an upload could not be matched to it.
+    unhashed_at: BTreeMap<VideoId, Timestamp>,
     folder: RenderFolder,
     /// The list of each sequence when this node last compared it with the files.
     synced: BTreeMap<Key, Option<BlobHash>>,
@@ -115,6 +118,7 @@ impl Sequences {
             },
             shared,
             unhashed: Arc::default(),
+            unhashed_at: BTreeMap::new(),
             folder: RenderFolder::default(),
             synced: BTreeMap::new(),
             refreshed_at: None,
@@ -202,6 +206,7 @@ impl Sequences {
             .is_none_or(|at| now < at || now.since(at) >= REFRESH_EVERY)
         {
             self.refresh(now);
+            Box::pin(self.replace_with_uploads(now)).await;
         }
         self.list_bucket(now).await;
         if !self.folder.poll(now).await {

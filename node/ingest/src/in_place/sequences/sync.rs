@@ -93,6 +93,7 @@ impl Sequences {
         let mut files = old.frames.iter().filter(|it| it.has_file());
         let is_folder = matches!(self.storage, Storage::Folder { .. });
         if is_folder && tracker.is_quiet() && files.any(|it| it.hash.is_none()) {
+            self.unhashed_at.insert(video, now);
             self.unhashed
                 .lock()
                 .expect("no holder panics")
@@ -187,7 +188,7 @@ impl Sequences {
     }
 
     /// The intact uploaded sequences of which the shot at `key` can be a duplicate.
-    fn similar_uploads(
+    pub(super) fn similar_uploads(
         &self,
         key: &Key,
         total: FileState,

@@ -2,19 +2,23 @@
 
 use std::fs;
 
+use catalog::access::caller::Caller;
+use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
+use catalog::sequence::Origin;
 use catalog::upload::OpenUpload;
 use node_cluster::node_status::Table;
 use node_storage::blob::Store;
 use node_storage::blob::fixture::propose;
 use protocol::id::NodeId;
 use protocol::sequence::list::{FrameList, Location};
+use protocol::upload::{Detect, Intake};
 use testkit::world::{upload_id, video_id};
 use tokio::sync::watch;
 
 use super::*;
 use crate::in_place::Folder;
-use crate::render_folder::sample_png;
+use crate::render_folder::{self, sample_png};
 
 struct Farm {
     dir: tempfile::TempDir,
@@ -96,8 +100,11 @@ impl Farm {
 
     /// Lists the first `count` frames as an upload of `bytes` for each of them would.
     async fn pack(&self, count: usize, bytes: &[u8]) {
+        self.pack_into(self.videos()[0].id, count, bytes).await;
+    }
+
+    async fn pack_into(&self, video: VideoId, count: usize, bytes: &[u8]) {
         let lists = &self.sequences.lists;
-        let video = self.videos()[0].id;
         let open = OpenUpload {
             upload: upload_id(1),
             video: video_id(1),
@@ -110,7 +117,7 @@ impl Farm {
         propose(&lists.catalog, catalog::Command::OpenUpload(open)).await;
 
         let (previous, old) = lists.load(video).await.expect("a readable list");
-        let mut new = FrameList::clone(&old);
+        let mut new = Arc::unwrap_or_clone(self.list().await);
         new.packs.push(BlobHash::of(b"pack"));
         for frame in &mut new.frames[..count] {
             frame.hash = Some(BlobHash::of(bytes));
@@ -245,4 +252,53 @@ async fn an_uploaded_shot_is_ignored_until_a_change_makes_it_a_new_video() {
     farm.poll(40).await;
     assert_ne!(farm.videos()[0].id, video);
     assert_eq!(farm.sequences.lists.load(video).await.unwrap(), stored);
+}
+
+#[tokio::test]
+async fn an_equal_upload_replaces_a_shot_once_that_is_hashed() {
+    for (length, is_replaced) in [(9, true), (10, false)] {
+        let mut farm = Farm::new().await;
+        let filter = Filter::configured(&[], Some(Detect::ALL), None, None).unwrap();
+        filter
+            .frames
+            .as_ref()
+            .unwrap()
+            .set_ordinary(std::iter::empty());
+        farm.sequences.filter = filter;
+        (1001..=1002).for_each(|number| farm.write(number, &sample_png(9)));
+        farm.poll(10).await;
+        let video = farm.videos()[0].id;
+
+        let lists = farm.sequences.lists.clone();
+        let pattern = farm.list().await.pattern.clone();
+        let intake = Intake {
+            detect: Detect::ALL,
+            ..Intake::default()
+        };
+        let upload = render_folder::open(
+            &lists.catalog,
+            Caller::Node,
+            "/mnt/san/sh010".to_owned(),
+            &pattern,
+            Origin::Uploaded,
+            Some(intake),
+        )
+        .await
+        .unwrap();
+        farm.pack_into(upload, 2, &sample_png(length)).await;
+        farm.poll(40).await;
+        assert_eq!(farm.videos().len(), 1);
+
+        let hasher = farm.sequences.hasher().unwrap();
+        hash::hash(&hasher, &lists, video).await.unwrap();
+        farm.poll(40).await;
+        assert_eq!(farm.videos().is_empty(), is_replaced);
+
+        if is_replaced {
+            let restore = catalog::Command::Trash(TrashCommand::Restore { video });
+            propose(&lists.catalog, restore).await;
+            farm.poll(40).await;
+            assert_eq!(farm.videos()[0].id, video);
+        }
+    }
 }

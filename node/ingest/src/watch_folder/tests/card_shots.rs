@@ -2,6 +2,7 @@
 
 use node_cluster::node_status::Table;
 use node_storage::blob::fixture;
+use protocol::upload::Detect;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
@@ -296,4 +297,45 @@ async fn a_shot_that_was_moved_between_two_cards_counts_towards_both() {
     assert_eq!(watcher.shots_of("video"), (2, String::new()));
     assert_eq!(watcher.shots_of("second video"), (1, String::new()));
     assert_eq!(watcher.shots_of("the third video"), (0, String::new()));
+}
+
+#[tokio::test]
+async fn the_frames_of_a_confirmed_shot_are_kept_only_on_disk() {
+    let mut watcher = Watcher::new(false).await;
+    watcher.settle().await;
+
+    let journal = &watcher.node.service.shots;
+    let mut shots = std::mem::take(&mut journal.lock().await.unwrap().shots);
+    let (key, mut shot) = shots.pop_first().unwrap();
+    let card = shot.history.card;
+    assert!(shot.history.required[&card].frames.is_empty());
+
+    journal.load(&key, &mut shot).await.unwrap();
+    assert_eq!(shot.history.required[&card].frames.len(), 2);
+}
+
+#[tokio::test]
+async fn a_shot_in_a_second_watch_folder_is_a_duplicate_until_it_changes() {
+    let mut watcher = Watcher::new(false).await;
+    watcher.settle().await;
+
+    let data = watcher.world.dir.path().to_owned();
+    std::fs::rename(data.join("in"), data.join("other")).unwrap();
+    let mut options = watcher.node.service.options.clone();
+    options.path = data.join("other");
+    options.journal = data.join("other-journal");
+    options.filter = Filter::configured(&[], Some(Detect::ALL), None, None).unwrap();
+    watcher.node.journal = Journal::open(options.journal.clone()).unwrap();
+    watcher.node.service = Service::new(options, watcher.node.service.handle.clone()).0;
+    watcher.sequences = watcher.node.service.sequences().unwrap();
+
+    for (length, expected) in [(9, 1), (10, 2)] {
+        let frame = data.join("other/A001/sh010/sh010.1001.png");
+        std::fs::write(frame, sample_png(length)).unwrap();
+        watcher.settle().await;
+
+        let names = watcher.world.videos();
+        let shots = names.iter().filter(|name| *name == "sh010.####.png");
+        assert_eq!(shots.count(), expected);
+    }
 }

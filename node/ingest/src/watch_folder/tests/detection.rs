@@ -118,6 +118,19 @@ async fn the_small_files_of_a_card_are_batched_and_imported_once() {
 }
 
 #[tokio::test]
+async fn without_detect_two_cards_share_a_file_with_the_same_path_and_time() {
+    let world = World::new();
+    for card in ["A001", "B001"] {
+        world.write(&format!("{card}/a.mov"), card);
+        world.write(&format!("{card}/b.bin"), "equal");
+        world.renew(&format!("{card}/b.bin"), Some(7));
+    }
+    world.start(|options| options.cards = true).settle(0).await;
+
+    assert_eq!(world.file("b.bin").slots.len(), 2);
+}
+
+#[tokio::test]
 async fn a_camera_proxy_is_no_video() {
     let world = World::new();
     let mut node = world.start(|_| {});

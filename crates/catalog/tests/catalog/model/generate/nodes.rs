@@ -95,6 +95,7 @@ impl Source {
                     CaCommand::RecordKey { .. }
                     | CaCommand::Create { .. }
                     | CaCommand::Confirm(_)
+                    | CaCommand::SetHttps(_)
                     | CaCommand::Advance,
                 ),
             )
@@ -164,6 +165,13 @@ impl Generator<'_> {
                 it.token = self.rng.pick(self.catalog.tokens())?.hash;
                 (it.key, it.name, it.levels) = (hash, self.rng.name(), FormatLevels::OWN);
             }
+            ClusterCommand::OpenNames(it) => {
+                it.nodes = it
+                    .nodes
+                    .values()
+                    .map(|role| (self.rng.name(), *role))
+                    .collect();
+            }
             ClusterCommand::UpdateNode(it) => it.node = self.spare_node()?,
             ClusterCommand::DrainNode(it) => it.node = self.spare_node()?,
             ClusterCommand::RemoveNode { node } | ClusterCommand::RemoveLostNode(node) => {
@@ -186,6 +194,9 @@ impl Generator<'_> {
             ClusterCommand::Ca(
                 CaCommand::RecordKey { node, .. } | CaCommand::Create { node, .. },
             ) => *node = self.member()?,
+            ClusterCommand::Ca(CaCommand::SetHttps(it)) => {
+                it.revision = self.catalog.ca().next_https_revision();
+            }
             ClusterCommand::Ca(CaCommand::Confirm(it)) => {
                 it.node = self.catalog.nodes_delaying_rotation().first()?.id;
                 it.stage = self.catalog.ca().stage;
@@ -344,6 +355,12 @@ impl Generator<'_> {
             }
             InPlaceCommand::Hashed { files } => files.first_mut()?.video = known?,
             InPlaceCommand::Ignore(file) => file.path = new.1,
+            InPlaceCommand::Replace(equal) => {
+                let video = self.file(|it| it.sequence().is_some() && it.blob.is_some())?;
+                (equal.video, equal.list) = (video.id, video.blob?);
+                let upload = self.file(|it| it.sequence().is_some() && it.blob.is_some())?;
+                (equal.upload, equal.upload_list) = (upload.id, upload.blob?);
+            }
             InPlaceCommand::Archived(video) => *video = known?,
         }
         Some(())
