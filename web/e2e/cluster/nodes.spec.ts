@@ -30,7 +30,7 @@ const UPGRADED = { version: "9.0.0", levels: { oldest: 1, newest: 99 } };
 const waitingFor = (why) => ({ next: 99, waits_for: [{ node: "studio-2", why }] });
 const OLD_VERSION = "studio-2 runs an older version";
 
-test("drains a node with undo, and creates a join token", async ({ page, api }) => {
+test("drains a node with undo, and shows how to add one", async ({ page, api }) => {
   await fakeCluster(page, { nodes: [{}, { draining: false }, { draining: false }] });
   await page.goto("/nodes");
   await button(page, `Drain ${NODE_NAME}`).click();
@@ -39,8 +39,7 @@ test("drains a node with undo, and creates a join token", async ({ page, api }) 
   await press(page, "Control+z");
   await expect(alerts(page).getByText("is draining")).toHaveCount(0);
   await page.getByText("Add a node", { exact: true }).click();
-  await button(page, "Create token").click();
-  await expectText(page, /rmj-\w/);
+  await expectText(page, "sudo reelmesh setup --add HOST");
 });
 
 test("shows the progress of a rolling upgrade, and a lost majority", async ({ page }) => {

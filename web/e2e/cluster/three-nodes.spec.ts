@@ -33,11 +33,12 @@ test(
     await page.goto("/");
     await expect(heading(page, "Library")).toBeVisible();
     await runCommand(page, "Upload videos");
-    await expectText(page, "Uploading to north-1 at north");
+    // All nodes are on one machine, so any of them can answer fastest.
+    await expectText(page, /Uploading to (north|south)-\d at \1/);
     await chooseFiles(page, files);
     await expect(page.locator(".upload-row[data-phase=done]")).toHaveCount(CLIPS, SLOW);
     await chooseFiles(page, [files[0]]);
-    await expect(page.locator(".upload-row[data-phase=known]")).toBeVisible();
+    await expectText(page, "1 file already in the project");
     expect(await api.countVideos()).toBe(CLIPS);
     await expect.poll(() => api.countVideos("status=ready"), { timeout: 600_000 }).toBe(CLIPS);
 

@@ -61,6 +61,9 @@ test("uploads into folders, and creates, moves and deletes them", async ({ page,
   await page.locator("a.card", { hasText: "d.pdf" }).dragTo(link("Notes"));
   await expectVideoCount(page, 2);
   await chooseFromMenu(page, "Folder actions: Notes", "Rename");
+  errors.allow(/409.*folders/);
+  await enter(page, "Shoot");
+  await expect(page.getByRole("textbox", { name: "Folder name" })).toHaveValue("Shoot");
   await enter(page, "Scripts");
   await link("Scripts").dragTo(link("Shoot"));
   await paths.toContain("Shoot/Scripts/d.pdf");

@@ -229,7 +229,7 @@ test("a review file can be updated when a field changes", { tag: "@long" }, asyn
     { outdated: true },
     { status: "ready", outdated: false },
   ]);
-  await expect(page.locator(".proxy")).toHaveText([/Outdated/, /slate\s*Ready/]);
+  await expect(page.locator(".proxy")).toHaveText([/Outdated/, /frame is held\.\s*Ready/]);
 });
 
 inEachLayout(() => {

@@ -5,7 +5,7 @@ import { parametersOf, type VideoFilter } from "../library/search/filter";
 import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
-import { quoteCommands, withLocalTimes } from "../lib/format";
+import { quoteCommands, withLocalDeadlines, withLocalTimes } from "../lib/format";
 import { queryString, type Query } from "../lib/queryString";
 import { readResponse, withBase } from "../lib/basePath";
 
@@ -104,7 +104,7 @@ async function problemOf(response: Response): Promise<ApiError> {
     return new ApiError(
       response.status,
       problem.code ?? "unknown",
-      response.status === 503 ? withLocalTimes(message, Date.now()) : message,
+      response.status === 503 ? withLocalTimes(message, Date.now()) : withLocalDeadlines(message),
     );
   } catch {
     return new ApiError(response.status, "unknown", fallback);

@@ -158,7 +158,6 @@ export type PoolChange = Partial<Request<"ChangePool">>;
 export type Gpu = Body<"Gpu">;
 export type ClusterLevel = Body<"ClusterLevel">;
 export type ClusterAlert = Body<"Alert">;
-export type JoinToken = Body<"JoinToken">;
 export type Problem = Body<"Problem">;
 
 /** What somebody may do in a project. */

@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
+import { messageOf } from "../lib/errors";
 import { notify } from "../ui/notify";
 
 export function useChange(...keys: string[]) {
@@ -22,7 +23,7 @@ export function useChange(...keys: string[]) {
     try {
       return await change();
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return undefined;
     } finally {
       setBusy(false);

@@ -5,7 +5,7 @@ import { Banner } from "../cluster/sites/Banner";
 import { usePath } from "../lib/router";
 import { runLatestAction } from "../ui/notify";
 import { Toasts } from "../ui/Toasts";
-import { TypeAhead } from "../ui/TypeAhead";
+import { TypeAhead } from "../ui/dialogs/TypeAhead";
 import { PageDrop } from "../upload/PageDrop";
 import { useUploadSummary } from "../upload/summary";
 import { loadChunk, tab } from "./chunks";

@@ -16,7 +16,7 @@ import { LIBRARY } from "../library/strings";
 import { SHELL } from "./strings";
 import { useMedia } from "../lib/hooks";
 import { AfterPoster } from "../lib/posterPainted";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 
 const AccountMenu = lazyOverlay(() => import("../access/account/AccountMenu"));
 const UnreadCount = lazyOverlay(() => import("../review/inbox/UnreadCount"));

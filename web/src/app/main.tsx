@@ -16,7 +16,7 @@ import { createRoot } from "react-dom/client";
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { loadInitialData } from "../api/initialData";
 import { shouldRefetch, shouldRetry } from "../api/queries";
-import { firstInteraction } from "../lib/firstInteraction";
+import { firstInteraction } from "../lib/input/firstInteraction";
 import { posterPainted } from "../lib/posterPainted";
 import { restoreScroll } from "../lib/router";
 import { loadChunk, onChunkError } from "./chunks";

@@ -1,16 +1,16 @@
-// Draining and removing nodes, and join tokens for new ones.
+// Draining and removing nodes.
 
 import { useState } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { createToken, drainNode, fetchNode, removeNode } from "./api";
-import type { JoinToken, Node } from "../api/types";
+import { drainNode, fetchNode, removeNode } from "./api";
+import type { Node } from "../api/types";
+import { messageOf } from "../lib/errors";
 import { notify } from "../ui/notify";
-import { ADD_NODE, NODE_ACTIONS as A } from "./strings";
+import { NODE_ACTIONS as A } from "./strings";
 import { SHELL } from "../app/strings";
-import { Dialog } from "../ui/Dialog";
+import { Dialog } from "../ui/dialogs/Dialog";
 import { Icon } from "../ui/Icon";
 import { quorumWithout } from "./removal";
-import { Snippet } from "../ui/Snippet";
 import { LostOriginals } from "./LostOriginals";
 
 /** The consequences of a removal change while the node is draining. */
@@ -27,7 +27,7 @@ export function NodeActions({ node, nodes }: { node: Node; nodes: readonly Node[
       const text = draining ? A.drained(node.name) : A.undrained(node.name);
       notify(text, { action: { name: SHELL.undo, run: () => void drain(!draining) } });
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   return (
@@ -97,7 +97,7 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
       onDone();
       onClose();
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(messageOf(error));
       setBusy(false);
     }
   };
@@ -159,53 +159,5 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
         </button>
       </div>
     </Dialog>
-  );
-}
-
-/** Creates a join token. The node may not allow that from this machine, so the command is shown as well. */
-export function TokenForm({ role }: { role: string }) {
-  const [token, setToken] = useState<JoinToken | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [busy, setBusy] = useState(false);
-  const create = async () => {
-    setBusy(true);
-    setProblem(null);
-    try {
-      setToken(await createToken(role));
-    } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
-    }
-    setBusy(false);
-  };
-  return (
-    <>
-      {token ? (
-        <>
-          <Snippet text={token.token} />
-          <p className="hint">{ADD_NODE.valid(new Date(token.expires_at).toLocaleTimeString())}</p>
-        </>
-      ) : (
-        <>
-          <p>
-            <button
-              className="button button-small"
-              type="button"
-              disabled={busy}
-              onClick={() => void create()}
-            >
-              <Icon name="plus" />
-              {ADD_NODE.createToken}
-            </button>
-          </p>
-          {problem && (
-            <p className="bad" role="alert">
-              {problem}
-            </p>
-          )}
-          <p className="hint">{ADD_NODE.orCommand}</p>
-          <Snippet text={`reelmesh tokens create --role ${role}`} />
-        </>
-      )}
-    </>
   );
 }

@@ -10,7 +10,7 @@ import type { ClusterAlert, ClusterLevel, Gpu, Node, SafetySummary } from "../ap
 import { AlertBox } from "./AlertBox";
 import { alertsFor, bySite, isAboutStorage } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
-import { NodeActions, TokenForm } from "./NodeActions";
+import { NodeActions } from "./NodeActions";
 import { Snippet } from "../ui/Snippet";
 import { unchangedSince } from "./unchanged";
 import { upgradeOf, upgradeState } from "./upgrade";
@@ -338,10 +338,11 @@ function GpuFacts({ gpu }: { gpu: Gpu }) {
 
 function AddNode({ site }: { site: string }) {
   const [write, token, start, apply] = ADD_NODE.steps;
-  const role = "worker";
   return (
     <details className="add-node">
       <summary>{ADD_NODE.title}</summary>
+      <p>{ADD_NODE.setup}</p>
+      <Snippet text="sudo reelmesh setup --add HOST" />
       <p className="hint">{ADD_NODE.hint}</p>
       <ol>
         <li>
@@ -350,7 +351,7 @@ function AddNode({ site }: { site: string }) {
         </li>
         <li>
           {token}
-          <TokenForm role={role} />
+          <Snippet text="reelmesh tokens create --role worker" />
         </li>
         <li>
           {start}

@@ -1,7 +1,7 @@
 // Pure: alerts for administrators: what is wrong, and what to do about it.
 
 import type { ClusterAlert, Node } from "../api/types";
-import { compareNames } from "../lib/compareNames";
+import { compareNames } from "../lib/text/compareNames";
 import { ago, bytes, percent, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
 import { isOfflineWorker, usableSpace } from "./nodeStatus";

@@ -1,14 +1,7 @@
-// Requests for nodes, join tokens and the format level.
+// Requests for nodes, alerts and the format level.
 
 import { encode, request } from "../api/client";
-import type { ClusterAlert, ClusterLevel, JoinToken, Node, Page } from "../api/types";
-
-/** Validity of join tokens created on the page. */
-const TOKEN_VALID_S = 3600;
-
-export function createToken(role: string) {
-  return request<JoinToken>("POST", "/tokens", { body: { role, valid_for_s: TOKEN_VALID_S } });
-}
+import type { ClusterAlert, ClusterLevel, Node, Page } from "../api/types";
 
 export function fetchNode(name: string, signal?: AbortSignal) {
   return request<Node>("GET", `/nodes/${encode(name)}`, { signal });

@@ -192,7 +192,8 @@ export const NODE_ACTIONS = texts("NODE_ACTIONS", {
 
 export const ADD_NODE = texts("ADD_NODE", {
   title: "Add a node",
-  hint: "Every machine runs the same binary with the same cluster.toml.",
+  setup: "Run this on a voter. It prints the command to run on the new machine:",
+  hint: "Without the package, add the node manually:",
   steps: [
     "Add this block to cluster.toml, then copy the file to every machine:",
     "Create a single-use join token:",
@@ -204,9 +205,6 @@ export const ADD_NODE = texts("ADD_NODE", {
   copied: "Copied",
   snippet: (site: string) =>
     `[[node]]\nname = "new-node"\nsite = "${site}"\nhttp = "127.0.0.1:8080"\nquic = "10.0.0.4:7443" # must be reachable by the other nodes\nrole = "worker"`,
-  createToken: "Create token",
-  orCommand: "Or run this on any node:",
-  valid: (time: string) => `This token can be used once and expires at ${time}. It won’t be shown again.`,
   start: "REELMESH_JOIN_TOKEN=rmj-… reelmesh serve --config cluster.toml --node new-node",
   apply: "reelmesh apply cluster.toml",
 } as const);

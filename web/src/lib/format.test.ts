@@ -8,6 +8,7 @@ import {
   durationSeconds,
   frameRate,
   grouped,
+  withLocalDeadlines,
   withLocalTimes,
   percent,
   span,
@@ -99,4 +100,11 @@ it("formats points in time", () => {
   );
   // The clock of the node is ahead.
   expect(ago("2026-11-22T20:05:00Z", now)).toBe("just now");
+});
+
+it("shows the end of a lock in local time", () => {
+  const end = new Date(2030, 2, 31, 23, 59, 59).toISOString();
+  expect(withLocalDeadlines(`${end}.mov is locked until ${end}.`)).toBe(
+    `${end}.mov is locked until 2030-03-31 23:59.`,
+  );
 });

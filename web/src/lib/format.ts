@@ -119,6 +119,11 @@ export function timeOrDate(time: string, nowMs: number): string {
   return dayText(time) === day(new Date(nowMs)) ? timeOfDay(time) : dayAndTime(time);
 }
 
+/** Converts `until 2026-11-25T19:40:00Z` to local time. Other timestamps can be examples of the format, or names. */
+export function withLocalDeadlines(text: string): string {
+  return text.replace(/until ([\d-]{10}T[\d:.]+Z)/g, (_, time: string) => `until ${dayAndTime(time)}`);
+}
+
 /** Converts times such as `19:40:12 UTC` and `2026-11-25 19:40 UTC` in messages of a node to local time. */
 export function withLocalTimes(text: string, nowMs: number): string {
   return text.replace(

@@ -1,7 +1,7 @@
 // Lets secondary work wait for the first poster of a visit, so that it doesn't delay the poster on a slow phone.
 
 import { useLayoutEffect, useState, type ReactNode } from "react";
-import { firstInteraction } from "./firstInteraction";
+import { firstInteraction } from "./input/firstInteraction";
 
 /** Applies if the poster loads slowly or not at all. */
 const TIMEOUT_MS = 500;

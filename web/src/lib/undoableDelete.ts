@@ -1,6 +1,7 @@
 // Deletion with undo: items are hidden at once, and deleted on the node when the notification disappears.
 
 import { useSyncExternalStore } from "react";
+import { messageOf } from "./errors";
 import { notify, notifyUntil } from "../ui/notify";
 
 interface Deletion {
@@ -111,7 +112,7 @@ async function sendAll({ ids, send }: Deletion, failed: string) {
         if (hidden.has(id)) confirmed.add(id);
       } catch (error) {
         refused.push(id);
-        problem = error instanceof Error ? error.message : String(error);
+        problem = messageOf(error);
       }
     }
   };

@@ -23,7 +23,7 @@ import { inPlayOrder } from "./playOrder";
 import { LIBRARY } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
-import { TypeAhead } from "../ui/TypeAhead";
+import { TypeAhead } from "../ui/dialogs/TypeAhead";
 import { routePath } from "../lib/basePath";
 import { useQueryClient } from "@tanstack/react-query";
 import { addToStringout } from "../editing/stringouts/add";

@@ -1,7 +1,7 @@
 // Single-key shortcuts of a page. They don't apply in fields, menus and dialogs.
 
 import { useLayoutEffect } from "react";
-import { keysEverywhere } from "../lib/singleKeys";
+import { keysEverywhere } from "../lib/input/singleKeys";
 
 const OWN_KEYS = "input:not([type=checkbox], [type=range]), textarea, select, dialog, [role=menu], .popover";
 

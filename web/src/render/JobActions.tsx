@@ -7,7 +7,7 @@ import { useCancelJobs, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Job, Priority } from "../api/types";
 import { notify } from "../ui/notify";
 import { JOBS, jobName } from "./strings";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 
 const JobLog = lazy(() => import("./JobLog"));
 

@@ -4,7 +4,7 @@ import { useEffect, useRef } from "react";
 import { useJobLog } from "./queries";
 import type { Job } from "../api/types";
 import { JOBS, jobName } from "./strings";
-import { Dialog } from "../ui/Dialog";
+import { Dialog } from "../ui/dialogs/Dialog";
 import { Failed } from "../ui/states";
 
 /** The log scrolls with new lines only while it is this close to its end. */

@@ -13,7 +13,7 @@ import { span } from "../lib/format";
 import { Link } from "../lib/router";
 import { notify } from "../ui/notify";
 import { JOBS, jobName } from "./strings";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 import { Icon } from "../ui/Icon";
 import type { Group } from "./groups";
 

@@ -6,7 +6,7 @@ import { useChange } from "../api/useChange";
 import { SHELL } from "../app/strings";
 import { span } from "../lib/format";
 import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 import { Icon } from "../ui/Icon";
 import { LoadFailed } from "../ui/LoadFailed";
 import { Section } from "../ui/PageHeader";

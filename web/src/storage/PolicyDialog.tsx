@@ -9,7 +9,7 @@ import type { Body } from "../api/types";
 import { bytes } from "../lib/format";
 import { useDebounced } from "../lib/hooks";
 import { Choice, Field } from "../ui/Field";
-import { FormDialog } from "../ui/FormDialog";
+import { FormDialog } from "../ui/dialogs/FormDialog";
 import { Select } from "../ui/Select";
 import { savePolicy, UNCACHED, type ArchiveInfo, type PolicySettings, type StoragePolicy } from "./api";
 import { withLocalDates } from "./figures";

@@ -14,7 +14,7 @@ import { bytes, dayText } from "../lib/format";
 import { Link } from "../lib/router";
 import { useSafetySummary } from "../library/originals/api";
 import { hasUnsafe, SafetyAlert } from "../library/originals/SafetyAlert";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 import { LoadFailed } from "../ui/LoadFailed";
 import { Section } from "../ui/PageHeader";
 import { NameCell, Table, type Column } from "../ui/Table";

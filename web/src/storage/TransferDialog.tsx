@@ -5,7 +5,7 @@ import { useState, type FormEvent } from "react";
 import { ACCESS } from "../access/strings";
 import { request } from "../api/client";
 import { bytes } from "../lib/format";
-import { Dialog } from "../ui/Dialog";
+import { Dialog } from "../ui/dialogs/Dialog";
 import { Choice, Field } from "../ui/Field";
 import { ProgressBar } from "../ui/ProgressBar";
 import { Select } from "../ui/Select";

@@ -5,7 +5,7 @@ import { hasRole } from "../access/projectRole";
 import type { Video } from "../api/types";
 import { isArchived } from "../library/search/filter";
 import type { View } from "../library/search/viewUrl";
-import { ActionMenu } from "../ui/ActionMenu";
+import { ActionMenu } from "../ui/menus/ActionMenu";
 import { selectionOf } from "./figures";
 import { STORAGE as S } from "./strings";
 import { useOriginalActions } from "./useOriginalActions";

@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { ACCESS } from "../access/strings";
 import { ApiError } from "../api/client";
 import type { CueChange, TranscriptCue } from "../api/types";
+import { messageOf } from "../lib/errors";
 import { takeFocus } from "../lib/hooks";
 import { changeCue } from "./api";
 import { changeOf, editsOf, fieldsOf, type Correction } from "./correction";
@@ -43,7 +44,7 @@ export function CueForm(props: CueFormProps) {
       onClose();
     } catch (error) {
       if (error instanceof ApiError && error.code === "transcript_changed") setHadConflict(true);
-      else setProblem(error instanceof Error ? error.message : String(error));
+      else setProblem(messageOf(error));
     }
     setBusy(false);
   };

@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { usePlainKeys } from "../library/usePlainKeys";
-import { hasPointerFocus } from "../lib/pointerFocus";
+import { hasPointerFocus } from "../lib/input/pointerFocus";
 import { MARKS } from "../playback/strings";
 import type { Range } from "../playback/timeline/marks";
 import type { Editor } from "../playback/video-page/useEditor";

@@ -6,7 +6,7 @@ import { useMe } from "../access/api";
 import { useChange } from "../api/useChange";
 import { quoteCommands } from "../lib/format";
 import { Choice, Field } from "../ui/Field";
-import { FormDialog } from "../ui/FormDialog";
+import { FormDialog } from "../ui/dialogs/FormDialog";
 import { Section } from "../ui/PageHeader";
 import { Select } from "../ui/Select";
 import { setSpeechRule, transcribe, useSpeechSetup } from "./api";

@@ -3,7 +3,7 @@
 import { useId, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
 import type { KeyboardEvent, MouseEvent, ReactNode } from "react";
 import type { FrameRate, TranscriptCue } from "../api/types";
-import { hasPointerFocus } from "../lib/pointerFocus";
+import { hasPointerFocus } from "../lib/input/pointerFocus";
 import { correctionOf } from "./correction";
 import { CueForm } from "./CueForm";
 import { positionAt, reveal, useCueAttribute, useHighlight } from "./dom";

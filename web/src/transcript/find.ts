@@ -1,6 +1,6 @@
 // Pure: finds a phrase in a transcript, also across cues. It ignores case, accents, punctuation and line breaks.
 
-import { searched } from "../lib/folded";
+import { searched } from "../lib/text/folded";
 import type { Position } from "./words";
 
 export interface FoldedText {

@@ -1,6 +1,7 @@
 // Imports chosen or dropped subtitle files into a video.
 
 import type { QueryClient } from "@tanstack/react-query";
+import { messageOf } from "../lib/errors";
 import { notify } from "../ui/notify";
 import { importTranscript, refreshTranscripts } from "./api";
 import { TRANSCRIPT as T } from "./strings";
@@ -18,7 +19,7 @@ export async function importFiles(
       onImported(id);
       notify(T.imported(file.name));
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   }
 }

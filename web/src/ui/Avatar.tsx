@@ -1,6 +1,6 @@
 // A user's initials in a circle. It is decoration, so show the name next to it.
 
-import { initials } from "../lib/initials";
+import { initials } from "../lib/text/initials";
 import { Icon } from "./Icon";
 
 /** The number of tints in `components.css`. */

@@ -7,26 +7,35 @@ interface NameFieldProps {
   className: string;
   label: string;
   name: string;
+  /** The initial text; by default, the name. */
+  draft?: string;
   /** Selects only the part before the extension. */
   isFilename?: boolean;
   /** Gets the old name if the field is empty or cancelled. */
   onDone: (name: string) => void;
 }
 
-export function NameField({ className, label, name, isFilename = false, onDone }: NameFieldProps) {
+export function NameField({
+  className,
+  label,
+  name,
+  draft = name,
+  isFilename = false,
+  onDone,
+}: NameFieldProps) {
   const done = useOnce(onDone);
   const field = useRef<HTMLInputElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: only on mount, for the initial name.
   useLayoutEffect(() => {
-    const dot = isFilename ? name.lastIndexOf(".") : -1;
+    const dot = isFilename ? draft.lastIndexOf(".") : -1;
     takeFocus(field.current);
-    field.current?.setSelectionRange(0, dot > 0 ? dot : name.length);
+    field.current?.setSelectionRange(0, dot > 0 ? dot : draft.length);
   }, []);
   return (
     <input
       className={className}
       aria-label={label}
-      defaultValue={name}
+      defaultValue={draft}
       ref={field}
       maxLength={255}
       spellCheck="false"

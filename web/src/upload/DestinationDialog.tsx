@@ -1,7 +1,7 @@
 // Asks for the project of files that were dropped while none was open.
 
 import { Field } from "../ui/Field";
-import { FormDialog } from "../ui/FormDialog";
+import { FormDialog } from "../ui/dialogs/FormDialog";
 import { Select } from "../ui/Select";
 import { chooseProject } from "./ingest/run";
 import { removeIngests, useIngests } from "./ingest/store";

@@ -1,12 +1,14 @@
 // The dropped folders and files: their plan, their destination, and whether a folder is safe to erase.
 
 import { SHELL } from "../app/strings";
+import { Link } from "../lib/router";
 import { CardSafety, CardStatus } from "../library/originals/CardSafety";
 import { COPIES } from "../library/originals/copyStrings";
 import { Icon } from "../ui/Icon";
+import { nextName } from "./ingest/conflict";
 import { retryIngest } from "./ingest/run";
 import { removeIngests, useHasPendingDrop, useIngests, type Ingest } from "./ingest/store";
-import { jobOf } from "./queue/queue";
+import { unfinishedCards } from "./queue/queue";
 import type { Session } from "./session";
 import { UPLOAD } from "./strings";
 
@@ -15,9 +17,7 @@ export function IngestList({ sessions }: { sessions: readonly Session[] }) {
   if (ingests.length === 0) return null;
 
   // The node may not know of the newest files yet, and would describe an earlier upload of the card.
-  const openCards = new Set(
-    sessions.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card),
-  );
+  const openCards = unfinishedCards(sessions);
   // A card's status says nothing about an earlier drop, whose files may have been replaced.
   const lastDrops = new Map(ingests.map(({ key, outline }) => [outline?.card, key]));
   return (
@@ -35,7 +35,7 @@ export function IngestList({ sessions }: { sessions: readonly Session[] }) {
 }
 
 function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boolean; isLast: boolean }) {
-  const { key, listing, phase, status, outline, warnings } = ingest;
+  const { key, listing, phase, status, outline, warnings, conflicts } = ingest;
   const isPending = useHasPendingDrop(listing.name);
   const name = listing.name ?? UPLOAD.fileCount(listing.files.length);
   return (
@@ -58,7 +58,9 @@ function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boole
       ))}
       {phase !== "queued" && (
         <div className="upload-foot">
-          {phase === "failed" ? (
+          {conflicts.length > 0 ? (
+            <Conflict ingest={ingest} name={name} />
+          ) : phase === "failed" ? (
             <span className="bad" role="alert">
               {status}
             </span>
@@ -66,7 +68,7 @@ function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boole
             <span className="hint numeric">{status}</span>
           )}
           <span className="upload-actions">
-            {phase === "failed" && (
+            {phase === "failed" && conflicts.length === 0 && (
               <button
                 className="icon-button"
                 type="button"
@@ -96,5 +98,33 @@ function Row({ ingest, isUploaded, isLast }: { ingest: Ingest; isUploaded: boole
           <CardStatus isSafe={false} detail={COPIES.cardIncomplete} />
         ))}
     </li>
+  );
+}
+
+/** Asks whether a folder updates the one with its name. With several shots, the queue then asks about each. */
+function Conflict({ ingest, name }: { ingest: Ingest; name: string }) {
+  const [shot, other] = ingest.conflicts;
+  if (!shot) return null;
+
+  const replace = () => retryIngest({ ...ingest, replaces: other ? [] : [shot.video] });
+  const keepBoth = () => retryIngest({ ...ingest, listing: { ...ingest.listing, name: nextName(name) } });
+  return (
+    <>
+      <span role="status">
+        {UPLOAD.framesExist}{" "}
+        {other ? (
+          UPLOAD.shotCount(ingest.conflicts.length)
+        ) : (
+          <Link to={`/videos/${shot.video}`}>{shot.pattern}</Link>
+        )}
+        .
+      </span>
+      <button className="button button-small" type="button" onClick={replace}>
+        {other ? UPLOAD.updateFolder : UPLOAD.replaceFrames}
+      </button>
+      <button className="button button-small" type="button" onClick={keepBoth}>
+        {UPLOAD.keepBoth}
+      </button>
+    </>
   );
 }

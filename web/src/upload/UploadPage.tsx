@@ -22,7 +22,7 @@ import {
   clearDone,
   discard,
   findUnfinished,
-  jobOf,
+  unfinishedCards,
   resumeWith,
   useQueue,
   type Unfinished,
@@ -41,9 +41,7 @@ export default function Upload() {
   const hasSkipped = useSkipped().size > 0;
   const ingests = useIngests();
   const clearFinished = () => {
-    const openCards = new Set(
-      sessions.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card),
-    );
+    const openCards = unfinishedCards(sessions);
     removeIngests(({ phase, outline }) => phase === "queued" && !openCards.has(outline?.card));
     clearDone();
   };

@@ -8,6 +8,8 @@ import type { UploadOptions } from "./project";
 export interface Source {
   listing: Listing;
   options: UploadOptions;
+  /** Set once the user has chosen to update an existing folder: the sequences that need no further question. */
+  replaces?: readonly (string | null)[];
   /** Called when the upload queue has the files. */
   onQueued?: () => void;
 }

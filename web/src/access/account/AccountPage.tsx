@@ -8,7 +8,7 @@ import { withBase } from "../../lib/basePath";
 import { dayText } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { notify } from "../../ui/notify";
 import { Section, SettingRow } from "../../ui/PageHeader";

@@ -9,7 +9,7 @@ import { notify } from "../../ui/notify";
 import { ACCESS, SETTINGS as S } from "../strings";
 import { presetName } from "../../editing/edit-proxies/strings";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
 import { useChange } from "../../api/useChange";

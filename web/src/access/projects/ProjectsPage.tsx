@@ -4,7 +4,7 @@ import { useState } from "react";
 import { grouped } from "../../lib/format";
 import { Link, navigate, useSearch } from "../../lib/router";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { NameCell, Table } from "../../ui/Table";

@@ -6,8 +6,8 @@ import { changeProject, useGroups } from "../settingsApi";
 import type { Project } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { ACCESS, SEALING as S } from "../strings";
-import { Dialog } from "../../ui/Dialog";
-import { DialogActions } from "../../ui/FormDialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
+import { DialogActions } from "../../ui/dialogs/FormDialog";
 import { lockoutOf, type Accounts, type Lockout } from "./lockout";
 import { useChange } from "../../api/useChange";
 

@@ -4,7 +4,7 @@ import type { Me } from "../../api/types";
 import { endOf, lastDay } from "../../review/links/endDay";
 import { REVIEW_LINKS as S } from "../../review/links/strings";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Select } from "../../ui/Select";
 import { ACCESS } from "../strings";
 import { changeUploadLink, createUploadLink, type UploadLink } from "./api";

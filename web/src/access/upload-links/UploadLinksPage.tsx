@@ -12,7 +12,7 @@ import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { CopyButton, CreatedLink } from "../../review/links/CreatedLink";
 import { lastDay } from "../../review/links/endDay";
 import { REVIEW_LINKS as S } from "../../review/links/strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { ProgressBar } from "../../ui/ProgressBar";

@@ -3,8 +3,8 @@
 import { useState } from "react";
 import type { Person } from "../../api/types";
 import { useChange } from "../../api/useChange";
-import { compareNames } from "../../lib/compareNames";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { compareNames } from "../../lib/text/compareNames";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Badge, Table } from "../../ui/Table";

@@ -17,7 +17,7 @@ import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
 import { PALETTE } from "./strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Icon, type IconName } from "../../ui/Icon";
-import { useModal } from "../../ui/useModal";
+import { useModal } from "../../ui/dialogs/useModal";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
 import { withBase } from "../../lib/basePath";

@@ -1,6 +1,6 @@
 // Pure: search in the commands of the palette, best matches first.
 
-import { folded } from "../../lib/folded";
+import { folded } from "../../lib/text/folded";
 
 /** Lower is better; `null` is no match. The name must contain all typed words, best at the start of its own words. */
 export function rank(name: string, typed: string): number | null {

@@ -6,8 +6,9 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useProjects } from "../../access/api";
 import { ACCESS } from "../../access/strings";
 import type { Pool } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { dayAndTime } from "../../lib/format";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { notify } from "../../ui/notify";
 import { Snippet } from "../../ui/Snippet";
 import { NODE_ACTIONS } from "../strings";
@@ -200,7 +201,7 @@ function ChangeDialog({
       notify(done);
       onClose();
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(messageOf(error));
       setBusy(false);
     }
   };

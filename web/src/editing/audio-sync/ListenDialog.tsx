@@ -2,7 +2,7 @@
 
 import type { SyncedSound } from "../../api/types";
 import { AUDIO_SYNC as S } from "./strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { Doubt } from "./UncertainMatch";
 
 interface ListenDialogProps {

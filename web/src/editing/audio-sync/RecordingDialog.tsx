@@ -6,7 +6,7 @@ import type { Video } from "../../api/types";
 import { VideoFinder } from "../../library/search/VideoFinder";
 import { clock, durationSeconds } from "../../lib/format";
 import { AUDIO_SYNC as S } from "./strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { firstSampleNs, startByTimecode } from "./start";
 
 /** The API cannot list recordings alone. */

@@ -10,7 +10,7 @@ import { bytes, percent } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { codecNote, presetName, PROXIES } from "./strings";
 import { SHELL } from "../../app/strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon, type IconName } from "../../ui/Icon";
 import type { EditProxies } from "./useEditProxies";
 

@@ -2,7 +2,7 @@
 
 import type { Video } from "../../api/types";
 import { PLAYER } from "../../playback/strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import Proxies from "./Proxies";
 import { useEditProxies } from "./useEditProxies";
 

@@ -4,7 +4,7 @@ import { useReport } from "./api";
 import type { Report as ReportBody } from "../../api/types";
 import { Chip } from "../../ui/StateChip";
 import { REPORT } from "./strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { colourSpace } from "../../library/video-info/colour";
 import { Icon } from "../../ui/Icon";
 import { Failed } from "../../ui/states";

@@ -2,6 +2,7 @@
 
 import { createProxy } from "./api";
 import type { Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 
 /** Returns how many were requested, and the first refusal. */
 export async function createProxies(videos: readonly Video[], preset: string) {
@@ -12,7 +13,7 @@ export async function createProxies(videos: readonly Video[], preset: string) {
       await createProxy(id, preset);
       requested += 1;
     } catch (error) {
-      problem ??= error instanceof Error ? error.message : String(error);
+      problem ??= messageOf(error);
     }
   }
   return { requested, problem };

@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { changeProxies, hasChanged, withProxy } from "../../api/events";
 import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { usePermissions, type Permissions } from "../../access/permissions";
 import { notify } from "../../ui/notify";
@@ -44,7 +45,7 @@ export function useEditProxies({ id: video, project }: Video, enabled: boolean):
       notify((known.has(proxy.id) ? PROXIES.exists : PROXIES.creating)(presetName(preset)));
       return true;
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return false;
     } finally {
       setCreating(false);

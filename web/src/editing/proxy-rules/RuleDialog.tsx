@@ -13,7 +13,7 @@ import { ACCESS } from "../../access/strings";
 import { presetName } from "../edit-proxies/strings";
 import { PROXY_RULES as R } from "./strings";
 import { Choice, Choices, Field as FormField } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Select } from "../../ui/Select";
 import { FIELDS, nameOfFilter, valueOfFilter, type Field, type RuleFilter } from "./filter";
 import { usePlaceNames } from "./usePlaceNames";

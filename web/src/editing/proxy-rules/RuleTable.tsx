@@ -7,7 +7,7 @@ import type { Me, ProxyRule } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
 import { deleteWithUndo } from "../../lib/undoableDelete";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { NameCell, Table } from "../../ui/Table";
 import { presetName } from "../edit-proxies/strings";
 import { changeRule, deleteRule } from "./api";

@@ -5,7 +5,7 @@ import { useState } from "react";
 import type { Stringout } from "../../api/types";
 import { MARKS } from "../../playback/strings";
 import { Choice, Choices, Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { STRINGOUTS as S } from "./strings";
 
 export interface AddDialogProps {

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useHasLevel } from "../../access/projectRole";
 import type { StringoutItem, StringoutSource } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { useNow } from "../../lib/hooks";
 import type { Playhead } from "../../playback/player/playhead";
 import { placeText, UNMARKED } from "../../playback/timeline/marks";
@@ -128,7 +129,7 @@ function Composer({ workspace, item, source }: ComposerProps) {
       void client.invalidateQueries({ queryKey: ["stringout", stringout.id] });
       return null;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   };
   return (

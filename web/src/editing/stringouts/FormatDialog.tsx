@@ -4,7 +4,7 @@ import { useState } from "react";
 import type { FrameRate, Stringout } from "../../api/types";
 import { frameRate } from "../../lib/format";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Select } from "../../ui/Select";
 import { changeStringout } from "./api";
 import { STRINGOUTS as S } from "./strings";

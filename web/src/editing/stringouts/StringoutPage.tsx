@@ -10,7 +10,7 @@ import type { Stringout } from "../../api/types";
 import { useShown } from "../../app/shown";
 import { SHELL } from "../../app/strings";
 import { usePageTitle } from "../../lib/hooks";
-import { hasPointerFocus } from "../../lib/pointerFocus";
+import { hasPointerFocus } from "../../lib/input/pointerFocus";
 import { Link } from "../../lib/router";
 import { TABS } from "../../playback/video-page/strings";
 import { Warnings } from "../../playback/video-page/Warnings";

@@ -10,7 +10,7 @@ import { ago } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { Link, navigate } from "../../lib/router";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { CARD_SIZES } from "../../ui/imageSizes";
 import { LoadFailed } from "../../ui/LoadFailed";

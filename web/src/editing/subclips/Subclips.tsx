@@ -6,6 +6,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { orderClips, clipUrl, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
 import { totalBytes } from "../../library/parts";
@@ -168,8 +169,7 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
   const [isSharing, setSharing] = useState(false);
   const [tone, icon] = STATUS_STYLES[clip.status];
   const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
-  const showError = (error: unknown) =>
-    notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+  const showError = (error: unknown) => notify(messageOf(error), { tone: "bad" });
 
   // Optimistic, and rolled back if the node rejects the name.
   const rename = async (name: string) => {

@@ -7,7 +7,7 @@ import { useRestingFrame } from "../../playback/player/playhead";
 import { PLAYER } from "../../playback/strings";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { VideoTranscriptRows } from "../../transcript/ExportRows";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { SUBCLIPS } from "../subclips/strings";
 import { exportVideo } from "./api";
 import { EXPORT } from "./dialogStrings";

@@ -3,6 +3,7 @@
 import "./export.css";
 import { useId, useState, type ReactNode } from "react";
 import type { ExportFormat } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { download } from "../../lib/download";
 import { notify } from "../../ui/notify";
 import { Select } from "../../ui/Select";
@@ -50,7 +51,7 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
       if (remarks) notify(remarks);
       onDone();
     } catch (cause) {
-      onError(cause instanceof Error ? cause.message : String(cause));
+      onError(messageOf(cause));
     }
   };
   const button = (format: ExportFormat) => (

@@ -3,7 +3,7 @@
 import { useState, type ReactNode } from "react";
 import { PLAYER } from "../../playback/strings";
 import { StringoutTranscriptRows } from "../../transcript/ExportRows";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { SUBCLIPS } from "../subclips/strings";
 import { exportStringout } from "./api";
 import { EXPORT } from "./dialogStrings";

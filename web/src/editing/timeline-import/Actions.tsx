@@ -8,7 +8,7 @@ import { useShown } from "../../app/shown";
 import { notify } from "../../ui/notify";
 import { IMPORT as I } from "./strings";
 import { MARKS } from "../../playback/strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { navigate } from "../../lib/router";
 import { useChange } from "../../api/useChange";
 import { STRINGOUTS } from "../stringouts/strings";

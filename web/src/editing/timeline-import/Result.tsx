@@ -3,6 +3,7 @@
 import { useMemo, useState } from "react";
 import type { Clip } from "../../api/types";
 import { clipUrl } from "../subclips/api";
+import { messageOf } from "../../lib/errors";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";
@@ -10,7 +11,7 @@ import { canDownloadFolder, downloadEach, downloadInto } from "../../library/dow
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { IMPORT as I } from "./strings";
 import { SELECTION } from "../../library/selection/strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import type { Made, OpenList } from "./lists";
 import { useClips } from "./useClips";
 
@@ -51,7 +52,7 @@ function Files({ made }: { made: readonly Made[] }) {
       const message = await work();
       if (message) notify(message);
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
     setBusy(false);
   };

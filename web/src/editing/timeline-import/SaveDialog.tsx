@@ -3,12 +3,13 @@
 import { useId, useState, type FormEvent } from "react";
 import type { ListWish } from "./api";
 import { EXPORT_FORMATS, type ExportFormat } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { IMPORT as I } from "./strings";
 import { AleFormatSelect, DEFAULT_ALE_FORMAT } from "../timeline-export/AleFormatSelect";
 import { EXPORT } from "../timeline-export/dialogStrings";
 import { FORMATS } from "../timeline-export/strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { Select } from "../../ui/Select";
 import type { OpenList } from "./lists";
 import { saveList } from "./make";
@@ -44,7 +45,7 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
       notify(`${I.saved(chosen)} ${remarks}`.trim());
       onClose();
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(messageOf(error));
       setBusy(false);
     }
   };

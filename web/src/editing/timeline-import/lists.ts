@@ -3,6 +3,7 @@
 import { useSyncExternalStore } from "react";
 import { readCutList } from "./api";
 import type { CutList, MadeClip } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { bytes } from "../../lib/format";
 import { notify } from "../../ui/notify";
 import { IMPORT } from "./strings";
@@ -127,7 +128,7 @@ export async function readList(key: number, video?: string) {
       choices: carriedOver(old.choices, old.read?.lines ?? [], read.lines),
     }));
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     // What was read before stays on the page.
     if (list.read) notify(problem, { tone: "bad" });
     changeList(key, () => ({ isReading: false, problem: list.read ? null : problem }));

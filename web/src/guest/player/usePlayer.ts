@@ -1,7 +1,7 @@
 // What the player of a guest does: it plays, seeks to the frame, and answers keys.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { firstInteraction } from "../../lib/firstInteraction";
+import { firstInteraction } from "../../lib/input/firstInteraction";
 import { useKeys } from "../../playback/player/hooks";
 import type { Action } from "../../playback/shortcuts/keys";
 import { framesPerSecond } from "../../playback/timecode";

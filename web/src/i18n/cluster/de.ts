@@ -246,7 +246,8 @@ export default {
   },
   ADD_NODE: {
     title: "Knoten hinzufügen",
-    hint: "Auf jedem Rechner läuft dasselbe Binary mit derselben cluster.toml.",
+    setup: "Dieser Befehl gibt auf einem Voter den Befehl für den neuen Rechner aus:",
+    hint: "Ohne das Paket fügen Sie den Knoten manuell hinzu:",
     steps: [
       "Fügen Sie diesen Block in cluster.toml ein und kopieren Sie die Datei auf jeden Rechner:",
       "Erstellen Sie ein einmalig gültiges Join-Token:",
@@ -258,10 +259,6 @@ export default {
     copied: "Kopiert",
     snippet: (site) =>
       `[[node]]\nname = "new-node"\nsite = "${site}"\nhttp = "127.0.0.1:8080"\nquic = "10.0.0.4:7443" # muss für die anderen Knoten erreichbar sein\nrole = "worker"`,
-    createToken: "Token erstellen",
-    orCommand: "Oder führen Sie diesen Befehl auf einem Rechner des Clusters aus:",
-    valid: (time) =>
-      `Dieses Token kann einmal verwendet werden und ist bis ${time} gültig. Es wird nicht noch einmal angezeigt.`,
     start: "REELMESH_JOIN_TOKEN=rmj-… reelmesh serve --config cluster.toml --node new-node",
     apply: "reelmesh apply cluster.toml",
   },

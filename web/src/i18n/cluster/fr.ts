@@ -243,7 +243,8 @@ export default {
   },
   ADD_NODE: {
     title: "Ajouter un nœud",
-    hint: "Chaque machine exécute le même binaire avec le même fichier cluster.toml.",
+    setup: "Sur un nœud votant, cette commande affiche celle à exécuter sur la nouvelle machine :",
+    hint: "Sans le paquet, ajoutez le nœud manuellement :",
     steps: [
       "Ajoutez ce bloc à cluster.toml, puis copiez le fichier sur chaque machine :",
       "Créez un jeton d’adhésion à usage unique :",
@@ -255,9 +256,6 @@ export default {
     copied: "Copié",
     snippet: (site) =>
       `[[node]]\nname = "new-node"\nsite = "${site}"\nhttp = "127.0.0.1:8080"\nquic = "10.0.0.4:7443" # doit être joignable par les autres nœuds\nrole = "worker"`,
-    createToken: "Créer un jeton",
-    orCommand: "Ou exécutez cette commande sur une machine du cluster :",
-    valid: (time) => `Ce jeton est à usage unique et expire à ${time}. Il ne sera plus affiché.`,
     start: "REELMESH_JOIN_TOKEN=rmj-… reelmesh serve --config cluster.toml --node new-node",
     apply: "reelmesh apply cluster.toml",
   },

@@ -422,6 +422,7 @@ export default {
     emptyHint:
       "Gelöschte Videos, Subclips, String-outs und Kommentare werden hier für begrenzte Zeit aufbewahrt, damit Sie sie wiederherstellen können.",
     deleted: (when, by) => (by ? `Gelöscht: ${when} von ${by}` : `Gelöscht: ${when}`),
+    lockedUntil: (day) => `Gesperrt bis ${day}`,
     keptUntil: (day) => `Aufbewahrung bis ${day}`,
     restore: "Wiederherstellen",
     restoreLabel: (name) => `Wiederherstellen: ${name}`,

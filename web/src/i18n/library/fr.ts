@@ -417,6 +417,7 @@ export default {
     emptyHint:
       "Les vidéos, sous-clips, bout-à-bout et commentaires supprimés sont conservés ici pendant une durée limitée, pour que vous puissiez les restaurer.",
     deleted: (when, by) => (by ? `Suppression ${when} par ${by}` : `Suppression ${when}`),
+    lockedUntil: (day) => `Verrouillage jusqu’au ${day}`,
     keptUntil: (day) => `Conservation jusqu’au ${day}`,
     restore: "Restaurer",
     restoreLabel: (name) => `Restaurer : ${name}`,

@@ -64,7 +64,6 @@ export default {
   REVIEW_LINKS: {
     title: "Review-Links",
     share: "Review-Link erstellen",
-    shareNote: "Gäste benötigen kein Konto",
     dialog: (name) => `${name} teilen`,
     videos,
     name: "Titel",

@@ -64,7 +64,6 @@ export default {
   REVIEW_LINKS: {
     title: "Liens de révision",
     share: "Créer un lien de révision",
-    shareNote: "Les invités n’ont pas besoin de compte",
     dialog: (name) => `Partager ${name}`,
     videos,
     name: "Titre",

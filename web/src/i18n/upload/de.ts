@@ -92,6 +92,8 @@ export default {
     separate: "Nummerierte Bilder einzeln statt als Bildsequenz hochladen",
     frames: (range, number) => `Frames ${range} (${files(number)})`,
     framesExist: "Frames mit diesen Nummern gibt es bereits in",
+    updateFolder: "Ordner aktualisieren",
+    keepBoth: "Beide behalten",
     replaceFrames: "Frames ersetzen",
     first: "Laden Sie Ihre ersten Videos hoch",
     firstHint:

@@ -91,6 +91,8 @@ export default {
     separate: "Importer les images numérotées séparément, et non comme une séquence",
     frames: (range, number) => `Images ${range} (${files(number)})`,
     framesExist: "Des images portant ces numéros existent déjà dans",
+    updateFolder: "Mettre à jour le dossier",
+    keepBoth: "Conserver les deux",
     replaceFrames: "Remplacer les images",
     first: "Importez vos premières vidéos",
     firstHint:

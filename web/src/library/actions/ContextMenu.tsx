@@ -6,7 +6,7 @@ import { useChange } from "../../api/useChange";
 import { withBase } from "../../lib/basePath";
 import { copyLink } from "../../playback/video-page/copyLink";
 import { placeUrl } from "../../playback/video-page/deepLink";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { renameVideo } from "../api";
 import { SELECTION } from "../selection/strings";
 import { NameForm } from "../sidebar/NameForm";

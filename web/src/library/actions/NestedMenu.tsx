@@ -3,7 +3,7 @@
 import "./actions.css";
 import { useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
 import { Icon, type IconName } from "../../ui/Icon";
-import { MENU_ITEMS, onMenuKey } from "../../ui/menuKeys";
+import { MENU_ITEMS, onMenuKey } from "../../ui/menus/menuKeys";
 import { SELECTION } from "../selection/strings";
 import { menuPosition, type Anchor } from "./position";
 

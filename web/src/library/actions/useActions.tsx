@@ -8,6 +8,7 @@ import { createProxies } from "../../editing/edit-proxies/bulk";
 import { codecNote, presetName } from "../../editing/edit-proxies/strings";
 import { usePresetsFor } from "../../editing/edit-proxies/usePresetsFor";
 import { FORMATS } from "../../editing/timeline-export/strings";
+import { messageOf } from "../../lib/errors";
 import { bytes, plural } from "../../lib/format";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { stackSelected } from "../../review/versions/stack";
@@ -15,7 +16,7 @@ import { STORAGE } from "../../storage/strings";
 import { useOriginalActions } from "../../storage/useOriginalActions";
 import type { IconName } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
-import { TypeAhead } from "../../ui/TypeAhead";
+import { TypeAhead } from "../../ui/dialogs/TypeAhead";
 import { downloadArchive, originalUrl } from "../api";
 import {
   archiveName,
@@ -103,7 +104,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       const message = await work();
       if (message) notify(message);
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
     setBusy(null);
   };

@@ -6,10 +6,10 @@ import { hasRole } from "../../access/projectRole";
 import { BINS as B } from "./strings";
 import { SIDEBAR as P } from "../sidebar/strings";
 import { Icon } from "../../ui/Icon";
-import { NameField } from "../../ui/NameField";
 import { BinMenu } from "./BinMenu";
 import { targetsOf, type PlacedBin } from "./binTree";
 import { DRAGGED_BIN, DRAGGED_VIDEOS, useDrop } from "../sidebar/drag";
+import { useNameField } from "../sidebar/useNameField";
 import { PlaceLink } from "../sidebar/SidebarLink";
 import { useBinActions, useBins } from "./useBins";
 
@@ -32,8 +32,8 @@ export function Bins(props: BinsProps) {
   const { tree, all } = useBins();
   const { create, move } = useBinActions();
   const canCreate = hasRole(useMe().data, "editor", project);
-  const [isNaming, setNaming] = useState(false);
   const opener = useRef<HTMLButtonElement>(null);
+  const creating = useNameField(B.name, opener, (name) => create({ name, ...(project && { project }) }));
   const folded = useFolded();
   const dragged = useRef<PlacedBin | null>(null);
   const { isOver, handlers } = useDrop([
@@ -55,7 +55,7 @@ export function Bins(props: BinsProps) {
             type="button"
             aria-label={B.new}
             title={B.new}
-            onClick={() => setNaming(true)}
+            onClick={() => creating.open()}
           >
             <Icon name="plus" />
           </button>
@@ -68,19 +68,8 @@ export function Bins(props: BinsProps) {
           ))}
         </ul>
       )}
-      {isNaming && (
-        <NameField
-          className="text-field"
-          label={B.name}
-          name=""
-          onDone={(name) => {
-            setNaming(false);
-            focusAfterKey(opener.current);
-            if (name) void create({ name, ...(project && { project }) });
-          }}
-        />
-      )}
-      {tree.length === 0 && !isNaming && isLoaded && <p className="hint">{P.noBins}</p>}
+      {creating.field}
+      {tree.length === 0 && !creating.field && isLoaded && <p className="hint">{P.noBins}</p>}
     </>
   );
 }
@@ -96,23 +85,16 @@ interface RowProps extends BinsProps {
 function Row({ bin, ...props }: RowProps) {
   const { all, here, chosen, folded, dragged, urlOfBin, onChoose, onVideos } = props;
   const { create, rename, move } = useBinActions();
-  const [naming, setNaming] = useState<"create" | "rename" | null>(null);
   const menu = useRef<HTMLButtonElement>(null);
   const list = useId();
   const canEdit = hasRole(useMe().data, "editor", bin.project);
   const isOpen = !folded.has(bin.id);
-  const done = (name: string) => {
-    setNaming(null);
-    focusAfterKey(menu.current);
-    if (naming === "create" && name) void create({ name, parent: bin.id });
-    if (naming === "rename" && name !== bin.name) void rename(bin, name);
-  };
+  const renaming = useNameField(B.name, menu, (name) => rename(bin, name));
+  const creating = useNameField(B.name, menu, (name) => create({ name, parent: bin.id }));
   return (
     <li>
       <div className="bin-row">
-        {naming === "rename" ? (
-          <NameField className="text-field" label={B.name} name={bin.name} onDone={done} />
-        ) : (
+        {renaming.field ?? (
           <PlaceLink
             to={urlOfBin(bin.id)}
             here={here}
@@ -163,8 +145,9 @@ function Row({ bin, ...props }: RowProps) {
             chosen={chosen}
             onChoose={onChoose}
             onName={(what) => {
-              setNaming(what);
-              if (what === "create") folded.set(bin.id, false);
+              if (what === "rename") return renaming.open(bin.name);
+              creating.open();
+              folded.set(bin.id, false);
             }}
           />
         )}
@@ -176,14 +159,9 @@ function Row({ bin, ...props }: RowProps) {
           ))}
         </ul>
       )}
-      {naming === "create" && <NameField className="text-field" label={B.name} name="" onDone={done} />}
+      {creating.field}
     </li>
   );
-}
-
-/** Gives the focus back to the button that opened a field, unless a click elsewhere has closed it. */
-export function focusAfterKey(button: HTMLElement | null) {
-  if (document.activeElement instanceof HTMLInputElement) button?.focus();
 }
 
 interface Folded {

@@ -1,7 +1,7 @@
 // Pure: arranges bins as a tree, and names each by its path, such as `Day 1 / A cam`.
 
 import type { Bin } from "../../api/types";
-import { compareNames } from "../../lib/compareNames";
+import { compareNames } from "../../lib/text/compareNames";
 
 export interface PlacedBin extends Bin {
   /** Names it among all bins, not only beside its neighbours. */

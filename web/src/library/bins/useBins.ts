@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { createBin, deleteBin, moveBin, renameBin } from "./api";
 import { useFacets } from "../tags/queries";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { BINS } from "./strings";
@@ -31,7 +32,7 @@ export function useBinActions() {
       await client.invalidateQueries({ queryKey: ["facets"] });
       return result;
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return undefined;
     }
   };

@@ -11,7 +11,7 @@ import { navigate } from "../../lib/router";
 import { Name } from "../../playback/video-page/Name";
 import { Neighbours } from "../../playback/video-page/Neighbours";
 import { VIDEO } from "../../playback/video-page/strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { ArchiveChip, VideoChip } from "../../ui/StateChip";
 import { OriginalLink } from "../downloads/OriginalLink";

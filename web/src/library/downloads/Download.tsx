@@ -3,7 +3,7 @@
 import { lazy, Suspense } from "react";
 import { usePermissions } from "../../access/permissions";
 import { VIDEO } from "../../playback/video-page/strings";
-import { Popover } from "../../ui/Popover";
+import { Popover } from "../../ui/menus/Popover";
 import type { StillProps } from "./DownloadMenu";
 
 const DownloadMenu = lazy(() => import("./DownloadMenu"));

@@ -5,6 +5,7 @@ import type { Video } from "../../api/types";
 import Proxies from "../../editing/edit-proxies/Proxies";
 import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
 import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
+import { messageOf } from "../../lib/errors";
 import { bytes } from "../../lib/format";
 import { useRestingFrame } from "../../playback/player/playhead";
 import type { Editor } from "../../playback/video-page/useEditor";
@@ -110,7 +111,7 @@ function AllFiles({ video }: { video: Video }) {
       );
       if (unavailable.length > 0) notify(VIDEO.filesUnavailable(unavailable.join(", ")), { tone: "bad" });
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   return (

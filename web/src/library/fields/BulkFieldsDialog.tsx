@@ -5,7 +5,7 @@ import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { plural } from "../../lib/format";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { reportSkipped } from "../selection/skipped";

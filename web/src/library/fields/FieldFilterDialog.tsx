@@ -1,7 +1,7 @@
 // Asks for the value of a field to filter the library by.
 
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { useFields } from "./api";
 import { FIELDS as F } from "./strings";
 import { SuggestingInput } from "./SuggestingInput";

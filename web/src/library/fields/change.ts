@@ -1,7 +1,7 @@
 // Pure: turns the edited rows of fields into the body of a request.
 
 import type { Video } from "../../api/types";
-import { compareNames } from "../../lib/compareNames";
+import { compareNames } from "../../lib/text/compareNames";
 import { fieldOf } from "./fieldOf";
 
 export interface Row {

@@ -1,7 +1,7 @@
 // The breadcrumb and the subfolders above the videos.
 
 import "./folders.css";
-import { useLayoutEffect, useRef, useState, type MouseEvent, type ReactNode } from "react";
+import { useLayoutEffect, useRef, useState, type MouseEvent } from "react";
 import { grouped } from "../../lib/format";
 import { isPlainClick, Link } from "../../lib/router";
 import { Icon } from "../../ui/Icon";
@@ -28,12 +28,11 @@ interface FolderLinksProps {
   isTop: boolean;
   /** Set if loading has failed. */
   onRetry: (() => void) | null;
-  children?: ReactNode;
 }
 
 type OnClick = (event: MouseEvent) => void;
 
-export function FolderLinks({ crumbs, subfolders, isTop, onRetry, children }: FolderLinksProps) {
+export function FolderLinks({ crumbs, subfolders, isTop, onRetry }: FolderLinksProps) {
   // The link that opens a folder is removed, so the keyboard continues from the breadcrumb.
   const current = useRef<HTMLSpanElement>(null);
   const isOpening = useRef(false);
@@ -75,7 +74,6 @@ export function FolderLinks({ crumbs, subfolders, isTop, onRetry, children }: Fo
           </button>
         </p>
       )}
-      {children}
     </nav>
   );
 }

@@ -8,15 +8,14 @@ import { ACCESS } from "../../access/strings";
 import type { ProjectFolder, Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { navigate } from "../../lib/router";
-import { ActionMenu } from "../../ui/ActionMenu";
-import { FormDialog } from "../../ui/FormDialog";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
-import { NameField } from "../../ui/NameField";
-import { focusAfterKey } from "../bins/Bins";
 import { BINS } from "../bins/strings";
 import type { MyProject } from "../move/moveVideos";
 import { urlOf, type View } from "../search/viewUrl";
 import { DRAGGED_FOLDER, DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
+import { useNameField } from "../sidebar/useNameField";
 import { PlaceLink } from "../sidebar/SidebarLink";
 import { SIDEBAR } from "../sidebar/strings";
 import { LIBRARY } from "../strings";
@@ -105,7 +104,7 @@ function Row({ folder, ...props }: RowProps) {
   const canEdit = hasRole(useMe().data, "editor", project.id);
   const { run } = useChange(...FOLDER_QUERIES);
   const drops = useDrops({ folder, ...props });
-  const [action, setAction] = useState<"create" | "rename" | "move" | "delete" | null>(null);
+  const [action, setAction] = useState<"move" | "delete" | null>(null);
   const menu = useRef<HTMLButtonElement>(null);
   const list = useId();
 
@@ -118,28 +117,26 @@ function Row({ folder, ...props }: RowProps) {
   const urlOfFolder = (target = project.id) =>
     urlAt({ project: project.id, in_folder: target === project.id ? null : target });
   const close = () => setAction(null);
-  const saveName = (typed: string) => {
-    close();
-    focusAfterKey(menu.current);
-    if (action === "rename" && typed !== name) void run(() => renameFolder(folder, typed));
-    if (action === "create" && typed) {
-      setExpanded(true);
-      void run(() => createFolder(project.id, id, typed));
-    }
-  };
+  const renaming = useNameField(F.name, menu, (typed) => run(() => renameFolder(folder, typed)));
+  const creating = useNameField(F.name, menu, (typed) => {
+    setExpanded(true);
+    return run(() => createFolder(project.id, id, typed));
+  });
   const remove = async () => {
     await deleteFolder(folder);
     if (isOnPath) navigate(urlOfFolder(folder.ancestors.at(-1)), { replace: true });
   };
-  const names = { create: F.new, rename: BINS.rename, move: BINS.move, delete: BINS.delete };
-  const actions: (keyof typeof names)[] = isTop ? ["create"] : ["create", "rename", "move", "delete"];
+  const actions = [
+    { key: "create", name: F.new, run: () => creating.open() },
+    { key: "rename", name: BINS.rename, run: () => renaming.open(name) },
+    { key: "move", name: BINS.move, run: () => setAction("move") },
+    { key: "delete", name: BINS.delete, run: () => setAction("delete") },
+  ];
 
   return (
     <li>
       <div className="bin-row">
-        {action === "rename" ? (
-          <NameField className="text-field" label={F.name} name={name} onDone={saveName} />
-        ) : (
+        {renaming.field ?? (
           <PlaceLink
             to={urlOfFolder(id)}
             here={urlOf(view)}
@@ -157,7 +154,7 @@ function Row({ folder, ...props }: RowProps) {
             }}
           />
         )}
-        {folder.subfolders > 0 && action !== "rename" && (
+        {folder.subfolders > 0 && !renaming.field && (
           <button
             className="bin-fold"
             type="button"
@@ -176,7 +173,7 @@ function Row({ folder, ...props }: RowProps) {
             icon="dots"
             down
             buttonRef={menu}
-            items={actions.map((key) => ({ key, name: names[key], run: () => setAction(key) }))}
+            items={isTop ? actions.slice(0, 1) : actions}
           />
         )}
       </div>
@@ -185,7 +182,7 @@ function Row({ folder, ...props }: RowProps) {
           <Subfolders {...props} folder={folder} />
         </ul>
       )}
-      {action === "create" && <NameField className="text-field" label={F.name} name="" onDone={saveName} />}
+      {creating.field}
       {action === "move" && <MoveToFolder name={name} project={project.id} folder={folder} onClose={close} />}
       {action === "delete" && (
         <FormDialog

@@ -4,7 +4,7 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { request } from "../../api/client";
 import type { ProjectFolder, ProjectFolders, Video } from "../../api/types";
 import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Select } from "../../ui/Select";
 import { BINS } from "../bins/strings";
 import { canMoveInto, FOLDER_QUERIES, isInside, moveFolder, moveItems } from "./api";

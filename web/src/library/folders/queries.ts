@@ -8,7 +8,7 @@ import type { ProjectFolders } from "../../api/types";
 export const foldersPath = (project: string) => `/projects/${encode(project)}/folders`;
 
 export const fetchFolder = (project: string, parent: string | null, signal?: AbortSignal) =>
-  request<ProjectFolders>("GET", foldersPath(project), { query: { parent }, ...(signal && { signal }) });
+  request<ProjectFolders>("GET", foldersPath(project), { query: { parent }, signal });
 
 /** A folder, by default the top folder, and the folders directly in it. Nothing is loaded without a project. */
 export function useFolder(project: string | null, folder: string | null) {

@@ -4,6 +4,7 @@ import type { QueryClient } from "@tanstack/react-query";
 import { moveVideos, previewMove } from "../../access/api";
 import { changeVideo } from "../../api/events";
 import type { Me, MovePreview, Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { putInFolder, restoreFolders, type FolderItem } from "../folders/api";
 import { SELECTION } from "../selection/strings";
@@ -67,7 +68,7 @@ export async function runMove(client: QueryClient, { target, batches, into }: Mo
     try {
       await work();
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
     for (const queryKey of [["videos"], ["facets"], ["projects"], ["shares"], ["project-folders"]])
       void client.invalidateQueries({ queryKey });

@@ -3,10 +3,11 @@
 import { useState, type ReactNode } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { dayText } from "../../lib/format";
 import { notify } from "../../ui/notify";
 import { MOVE } from "./strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { needsConfirmation, planMove, runMove, type MovePlan, type MyProject } from "./moveVideos";
 
 interface Move {
@@ -26,7 +27,7 @@ export function useMove(): Move {
       else if (needsConfirmation(plan)) setPending(plan);
       else await runMove(client, plan);
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   const close = () => setPending(null);

@@ -3,7 +3,7 @@
 import "../tags/labels.css";
 import { useState } from "react";
 import { grouped } from "../../lib/format";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { NestedMenu, type MenuEntry } from "../actions/NestedMenu";
 import type { Anchor } from "../actions/position";
 import { useBins } from "../bins/useBins";

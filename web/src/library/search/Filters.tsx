@@ -2,7 +2,7 @@
 
 import { lazy, Suspense, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { VIDEO_SORTS, type VideoSort } from "./filter";
-import { keysEverywhere } from "../../lib/singleKeys";
+import { keysEverywhere } from "../../lib/input/singleKeys";
 import { useMedia } from "../../lib/hooks";
 import { LIBRARY } from "../strings";
 import { Icon } from "../../ui/Icon";

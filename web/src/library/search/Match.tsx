@@ -2,7 +2,7 @@
 
 import type { MouseEvent } from "react";
 import type { Body, Video } from "../../api/types";
-import { searched } from "../../lib/folded";
+import { searched } from "../../lib/text/folded";
 import { isPlainClick, navigate } from "../../lib/router";
 import { Icon } from "../../ui/Icon";
 import { resultUrl, type SearchMatch } from "../video-list/summary";

@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { deleteSearch, saveSearch } from "./api";
 import type { SavedSearch } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { SEARCHES as S } from "../sidebar/strings";
@@ -43,7 +44,7 @@ export function SavedSearches({ view, here, searches }: SavedSearchesProps) {
       setNaming(false);
       return true;
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return false;
     }
   };

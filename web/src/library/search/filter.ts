@@ -1,6 +1,6 @@
 // Pure: the filter of a list of videos.
 
-import { folded, searched } from "../../lib/folded.ts";
+import { folded, searched } from "../../lib/text/folded.ts";
 import { fieldOf } from "../fields/fieldOf.ts";
 import type { Bin, Body, FrameRate, ReviewState, Video, VideoStatus } from "../../api/types";
 

@@ -3,7 +3,7 @@
 import "../../ui/styles/menu.css";
 import { useLayoutEffect, useRef, useState, type ReactNode } from "react";
 import { useShown } from "../../app/shown";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import type { Anchor } from "../actions/position";
 import type { Action } from "../actions/useActions";

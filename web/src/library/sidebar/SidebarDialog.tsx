@@ -3,7 +3,7 @@
 import { useEffect } from "react";
 import { onNavigate } from "../../lib/router";
 import { LIBRARY } from "../strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import Places, { type PlacesProps } from "./Sidebar";
 
 export default function PlacesDialog({ onClose, ...props }: PlacesProps & { onClose: () => void }) {

@@ -4,8 +4,9 @@ import type { QueryClient } from "@tanstack/react-query";
 import { changeVideo } from "../../api/events";
 import { label } from "./api";
 import type { Labelling, Video } from "../../api/types";
-import { compareNames } from "../../lib/compareNames";
-import { folded } from "../../lib/folded";
+import { messageOf } from "../../lib/errors";
+import { compareNames } from "../../lib/text/compareNames";
+import { folded } from "../../lib/text/folded";
 import { notify } from "../../ui/notify";
 import { SHELL } from "../../app/strings";
 import { reportSkipped } from "../selection/skipped";
@@ -63,7 +64,7 @@ export async function changeLabels(
       return affected.length - skipped.length;
     } catch (error) {
       for (const id of affected) changeVideo(client, id, (video) => withChange(video, inverse(change)));
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return 0;
     }
   };

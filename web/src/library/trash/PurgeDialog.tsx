@@ -1,7 +1,7 @@
 // Asks before anything is deleted permanently.
 
 import { ACCESS } from "../../access/strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { TRASH as T } from "./strings";
 
 interface PurgeDialogProps {

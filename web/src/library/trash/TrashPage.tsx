@@ -116,6 +116,8 @@ export default function Trash() {
                 item={video}
                 name={video.filename}
                 thumbnail={<SmallPoster url={video.thumbnail_url} />}
+                detail={video.folder_path}
+                lockedUntil={video.locked_until}
                 heldBecause={video.held_because}
                 amount={bytes(video.size_bytes)}
                 restoredText={T.restored(video.filename)}

@@ -18,6 +18,7 @@ interface TrashRowProps {
   thumbnail?: ReactNode;
   /** Why an upload from a disconnected site wasn't accepted. */
   heldBecause?: string | null;
+  lockedUntil?: string | null;
   /** A line below the name. */
   detail?: ReactNode;
   /** Shown before the buttons. */
@@ -32,11 +33,14 @@ interface TrashRowProps {
 }
 
 export function TrashRow(props: TrashRowProps) {
-  const { item, name, heldBecause, detail, amount, restoredText, purgeHint, restore, purge } = props;
+  const { item, name, heldBecause, lockedUntil, detail, amount, restoredText, purgeHint, restore, purge } =
+    props;
   const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts", "subclips");
   const now = useNow(60_000);
   const [asking, setAsking] = useState(false);
   const canPurge = useHasLevel(item.project, "manager");
+  const keptUntil =
+    lockedUntil && Date.parse(lockedUntil) > Date.parse(item.kept_until) ? lockedUntil : item.kept_until;
   const onRestore = async () => {
     if (!(await run(() => restore(item.id)))) return;
     unhide([item.id]);
@@ -60,7 +64,8 @@ export function TrashRow(props: TrashRowProps) {
         <span className="hint">
           {heldBecause
             ? T.held
-            : `${T.deleted(ago(item.deleted_at, now), item.deleted_by)} · ${T.keptUntil(dayText(item.kept_until))}`}
+            : `${T.deleted(ago(item.deleted_at, now), item.deleted_by)} · ${T.keptUntil(dayText(keptUntil))}`}
+          {lockedUntil && ` · ${T.lockedUntil(dayText(lockedUntil))}`}
         </span>
       </span>
       <span className="hint numeric">{amount}</span>

@@ -1,5 +1,7 @@
 // Restores or permanently deletes several items of the trash.
 
+import { messageOf } from "../../lib/errors";
+
 export interface TrashItem {
   id: string;
   project: string;
@@ -24,7 +26,7 @@ export async function applyToAll(
       await action(item);
       done.push(item.id);
     } catch (error) {
-      errors.push(error instanceof Error ? error.message : String(error));
+      errors.push(messageOf(error));
     }
   }
   return { done, errors };

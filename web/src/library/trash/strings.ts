@@ -8,6 +8,7 @@ export const TRASH = texts("TRASH", {
   emptyHint:
     "Deleted videos, subclips, string-outs and comments are kept here for a limited time, so that you can restore them.",
   deleted: (when: string, by: string | null) => (by ? `Deleted ${when} by ${by}` : `Deleted ${when}`),
+  lockedUntil: (day: string) => `Locked until ${day}`,
   keptUntil: (day: string) => `Kept until ${day}`,
   restore: "Restore",
   restoreLabel: (name: string) => `Restore: ${name}`,

@@ -13,7 +13,7 @@ import { Section as Grade } from "../../editing/grades/Section";
 import { Section as StorageInfo } from "../../storage/Section";
 import { Icon } from "../../ui/Icon";
 import { useHasLevel } from "../../access/projectRole";
-import { TypeAhead } from "../../ui/TypeAhead";
+import { TypeAhead } from "../../ui/dialogs/TypeAhead";
 import { SafetyWarning } from "../originals/Copies";
 import { ReplacedFrames } from "../sequence/ReplacedFrames";
 import { Facts, StorageFacts } from "./Facts";

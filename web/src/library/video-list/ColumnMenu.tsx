@@ -1,7 +1,7 @@
 // The menu in the head of the list that chooses its columns.
 
 import { LIST } from "./strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { useFields } from "../fields/api";
 import { COLUMNS, fieldName, isField, type Column } from "./columns";
 import { toggleColumn, useChosenColumns } from "./useColumns";

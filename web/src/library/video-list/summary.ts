@@ -1,7 +1,7 @@
 // Pure: what tiles and rows say about a video.
 
 import type { Body, Video } from "../../api/types";
-import { searched } from "../../lib/folded";
+import { searched } from "../../lib/text/folded";
 import { clock, durationSeconds } from "../../lib/format";
 import { placeUrl } from "../../playback/video-page/deepLink";
 

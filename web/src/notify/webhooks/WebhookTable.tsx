@@ -8,7 +8,7 @@ import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
 import { dayAndTime } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { NameCell, Table } from "../../ui/Table";
 import { changeWebhook, deleteWebhook, hostOf, KINDS, replaceWebhookSecret, testWebhook } from "./api";
 import { Deliveries } from "./Deliveries";

@@ -5,7 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import type { AudioChoice, AudioSource, Video } from "../../api/types";
 import { useProbe } from "../../library/video-info/useProbe";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { includes, nameOf, sourcesOf, speakerOf, toggled, wholeTrack } from "./sources";
 import { AUDIO_CHOICE as S } from "./strings";
 

@@ -1,6 +1,6 @@
 // The layer, channel and exposure controls of the frame inspector.
 
-import { hasPointerFocus } from "../../lib/pointerFocus";
+import { hasPointerFocus } from "../../lib/input/pointerFocus";
 import { CHANNELS, type Inspection } from "./api";
 import { INSPECT as S } from "./strings";
 

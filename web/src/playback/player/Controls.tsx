@@ -6,7 +6,7 @@ import { grouped } from "../../lib/format";
 import { LutControls } from "../../editing/luts/LutControls";
 import { MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
 import { Icon, type IconName } from "../../ui/Icon";
-import { Menu } from "../../ui/Menu";
+import { Menu } from "../../ui/menus/Menu";
 import { timecodeAt } from "../timecode";
 import { TimecodeField } from "./TimecodeField";
 import type { Playback } from "./usePlayback";

@@ -1,8 +1,8 @@
 // Hooks of the player: full screen, hiding controls, keyboard shortcuts.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { hasPointerFocus } from "../../lib/pointerFocus";
-import { keysEverywhere } from "../../lib/singleKeys";
+import { hasPointerFocus } from "../../lib/input/pointerFocus";
+import { keysEverywhere } from "../../lib/input/singleKeys";
 import { actionFor, repeats, type Action, type Key } from "../shortcuts/keys";
 
 /** On phones, Safari can fill the screen with a video only, and with its own controls. */

@@ -2,10 +2,10 @@
 
 import "./keys.css";
 import { useState } from "react";
-import { keysEverywhere, setKeysEverywhere } from "../../lib/singleKeys";
+import { keysEverywhere, setKeysEverywhere } from "../../lib/input/singleKeys";
 import { KEY_NAMES, KEY_TEXTS, KEYS } from "./strings";
 import { PLAYER } from "../strings";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 
 export default function KeySheet({ groups = KEYS, onClose }: { groups?: typeof KEYS; onClose: () => void }) {
   const [everywhere, setEverywhere] = useState(keysEverywhere);

@@ -5,7 +5,7 @@ import type Hls from "hls.js";
 import type { Level as HlsLevel } from "hls.js";
 import { at } from "../../api/endpoint";
 import type { Rendition } from "../../api/types";
-import { firstInteraction } from "../../lib/firstInteraction";
+import { firstInteraction } from "../../lib/input/firstInteraction";
 import { PLAYER, PROBLEMS } from "../strings";
 import { play } from "../player/useShuttle";
 import { requestGrant, GrantRenewal } from "./grant";

@@ -14,7 +14,7 @@ import type { Editor } from "./useEditor";
 import { useCommands } from "../../app/command-palette/commands";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { approvalControls } from "../../review/approvals/LazyApprovals";
 import { isInReview } from "../../review/approvals/reviewText";
 import { APPROVAL_WORDS } from "../../ui/statusStrings";

@@ -3,6 +3,7 @@
 import { useState, type RefObject } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { listTrash, restoreVideo } from "../../library/trash/api";
+import { messageOf } from "../../lib/errors";
 import { ago } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";
@@ -38,7 +39,7 @@ export default function Missing({ id, name: known, heading }: MissingProps) {
       unhide([id]);
       await client.invalidateQueries({ queryKey: ["video", id] });
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
     setBusy(false);
   };

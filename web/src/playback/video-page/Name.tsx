@@ -7,6 +7,7 @@ import { changeVideo } from "../../api/events";
 import { renameVideo } from "../../library/api";
 import { shortFolder } from "../../library/sequence/summary";
 import type { Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { VIDEO } from "./strings";
 import { NameField } from "../../ui/NameField";
@@ -32,7 +33,7 @@ export function Name({ video, heading, editing, onEdit }: NameProps) {
       await renameVideo(video.id, filename);
     } catch (error) {
       changeVideo(client, video.id, (cached) => ({ ...cached, filename: old }));
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   return (

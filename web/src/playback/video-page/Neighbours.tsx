@@ -1,7 +1,7 @@
 // The buttons and keys for the previous and next video.
 
 import { useLayoutEffect, useRef } from "react";
-import { keysEverywhere } from "../../lib/singleKeys";
+import { keysEverywhere } from "../../lib/input/singleKeys";
 import { useCommands } from "../../app/command-palette/commands";
 import { NEIGHBOURS } from "./strings";
 import { Icon } from "../../ui/Icon";

@@ -7,7 +7,7 @@ import type { Video } from "../../api/types";
 import { useDelay } from "../../lib/hooks";
 import { waitingText } from "../../render/waiting";
 import { Icon } from "../../ui/Icon";
-import { hasPointerFocus } from "../../lib/pointerFocus";
+import { hasPointerFocus } from "../../lib/input/pointerFocus";
 import { Comments } from "../../review/comments/Comments";
 import type { PlayerHandle } from "../player/Player";
 import { SubclipForm } from "../../editing/subclips/SubclipForm";

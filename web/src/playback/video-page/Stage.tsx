@@ -6,7 +6,7 @@ import { waitingText } from "../../render/waiting";
 import { Poster } from "../../library/video-list/Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { VideoChip } from "../../ui/StateChip";
-import { firstInteraction } from "../../lib/firstInteraction";
+import { firstInteraction } from "../../lib/input/firstInteraction";
 import { isListed } from "../../library/inPlace";
 import { footageOf } from "../../editing/luts/selection";
 import type { Place } from "./deepLink";

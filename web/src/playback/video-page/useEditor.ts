@@ -10,6 +10,7 @@ import type { Clip, ClipMode, Colour, Marker, Video } from "../../api/types";
 import { useMarkers } from "../../review/comments/queries";
 import { createClip, trimClip } from "../../editing/subclips/api";
 import { addToStringout } from "../../editing/stringouts/add";
+import { messageOf } from "../../lib/errors";
 import { readDraft, saveDraftMarks } from "../../lib/drafts";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { notify } from "../../ui/notify";
@@ -140,7 +141,7 @@ export function useEditor(video: Video): Editor {
     } catch (error) {
       put(clip);
       if (expected) void client.invalidateQueries({ queryKey: ["video", video.id] });
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return false;
     }
   };
@@ -203,7 +204,7 @@ export function useEditor(video: Video): Editor {
         else notify(OUTBOX.queued);
         return null;
       } catch (error) {
-        return error instanceof Error ? error.message : String(error);
+        return messageOf(error);
       }
     },
     saveClip: async (range, { name, mode, render }) => {
@@ -226,7 +227,7 @@ export function useEditor(video: Video): Editor {
         notify(MARKS.saved(clip.name));
         return null;
       } catch (error) {
-        return error instanceof Error ? error.message : String(error);
+        return messageOf(error);
       }
     },
     saved,

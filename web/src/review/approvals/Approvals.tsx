@@ -8,6 +8,7 @@ import { changeVideo } from "../../api/events";
 import { useHasLevel } from "../../access/projectRole";
 import type { Decision, Verdict, Video } from "../../api/types";
 import { author, setAuthor } from "../comments/author";
+import { messageOf } from "../../lib/errors";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { DecisionList, ICONS } from "./DecisionList";
@@ -46,7 +47,7 @@ export default function Approvals({ video, isFocused }: { video: Video; isFocuse
       put((await decide(video.id, decision, name)).items);
     } catch (error) {
       put(old);
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   const choose = (decision: Decision) => {

@@ -6,11 +6,12 @@ import { useMe } from "../../access/api";
 import { changeVideo } from "../../api/events";
 import { useHasLevel } from "../../access/projectRole";
 import type { Awaited, Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { isAnyGuest } from "./reviewText";
 import { REVIEWERS as R } from "./strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { ask, fetchReviewers } from "../versions/versions";
 
@@ -33,7 +34,7 @@ export function Reviewers({ video }: { video: Video }) {
       const { items } = await ask(video.id, { person: who.person ?? null, name: who.name ?? "", asked });
       changeVideo(client, video.id, (old) => ({ ...old, waits_for: items }));
     } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
     }
   };
   const known = [...awaited, ...verdicts].map(({ person }) => person);

@@ -5,6 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { changeComment, changeMarker, deleteComment, deleteMarker, setCommentShared } from "./api";
 import type { Marker } from "../../api/types";
 import { author } from "./author";
+import { messageOf } from "../../lib/errors";
 import { readDraft, saveDraftText } from "../../lib/drafts";
 import { deleteWithUndo, unhide, useDeletedIds } from "../../lib/undoableDelete";
 import { MentionText } from "../mentions/MentionText";
@@ -119,7 +120,7 @@ export function Thread(props: ThreadProps) {
     } catch (error) {
       // The comment may have been deleted or hidden from guests.
       void client.invalidateQueries({ queryKey: ["markers", marker.video_id] });
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return false;
     }
     return true;

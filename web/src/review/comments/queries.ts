@@ -3,6 +3,7 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { changeMarkers, hasChanged, withMarker } from "../../api/events";
 import type { Marker, Page } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { notify } from "../../ui/notify";
 import { listMarkers } from "./api";
 import { usePolling } from "../../api/queries";
@@ -31,7 +32,7 @@ export function useMarkerUpdate() {
       put(old);
       // Another user may have changed it.
       void client.invalidateQueries({ queryKey: ["markers", old.video_id] });
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      notify(messageOf(error), { tone: "bad" });
       return false;
     }
   };

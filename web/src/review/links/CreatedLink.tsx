@@ -2,7 +2,7 @@
 
 import type { ReactNode } from "react";
 import { copyText } from "../../lib/copy";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { isLoopback } from "./loopback";

@@ -6,7 +6,7 @@ import type { Share, ShareItem } from "../../api/types";
 import { copyText } from "../../lib/copy";
 import { Link } from "../../lib/router";
 import { REVIEW_LINKS as S } from "./strings";
-import { FormDialog } from "../../ui/FormDialog";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { CopyButton, CreatedLink } from "./CreatedLink";
 import { enteredShare, ShareFields } from "./ShareFields";
 import { createShare, useHasOptions, useShares } from "./api";

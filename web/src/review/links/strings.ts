@@ -6,7 +6,6 @@ import { texts } from "../../i18n/language";
 export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   title: "Review links",
   share: "Create review link",
-  shareNote: "Guests don’t need an account",
   dialog: (name: string) => `Share ${name}`,
   videos: (number: number) => count(number, "video"),
   name: "Title",

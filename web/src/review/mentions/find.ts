@@ -1,6 +1,6 @@
 // Pure: finds the people whom a text mentions by `@` and their name. Must agree with `catalog::notify::mention`.
 
-import { folded } from "../../lib/folded";
+import { folded } from "../../lib/text/folded";
 
 /** Somebody who can be mentioned. */
 export interface Mentionable {

@@ -8,7 +8,7 @@ import { grouped } from "../../lib/format";
 import { footageOf } from "../../editing/luts/selection";
 import { LookLayer } from "../../editing/luts/LutLayer";
 import { useLook } from "../../editing/luts/useLook";
-import { hasPointerFocus } from "../../lib/pointerFocus";
+import { hasPointerFocus } from "../../lib/input/pointerFocus";
 import { useMarkers } from "../comments/queries";
 import { carriedOffset, isSameRate } from "./alignment";
 import { PLAYER } from "../../playback/strings";

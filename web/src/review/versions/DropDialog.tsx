@@ -2,7 +2,7 @@
 
 import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
-import { Dialog } from "../../ui/Dialog";
+import { Dialog } from "../../ui/dialogs/Dialog";
 import { useIngests } from "../../upload/ingest/store";
 import { useQueue } from "../../upload/queue/queue";
 import { sessionOf, stackWhenUploaded } from "./newVersion";

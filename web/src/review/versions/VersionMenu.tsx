@@ -7,7 +7,7 @@ import type { Video } from "../../api/types";
 import { navigate } from "../../lib/router";
 import { useCommands } from "../../app/command-palette/commands";
 import { VERSIONS as V } from "./strings";
-import { ActionMenu } from "../../ui/ActionMenu";
+import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { takeOut } from "./stack";
 import { useVersions } from "./versions";
 

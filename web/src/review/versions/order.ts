@@ -1,7 +1,7 @@
 // Pure: which of two videos is the older version, and whether a file name has the number of a version.
 
 import type { Video } from "../../api/types";
-import { compareNames } from "../../lib/compareNames";
+import { compareNames } from "../../lib/text/compareNames";
 
 /** The older version first: by the number in their names if that is all that differs, or else by their age. */
 export function inOrder<T extends Pick<Video, "filename" | "created_at">>(a: T, b: T): [older: T, newer: T] {

@@ -2,6 +2,7 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
+import { messageOf } from "../../lib/errors";
 import { navigate } from "../../lib/router";
 import { notify } from "../../ui/notify";
 import { SHELL } from "../../app/strings";
@@ -19,7 +20,7 @@ async function run(client: QueryClient, change: () => Promise<void>) {
   try {
     await change();
   } catch (error) {
-    notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+    notify(messageOf(error), { tone: "bad" });
   }
   for (const key of ["versions", "videos", "video"]) void client.invalidateQueries({ queryKey: [key] });
 }

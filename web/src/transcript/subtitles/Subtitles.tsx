@@ -2,7 +2,7 @@
 
 import type { ComponentProps } from "react";
 import { PLAYER } from "../../playback/strings";
-import { Menu } from "../../ui/Menu";
+import { Menu } from "../../ui/menus/Menu";
 import { useSubtitles, type SubtitleSource } from "../api";
 import { Overlay, useSubtitleChoice } from "./Overlay";
 

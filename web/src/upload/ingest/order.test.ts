@@ -48,10 +48,10 @@ vi.doMock("tus-js-client", () => ({ Upload: MockUpload, DetailedError: Refusal }
 vi.mock("../queue/resumable", () => ({ findResumable: async () => null }));
 vi.mock("./plan", async (original) => ({
   ...(await original<object>()),
-  fetchPlan: async (_: string, { name, files }: { name: string | null; files: [[string, MockFile]] }) => {
+  fetchPlan: async (route: string, { name, files }: { name: string | null; files: [[string, MockFile]] }) => {
     const { content } = files[0][1];
     const id = content.charAt(0);
-    log.push(`plan ${content}`);
+    if (route === "prepare") log.push(`plan ${content}`);
     const action = stored.get(id) === content ? "stored" : "send";
     const card = name && { id, key: id, name, files: 1 };
     return { card, camera_cards: [], shots: [], files: [{ action, intake: null, shot: null }] };

@@ -24,6 +24,8 @@ export async function fetchPlan(
   listing: Listing,
   { project, into, findsSequences }: UploadOptions,
   onProgress: OnProgress,
+  /** Accepts a plan that isn't final. */
+  isEnough?: (plan: Plan) => boolean,
 ): Promise<Plan> {
   const files = listing.files.map(([path, file]): components["schemas"]["IngestFile"] => ({
     path,
@@ -38,7 +40,7 @@ export async function fetchPlan(
 
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
     const plan = await request<Plan>("POST", `/ingest/${route}`, { body });
-    if (plan.is_final) return plan;
+    if (plan.is_final || isEnough?.(plan)) return plan;
 
     const requested = [...plan.files.entries()].filter(
       ([, { action }]) => action === "sample" || action === "hash",

@@ -6,6 +6,7 @@ import { setDestination, uploadOptions } from "../project";
 import type { Job } from "../queue/queue";
 import { confirmShot, openShot, type Shot } from "../sequence/shot";
 import { clearSkipped, skippedFiles } from "../skipped";
+import { nextName } from "./conflict";
 import { ingests, removeIngests } from "./store";
 
 const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[], phase: "done" }));
@@ -77,6 +78,7 @@ function drop(files: File[], project: string | null = "B", unreadable: string[] 
   return startIngest({
     listing: { name: "Day", files: listed, unreadable, emptyFolders: [], isMixed: false },
     options: { ...uploadOptions(), project, into: project && "folder" },
+    replaces: [],
   });
 }
 
@@ -100,6 +102,36 @@ it("sends only the new files of a folder that is dropped again, into the open fo
     finished: [],
   });
   expect(ingests()[0]?.outline?.summary).toBe("1 new file, 1 file already in the project");
+});
+
+it("records and sends nothing of a folder that would replace frames, until the user agrees", async () => {
+  const files = ["a.1.dpx", "a.wav"].map((name) => [name, file(name)] as const);
+  const source = {
+    listing: { name: "sh020", files, unreadable: [], emptyFolders: [], isMixed: false },
+    options: { ...uploadOptions(), project: "B" },
+  };
+  const changed = plan([frame(1, "send"), { action: "send" }], {
+    shots: [{ ...SHOT, video: "ep1", replaced_frames: 1 }],
+  });
+  responses = [changed, changed, { video: "ep1", is_new: false }];
+
+  await startIngest(source);
+  expect([requests, queued.jobs]).toMatchObject([[{ path: "/ingest/plan" }], []]);
+  expect(ingests()[0]?.conflicts).toMatchObject([{ video: "ep1" }]);
+
+  await startIngest({ ...source, replaces: ["ep1"] });
+  expect(await openShot(queued.jobs[1]?.shot as Shot, () => undefined)).toEqual({
+    video: "ep1",
+    replaces: false,
+  });
+});
+
+it("numbers a folder that is kept beside another", () => {
+  expect(["sh020", "sh020 (2)", "Coast (2026)"].map(nextName)).toEqual([
+    "sh020 (2)",
+    "sh020 (3)",
+    "Coast (2026) (2)",
+  ]);
 });
 
 it("asks for the project before it records anything", async () => {
@@ -137,11 +169,11 @@ it.each([
 );
 
 it("lets shots follow from the Upload page's default project, without asking", async () => {
-  responses = [ME, plan([])];
+  responses = [ME, plan([]), plan([])];
   setDestination("A", null, null, true);
   const listing = { name: "Day", files: [], unreadable: [], emptyFolders: [], isMixed: false };
   await startIngest({ listing, options: uploadOptions() });
-  expect(requests[1]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
+  expect(requests[2]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
 });
 
 it("retries while the node is unavailable, and reports a refusal", async () => {

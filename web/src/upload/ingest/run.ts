@@ -2,6 +2,7 @@
 
 import { fetchMe } from "../../access/api";
 import { ApiError } from "../../api/client";
+import { messageOf } from "../../lib/errors";
 import { finishTrashing } from "../../lib/undoableDelete";
 import { fetchFolder } from "../../library/folders/queries";
 import { applyFirstFrame } from "../firstFrame";
@@ -13,6 +14,7 @@ import { reportSkipped } from "../skipped";
 import { UPLOAD } from "../strings";
 import { onPendingSources, takePendingSources, type Source } from "../summary";
 import { sendBatches } from "./batch";
+import { conflictingShots } from "./conflict";
 import type { Listing } from "./listing";
 import { cancelSuperseded, takeTurn } from "./order";
 import {
@@ -90,7 +92,12 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
       const into = own ? (own.ancestors.slice(1).at(-1) ?? null) : ingest.options.into;
       const options = { ...ingest.options, project: isDefault ? null : project, into };
       const listing = await withoutSystemFolders(ingest.listing, options);
-      const prepare = () => fetchPlan("prepare", listing, options, progress(report, UPLOAD.comparing));
+      const onProgress = progress(report, UPLOAD.comparing);
+      const conflicts = ingest.replaces ? [] : await conflictingShots(listing, options, onProgress);
+      report(UPLOAD.planning);
+      if (conflicts.length > 0) return changeIngest(key, { phase: "failed", conflicts });
+
+      const prepare = () => fetchPlan("prepare", listing, options, onProgress);
       let plan = await prepare();
       report(UPLOAD.planning);
       if (await cancelSuperseded(listing, plan)) plan = await prepare();
@@ -99,7 +106,7 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
       await follow({ ...ingest, listing, options }, plan, report);
       return changeIngest(key, { phase: "queued", status: "" });
     } catch (error) {
-      const status = messageOf(error);
+      const status = describeFailure(error);
       const retryable = error instanceof ApiError && error.status !== 409 && isRetryable(error.status);
       if (!retryable) return changeIngest(key, { phase: "failed", status });
 
@@ -126,9 +133,9 @@ function progress(report: Report, text: (done: number, all: number) => string) {
   };
 }
 
-function messageOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   if (error instanceof ApiError && error.status === 413 && error.code === "unknown") return UPLOAD.tooLarge;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 async function follow(ingest: Ingest, plan: Plan, report: Report) {
@@ -176,7 +183,7 @@ async function follow(ingest: Ingest, plan: Plan, report: Report) {
 }
 
 async function shotJobs(
-  { key, listing, options }: Ingest,
+  { key, listing, options, replaces = [] }: Ingest,
   plan: Plan,
   all: readonly Planned[],
   report: Report,
@@ -203,12 +210,13 @@ async function shotJobs(
     if (unsent.length === 0 && !needs_confirmation) continue;
 
     const onWarning = (warning: string) => addWarning(key, warning);
+    const canReplace = replaces.includes(planned.video);
     jobs.push({
       file: new File(unsent, planned.pattern),
       metadata: { project: plan.project },
       folder: listing.name,
       card: plan.card?.id ?? null,
-      shot: { ...planned, needs_confirmation, listing, options, plan, frames, unsent, onWarning },
+      shot: { ...planned, needs_confirmation, listing, options, plan, frames, unsent, canReplace, onWarning },
     });
   }
   return jobs;

@@ -3,6 +3,7 @@
 import { useSyncExternalStore } from "react";
 import type { Me } from "../../api/types";
 import { publishSummary, type Source } from "../summary";
+import type { Plan } from "./plan";
 
 export interface Ingest extends Source {
   key: number;
@@ -12,6 +13,8 @@ export interface Ingest extends Source {
   status: string;
   /** The projects to choose from; empty unless the user has been asked. */
   projects: Me["projects"];
+  /** The shots whose frames it would replace. It counts as failed until the user decides. */
+  conflicts: Plan["shots"];
   /** Set once the node has planned it. */
   outline: { summary: string; destination: string; card: string | null; isCameraCard: boolean } | null;
   warnings: readonly string[];
@@ -48,6 +51,7 @@ export function addIngest(source: Source): Ingest {
     phase: "working",
     status: "",
     projects: [],
+    conflicts: [],
     outline: null,
     warnings: [],
     sidecars: 0,

@@ -31,6 +31,7 @@ import { dropNearest } from "../../api/nearest";
 import { handOver } from "./handOver";
 import { batches, tar, totalSize } from "../sequence/pack";
 import { confirmShot, openShot, type Shot } from "../sequence/shot";
+import { messageOf } from "../../lib/errors";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
 const PARALLEL_UPLOADS = 2;
@@ -127,6 +128,11 @@ export function sessions(): readonly Session[] {
 
 export function jobOf(key: string): Job | undefined {
   return entries.get(key);
+}
+
+/** The IDs of the cards that still have files to upload. */
+export function unfinishedCards(all: readonly Session[]): Set<Job["card"]> {
+  return new Set(all.filter(({ phase }) => phase !== "done").map(({ key }) => jobOf(key)?.card));
 }
 
 /** Jobs run side by side. `ingest/order.ts` keeps two versions of a file from being queued together. */
@@ -547,7 +553,7 @@ async function advanceShot(key: string, entry: Entry, shot: Shot) {
   } catch (error) {
     if (!isCurrent()) return;
     const retryable = error instanceof ApiError && error.status !== 409 && isRetryable(error.status);
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     dispatch(key, { kind: "broke", atMs: Date.now(), problem, retryable, answered: true });
   }
   schedule();

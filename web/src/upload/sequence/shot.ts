@@ -14,10 +14,12 @@ export interface Shot extends Body<"PlannedShot"> {
   /** All its listed frames, in ascending order. */
   frames: readonly Planned[];
   unsent: readonly File[];
+  /** Whether the user has already agreed to replace frames of `video`. */
+  canReplace: boolean;
   onWarning: (warning: string) => void;
 }
 
-/** Finds or creates the sequence. `replaces` is whether it has other content for some of the frames. */
+/** Finds or creates the sequence. `replaces` is whether the user must first agree to replace some of its frames. */
 export async function openShot(shot: Shot, onProgress: () => void) {
   const { pattern, folder, plan, options } = shot;
   // Without a project, a new version follows its shot, which may have moved to a restricted one.
@@ -26,6 +28,7 @@ export async function openShot(shot: Shot, onProgress: () => void) {
     shot.is_duplicate && shot.video
       ? { video: shot.video, is_new: false }
       : await request<Body<"OpenedSequence">>("POST", "/sequences", { body });
+  if (shot.canReplace && video === shot.video) return { video, replaces: false };
   if (is_new || shot.replaced_frames > 0) return { video, replaces: !is_new };
 
   // Other frames may have arrived while the shot was queued.

@@ -5,11 +5,12 @@ import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useMe } from "../../../access/api";
 import { addLut, chooseLook, cubeUrl, useLuts } from "../api";
 import type { ChosenFor } from "../../../api/types";
+import { messageOf } from "../../../lib/errors";
 import { notify } from "../../../ui/notify";
 import { LUT_MENU } from "./strings";
 import { LUTS } from "../strings";
 import { Icon } from "../../../ui/Icon";
-import { focusChosen, Options, type MenuControls } from "../../../ui/Menu";
+import { focusChosen, Options, type MenuControls } from "../../../ui/menus/Menu";
 import { CURVES, isCurve, OFF, type Footage } from "../selection";
 import { partsOf } from "../graded";
 import { ScopeMenu } from "./ScopeMenu";
@@ -20,8 +21,7 @@ interface LookMenuProps extends MenuControls {
   footage: Footage;
 }
 
-const complain = (error: unknown) =>
-  notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+const complain = (error: unknown) => notify(messageOf(error), { tone: "bad" });
 
 export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
   const { close, id, onKeyDown } = controls;

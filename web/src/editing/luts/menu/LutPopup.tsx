@@ -1,8 +1,8 @@
 // Places the LUT menu above its button, and handles its keys.
 
 import { useLayoutEffect, type RefObject } from "react";
-import { roomAbove } from "../../../ui/Menu";
-import { onMenuKey, onPressOutside } from "../../../ui/menuKeys";
+import { roomAbove } from "../../../ui/menus/Menu";
+import { onMenuKey, onPressOutside } from "../../../ui/menus/menuKeys";
 import { LookMenu } from "./LutMenu";
 import type { Footage } from "../selection";
 import type { Look } from "../useLook";

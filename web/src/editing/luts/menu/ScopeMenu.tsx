@@ -3,7 +3,7 @@
 import { useLayoutEffect, useRef } from "react";
 import type { ChosenFor } from "../../../api/types";
 import { LUT_MENU } from "./strings";
-import { focusChosen, Options, type MenuControls } from "../../../ui/Menu";
+import { focusChosen, Options, type MenuControls } from "../../../ui/menus/Menu";
 
 interface ScopeMenuProps extends MenuControls {
   title: string;

@@ -7,7 +7,7 @@ import { COMMAND_NAMES, PLAYER, TIMELINE } from "../../../playback/strings";
 import { typedFrame } from "../../../playback/timecode";
 import { SubtitleMenu } from "../../../transcript/subtitles/Subtitles";
 import { Icon, type IconName } from "../../../ui/Icon";
-import { Menu } from "../../../ui/Menu";
+import { Menu } from "../../../ui/menus/Menu";
 import type { StringoutAction } from "../keys";
 import { STRINGOUTS as S } from "../strings";
 import { clamp, durationLabel } from "../timeline";

@@ -1,7 +1,7 @@
 // Stands in for a dialog while its code loads. Keys go into a hidden field, so they are neither lost nor shortcuts.
 
 import { useLayoutEffect, useRef } from "react";
-import { SHELL } from "../app/strings";
+import { SHELL } from "../../app/strings";
 
 let release: (() => string) | undefined;
 

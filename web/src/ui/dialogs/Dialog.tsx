@@ -1,6 +1,6 @@
 // A modal dialog. The browser's dialog element traps the focus and restores it.
 
-import "./styles/dialog.css";
+import "../styles/dialog.css";
 import type { ReactNode } from "react";
 import { useModal } from "./useModal";
 

@@ -1,10 +1,11 @@
 // A dialog with a form. It closes when the change is saved, and otherwise shows the error above its buttons.
 
-import "./styles/form.css";
+import "../styles/form.css";
 import { useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent, type ReactNode } from "react";
-import { ACCESS } from "../access/strings";
+import { ACCESS } from "../../access/strings";
 import { Dialog } from "./Dialog";
+import { messageOf } from "../../lib/errors";
 
 interface FormDialogProps {
   title: string;
@@ -32,7 +33,7 @@ export function FormDialog({ action, refetch, onSubmit, children, ...dialog }: F
       await onSubmit(new FormData(event.currentTarget));
       onClose();
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(messageOf(error));
     }
     setBusy(false);
     for (const key of refetch) void client.invalidateQueries({ queryKey: [key] });

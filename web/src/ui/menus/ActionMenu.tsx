@@ -1,8 +1,8 @@
 // A button that opens a menu of actions.
 
-import "./styles/menu.css";
+import "../styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { Icon, type IconName } from "./Icon";
+import { Icon, type IconName } from "../Icon";
 import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface ActionMenuProps {

@@ -1,8 +1,8 @@
 // A button that opens a small panel below itself, for content that is no plain menu.
 
-import "./styles/menu.css";
+import "../styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from "react";
-import { Icon, type IconName } from "./Icon";
+import { Icon, type IconName } from "../Icon";
 import { onPressOutside } from "./menuKeys";
 
 interface PopoverProps {

@@ -1,8 +1,8 @@
 // A button that opens a menu with one selected option.
 
-import "./styles/menu.css";
+import "../styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type CSSProperties, type KeyboardEvent } from "react";
-import { Icon, type IconName } from "./Icon";
+import { Icon, type IconName } from "../Icon";
 import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface Choices<T> {

@@ -1,0 +1,3 @@
+// Pure: the message of a caught error.
+
+export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));

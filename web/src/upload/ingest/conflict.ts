@@ -1,0 +1,23 @@
+// Finds the shots whose frames a dropped folder would replace, before anything is recorded or sent.
+//
+// A browser reveals only the folder's name, so only the user can tell `ep2/sh020` from a new render of `ep1/sh020`.
+
+import type { UploadOptions } from "../project";
+import type { Listing } from "./listing";
+import { fetchPlan, type OnProgress, type Plan } from "./plan";
+
+export async function conflictingShots(
+  listing: Listing,
+  options: UploadOptions,
+  onProgress: OnProgress,
+): Promise<Plan["shots"]> {
+  if (listing.name === null || !options.findsSequences) return [];
+
+  const plan = await fetchPlan("plan", listing, options, onProgress, ({ shots }) => shots.length === 0);
+  return plan.shots.filter(({ replaced_frames }) => replaced_frames > 0);
+}
+
+/** Turns `sh020` into `sh020 (2)`, and that into `sh020 (3)`. */
+export function nextName(name: string): string {
+  return name.replace(/(?: \((\d{1,3})\))?$/, (_, number = "1") => ` (${Number(number) + 1})`);
+}
