@@ -2,9 +2,12 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help run cluster test lint browser-test system-test long-test bench screenshots package release-check release fix setup clean
+.PHONY: help run cluster test lint browser-test system-test long-test bench screenshots fix setup setup-node clean
+.PHONY: package portable image wheel cold-build release-check release
 
-TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
+# scripts/setup.sh installs Node.js there if the system has no suitable version.
+export PATH := $(CURDIR)/target/tools/node-bin:$(PATH)
+CONTAINER_ENGINE ?= $(firstword $(shell command -v podman docker buildah))
 WITH_TOOLS := PATH="$(CURDIR)/target/tools/bin:$$PATH"
 RUNNER := node tests/run.mjs --only '$(ONLY)' --args '$(ARGS)'
 
@@ -28,14 +31,14 @@ cluster: ## Build and start three nodes in two sites on this machine
 test: ## Run the Rust and web UI tests (ONLY=web, rust, openapi, runner or a crate)
 	@scripts/test.sh $(ONLY)
 
-lint: ## Check formatting, lints, types and licences (ONLY=scripts, web, rust or advisories)
+lint: ## Check formatting, lints, types and licences (ONLY=scripts, web, rust, advisories or workflows)
 	@scripts/lint.sh $(ONLY)
 
 browser-test: ## Test the web UI in a browser against real nodes (web/e2e)
 	@scripts/browser-test.sh $(ONLY) $(ARGS)
 
 system-test: ## Test the binary with real clusters, proxies and clients (tests/system)
-	@$(WITH_TOOLS) $(RUNNER) tests/system --jobs 2 --minutes 15
+	@$(WITH_TOOLS) $(RUNNER) tests/system --jobs 3 --minutes 15
 
 long-test: ## Run the tests that are too slow for CI; all of them take hours (tests/system/long)
 	$(if $(filter command,$(origin CHANGED)),$(if $(CHANGED),,$(error CHANGED is empty; name a Git revision)))
@@ -51,10 +54,27 @@ screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy o
 		node web/e2e/screens.mjs docs/images $(ONLY) --clip '$(or $(CLIP),target/footage/bunny.mp4)'
 
 package: ## Build the .deb and .rpm packages in target/package
-	@scripts/setup.sh run web package
-	cargo build --release --locked -p reelmesh
-	@rm -rf target/package
-	@scripts/package.sh $(TARGET_DIR)/release/reelmesh "$$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)"
+	@scripts/setup.sh run web package-build
+	@binary=$$(scripts/build.sh release) && rm -rf target/package && \
+		scripts/package.sh "$$binary" "$$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)"
+
+portable: ## Build a worker with its own GStreamer in target/portable, for render farms
+	@scripts/setup.sh run web conda
+	@binary=$$(scripts/build.sh release) && rm -rf target/portable && scripts/portable.sh "$$binary" target/portable
+
+image: ## Build the container image, with Podman, Docker or Buildah (CONTAINER_ENGINE=name selects one)
+	$(if $(CONTAINER_ENGINE),,$(error Building the image needs Podman, Docker or Buildah))
+	$(CONTAINER_ENGINE) build --tag reelmesh --file packaging/Containerfile \
+		--build-arg REELMESH_COMMIT=$$(git rev-parse --short=8 HEAD) .
+
+wheel: ## Build the Python client's wheel in target/wheel
+	@scripts/setup.sh python
+	@rm -rf target/wheel
+	target/python/bin/pip wheel --quiet --no-deps --wheel-dir target/wheel ./clients/python
+
+cold-build: ## As root, try make run, test and package in an empty Debian 12 and 13; takes hours (ONLY=12 or 13)
+	@scripts/setup.sh cold-build
+	@for version in $(or $(ONLY),12 13); do tests/cold-build.sh $$version $(ARGS) || exit; done
 
 release-check: ## Run every long test at its short size with one binary; resumes, and takes about 150 minutes
 	@$(WITH_TOOLS) node tests/run-release-check.mjs $(if $(LIST),--status,--only '$(ONLY)')
@@ -70,6 +90,10 @@ fix: ## Format all code
 
 setup: ## Install what `make run`, `make test` and `make lint` need
 	@scripts/setup.sh run web test gpu python nextest linters
+
+system-test long-test bench release-check release: setup-node
+setup-node:
+	@scripts/setup.sh node
 
 clean: ## Remove build output and installed tools (keeps ./data)
 	rm -rf target web/dist web/node_modules

@@ -2,7 +2,16 @@
 # Fails if a binary needs a newer glibc than that of Rocky Linux 9 and AlmaLinux 9, and names the symbols.
 #
 #     scripts/check-glibc.sh BINARY
+#     scripts/check-glibc.sh --host      fails if no binary built on this machine can pass
 set -euo pipefail
+
+if [ "${1:-}" = --host ]; then
+  # Rust's standard library links to pidfd_spawnp if glibc has it, which is from 2.39.
+  host=$(getconf GNU_LIBC_VERSION)
+  [ "$(cut -d. -f2 <<<"$host")" -lt 39 ] && exit
+  echo "A binary built with $host doesn't start on Debian 12 or Rocky Linux 9; build it on Debian 12." >&2
+  exit 1
+fi
 
 binary=${1:?usage: scripts/check-glibc.sh BINARY}
 max_minor=34

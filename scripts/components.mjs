@@ -4,6 +4,7 @@
 //     node scripts/components.mjs [--notices]
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { machine } from "node:os";
 import { dirname } from "node:path";
 import { notices } from "./notices.mjs";
 
@@ -16,7 +17,7 @@ const print = (title, components) => {
   console.log([...new Set(lines)].sort().join("\n"));
 };
 
-const platform = ["--filter-platform", "x86_64-unknown-linux-gnu"];
+const platform = ["--filter-platform", `${machine()}-unknown-linux-gnu`];
 const { packages, resolve } = JSON.parse(
   execFileSync("cargo", ["metadata", "--locked", "--format-version", "1", ...platform], { maxBuffer: 1 << 30 }),
 );

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Checks formatting, lints, types and licences, fastest first, or only some groups. With --fix, formats the scripts.
 #
-# The group `advisories` needs the internet, so it runs only if it is named.
+# The group `advisories` needs the internet, and `workflows` another tool, so they run only if they are named.
 #
-#     scripts/lint.sh [scripts|web|rust|advisories]... | --fix
+#     scripts/lint.sh [scripts|web|rust|advisories|workflows]... | --fix
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source scripts/steps.sh
@@ -65,6 +65,10 @@ lint_rust() {
   step "Client-only build" clippy --package reelmesh --package workspace-features --bins --examples --no-default-features
   step "Clippy" clippy --workspace --bins --tests --examples "${server[@]}"
 }
+lint_workflows() {
+  scripts/setup.sh actionlint
+  step "GitHub workflows" actionlint .github/workflows/*.yml
+}
 lint_advisories() {
   step "Security advisories for crates" cargo deny --locked check advisories
   step "Security advisories for the web UI" npm --prefix web audit --omit dev
@@ -75,10 +79,10 @@ case ${1:-} in
     biome check --config-path .config/biome.json --write "${javascript[@]}"
     ruff format --config .config/ruff.toml "${python[@]}"
     ;;
-  "" | scripts | web | rust | advisories)
+  "" | scripts | web | rust | advisories | workflows)
     step "Set-up for the lints" scripts/setup.sh run web python linters
     [ $# -gt 0 ] || set -- scripts web rust
     for group in "$@"; do "lint_$group"; done
     ;;
-  *) echo "There is no lint group \"$1\". Valid names: scripts web rust advisories" >&2 && exit 2 ;;
+  *) echo "There is no lint group \"$1\". Valid names: scripts web rust advisories workflows" >&2 && exit 2 ;;
 esac

@@ -5,7 +5,7 @@
 #     scripts/release.sh [--dry-run] VERSION
 #
 # `make release-check` must have passed on HEAD. A dry run only warns about that; it makes the same files, and neither
-# commits nor tags.
+# commits nor tags. On the tag of a release, it builds the files of that release again.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,7 +16,8 @@ version=${1:-}
 [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-(alpha|beta|rc|dev)\.?[0-9]+)?$ ]] ||
   stop "the version must be like 1.2.0 or 1.2.0-rc1, with alpha, beta, rc or dev, so that pip accepts it too"
 [ -z "$(git status --porcelain)" ] || stop "the tree has changes that are not committed; see git status"
-if git rev-parse --quiet --verify "refs/tags/v$version" >/dev/null; then stop "the tag v$version exists"; fi
+tagged=$(git rev-parse --quiet --verify "refs/tags/v$version^{commit}" || true)
+[[ -z $tagged || (-n $dry_run && $tagged == "$(git rev-parse HEAD)") ]] || stop "the tag v$version exists"
 entry=$(awk -v heading="## $version" '/^## /{inside = ($0 == heading || index($0, heading " ") == 1)} inside' CHANGELOG.md)
 [ -n "$entry" ] || stop "CHANGELOG.md has no entry \"## $version\""
 awk '/^##/{inside = /^### Upgrading/; next} inside && NF{found = 1} END{exit !found}' <<<"$entry" ||
@@ -28,6 +29,7 @@ if ! node tests/run-release-check.mjs --status; then
 fi
 
 scripts/setup.sh run web package
+scripts/check-glibc.sh --host
 if ! scripts/lint.sh advisories; then
   [ -n "$dry_run" ] || stop "the check of security advisories failed; update the dependency, or explain it in deny.toml"
   echo "release.sh: the check of security advisories failed, which would stop a real release" >&2
@@ -49,17 +51,20 @@ cargo update --quiet --workspace
 # The binary names its commit, so the commit is made before the build. It joins the branch afterwards.
 export GIT_AUTHOR_DATE="@$SOURCE_DATE_EPOCH +0000" GIT_COMMITTER_DATE="@$SOURCE_DATE_EPOCH +0000"
 tree=$(export GIT_INDEX_FILE=$work/index && git read-tree HEAD && git add -- "${versioned[@]}" && git write-tree)
-commit=$(git commit-tree -p HEAD -m "Release $version" "$tree")
+commit=${tagged:-$(git commit-tree -p HEAD -m "Release $version" "$tree")}
 export REELMESH_COMMIT=${commit:0:8}
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
+rustflags="'--remap-path-prefix=$cargo_home=/cargo', '--remap-path-prefix=$PWD=/reelmesh'"
+# Identical code folding needs LLD, which Rust uses by default only on x86-64.
+[ "$(uname -m)" != x86_64 ] || rustflags+=", '-Clink-arg=-Wl,--icf=all'"
 CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=$PWD=/reelmesh" \
-  cargo build --profile dist --locked --package reelmesh --config \
-  "build.rustflags = ['--remap-path-prefix=$cargo_home=/cargo', '--remap-path-prefix=$PWD=/reelmesh', '-Clink-arg=-Wl,--icf=all']"
+  cargo build --profile dist --locked --package reelmesh --config "build.rustflags = [$rustflags]"
 program=${CARGO_TARGET_DIR:-target}/dist/reelmesh
 [[ "$("$program" --version) " == "reelmesh $version "* ]] || stop "$program is not version $version"
+scripts/check-glibc.sh "$program"
 
 out=$PWD/target/release-$version
-name=reelmesh-$version-x86_64-linux-gnu
+name=reelmesh-$version-$(uname -m)-linux-gnu
 rm -rf "$out"
 scripts/package.sh "$program" "$version" "$out" >/dev/null
 

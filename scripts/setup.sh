@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages, tools and test data of the given groups, which are listed in the `case` below.
 # Lists the packages first, and does not ask for confirmation. Tools and test data go into target/.
+# Every group includes Node.js. Without apt, it only checks for the equivalents of the Debian packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=$PWD/target/tools
@@ -13,9 +14,9 @@ packages_run=(
   pkg-config gcc libc6-dev
   libgstreamer1.0-dev libgstreamer-plugins-base1.0-dev
   gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad
-  gstreamer1.0-plugins-ugly gstreamer1.0-libav fonts-dejavu-core curl
+  gstreamer1.0-plugins-ugly gstreamer1.0-libav fonts-dejavu-core ca-certificates curl
 )
-packages_media=(e2fsprogs ffmpeg gstreamer1.0-tools iproute2 mount xz-utils)
+packages_media=(e2fsprogs ffmpeg gstreamer1.0-tools iproute2 mount procps tzdata xz-utils)
 packages_test=("${packages_media[@]}" chromium chromium-headless-shell jq nginx openssl)
 packages_bench=(rsync chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
@@ -32,7 +33,8 @@ packages_clients=(python3 python3-venv)
 packages_whisper=(espeak-ng ffmpeg)
 packages_python=(python3 python3-venv)
 packages_references=(gcc libc6-dev python3 python3-venv)
-packages_package=(binutils lintian mmdebstrap rpm systemd-container xz-utils)
+packages_package_build=(binutils rpm xz-utils)
+packages_package=("${packages_package_build[@]}" lintian mmdebstrap systemd-container)
 
 wanted=()
 for purpose in "$@"; do
@@ -55,9 +57,15 @@ for purpose in "$@"; do
     whisper) wanted+=("${packages_whisper[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | footage-sources | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
+    node | conda | actionlint) ;;
     web | nextest | linters | monitoring | slurm | s3s | azurite | seaweedfs | rclone | older | older-debug | rust-tests) ;;
     python | ascmhl | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
+    ansible) wanted+=(ansible-core) ;;
+    image) wanted+=(buildah mmdebstrap) ;;
+    strace) wanted+=(strace) ;;
+    cold-build) wanted+=(iproute2 mmdebstrap systemd-container) ;;
+    package-build) wanted+=("${packages_package_build[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
     *) echo "setup.sh: no such group: $purpose (see scripts/setup.sh)" >&2; exit 2 ;;
   esac
@@ -69,12 +77,6 @@ need() {
   exit 1
 }
 need cargo "install Rust with rustup, see https://rustup.rs"
-need node "install Node.js 20 or newer"
-need npm "install npm beside Node.js"
-node -e 'process.exit(Number(process.versions.node.split(".")[0]) >= 20 ? 0 : 1)' || {
-  echo "Reelmesh needs Node.js 20 or newer; this is $(node --version)." >&2
-  exit 1
-}
 
 # etcd is only needed for comparison: unpack it, because installing it would start a service.
 etcd_beside_us() {
@@ -118,17 +120,15 @@ prometheus_beside_us() {
 }
 case " $* " in *" monitoring "*) prometheus_beside_us ;; esac
 
+has_apt() { command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; }
+
 install_debian_packages() {
-  missing=()
-  for package in "${wanted[@]}"; do
+  local package missing=()
+  for package in "$@"; do
     [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
   done
   [ ${#missing[@]} -eq 0 ] && return 0
 
-  if ! command -v apt-get >/dev/null; then
-    echo "This system has no apt-get. Install what matches these Debian packages: ${missing[*]}" >&2
-    exit 1
-  fi
   sudo=()
   if [ "$(id -u)" -ne 0 ]; then
     command -v sudo >/dev/null || { echo "Run as root: apt-get install ${missing[*]}" >&2; exit 1; }
@@ -139,7 +139,44 @@ install_debian_packages() {
   "${sudo[@]}" apt-get update -qq
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 }
-install_debian_packages
+if has_apt; then
+  install_debian_packages "${wanted[@]}"
+else
+  scripts/check-dependencies.sh "${wanted[@]}"
+fi
+
+# Without a conda client, scripts/conda-create.sh needs Python.
+prepare_conda() {
+  if has_apt && ! command -v micromamba mamba conda >/dev/null; then
+    install_debian_packages ca-certificates "${packages_python[@]}"
+  fi
+}
+conda_create() { prepare_conda && scripts/conda-create.sh "$@"; }
+
+# The versions that the web UI's build and test tools support.
+has_node() {
+  command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v([0-9]+)\.([0-9]+) ]] || return 1
+  local major=${BASH_REMATCH[1]} minor=${BASH_REMATCH[2]}
+  ((major >= 24 || (major == 22 && minor >= 13) || (major == 20 && minor >= 19)))
+}
+
+install_node() {
+  local version=24 folder
+  echo "Installing from conda-forge: nodejs $version"
+  rm -rf "$tools/nodejs"
+  conda_create "$tools/nodejs" "nodejs=$version" || {
+    echo "Can't install Node.js from conda-forge. Install Node.js $version and npm yourself, and try again." >&2
+    exit 1
+  }
+
+  # The Makefile uses node-bin, because benchmarks must not get the ffmpeg launchers in bin.
+  for folder in "$tools/bin" "$tools/node-bin"; do
+    mkdir -p "$folder"
+    ln -sf ../nodejs/bin/{node,npm,npx} "$folder/"
+  done
+  hash -r
+}
+has_node || install_node
 
 # Installing Slurm would enable its services and munge's, so it is unpacked and only its libraries are installed.
 unpack_slurm() {
@@ -184,7 +221,7 @@ install_tool() {
   if (cd "$folder" && apt-get download -qq -o APT::Sandbox::User=root "$name" && dpkg -x ./*.deb . && "usr/bin/$name" --version) &>/dev/null; then
     echo "Unpacked from Debian: $name"
     ln -sf "../$name/usr/bin/$name" "$tools/bin/"
-  elif command -v micromamba >/dev/null && micromamba create --quiet --yes --prefix "$folder/env" --channel conda-forge "$name"; then
+  elif conda_create "$folder/env" "$name"; then
     echo "Installed from conda-forge: $name"
     ln -sf "../$name/env/bin/$name" "$tools/bin/"
   elif [[ $name == cargo-* ]]; then
@@ -195,18 +232,13 @@ install_tool() {
   fi
 }
 
-# Installs a program of a conda-forge package into target/tools. Without micromamba, the tests that need it are skipped.
+# Installs a program of a conda-forge package into target/tools.
 install_conda_tool() {
   local package=$1 version=$2 program=$3 folder=$tools/$1-$2
   if [ ! -x "$folder/bin/$program" ]; then
-    if ! command -v micromamba >/dev/null; then
-      echo "Can't install $package without micromamba. Get that from your package manager or the Mamba project," \
-        "or put $program $version on PATH." >&2
-      return
-    fi
     echo "Installing from conda-forge: $package $version"
     rm -rf "$folder"
-    micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$package=$version"
+    conda_create "$folder" "$package=$version"
   fi
   mkdir -p "$tools/bin"
   ln -sf "../$package-$version/bin/$program" "$tools/bin/"
@@ -258,6 +290,8 @@ for group in "$@"; do
     web)
       [ web/node_modules/.package-lock.json -nt web/package-lock.json ] || (cd web && npm ci --no-audit --no-fund)
       ;;
+    conda) prepare_conda ;;
+    actionlint) install_tool actionlint ;;
     nextest) install_tool cargo-nextest ;;
     linters)
       install_tool cargo-deny
@@ -282,6 +316,7 @@ for group in "$@"; do
       "$tools/moto/bin/pip" install --quiet 'moto[server]==5.2.5'
       ;;
     seaweedfs) install_conda_tool seaweedfs 4.18 weed ;;
+    image) install_conda_tool docker-compose 5.5.1 docker-compose ;;
     rclone) install_conda_tool rclone 1.73.3 rclone ;;
     whisper) [ -n "${WHISPER:-}" ] || install_conda_tool whisper.cpp 1.8.3 whisper-cli ;;
     footage) tests/support/footage.sh target/footage ;;

@@ -26,8 +26,11 @@ test_rust() {
   step "Set-up for the Rust tests" scripts/setup.sh run web media gpu nextest
   step "Rust build" cargo test --locked --no-run --tests "$@"
   step "Rust tests" cargo nextest run --locked --tests "$@"
+  # nextest counts a test that skips itself as passed, and hides its reason.
+  tests/support/gpu/with-gpu.sh --check || true
 }
 
+scripts/setup.sh node
 case ${1:-all} in
   all)
     test_runner

@@ -2,6 +2,8 @@
 //
 //     node tests/system/guides.mjs target/debug/reelmesh [--guide NAME]
 //
+// The long test `three-nodes` adds `--containers FOLDER` to boot systemd containers instead, and `--bucket`.
+//
 // An `sh` block must succeed. In a `console` block, each `$ ` command must succeed and print the lines below it.
 // `…` matches any text, or any lines if it is alone on its line; ids, times and the like match by type (see VARIABLE).
 // If a later command repeats such an example value, it gets the real one. Bold text must be a label in the web UI.
@@ -11,6 +13,7 @@
 //     on MACHINE...   run the following blocks on these machines
 //     run COMMAND     run a command that readers don't see, such as a stand-in for a step in the browser
 //     skip            don't run the next block
+//     package         run the next block only in containers; simulated machines already have the package
 //     file PATH       save the next block as a file
 //     retry           repeat each command of the next block until its output matches
 //     fails           the commands of the next block must fail
@@ -25,11 +28,16 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
+import { bootContainer, checkSetup, startBucket, withBucket } from "../support/guides/container.mjs";
 import { Machine, prepareNetwork } from "../support/guides/machine.mjs";
 import { run } from "../support/process.mjs";
 import { eventually } from "../support/wait.mjs";
 
-const [options, program = "target/debug/reelmesh"] = readArguments("guides.mjs [PROGRAM]", { guide: "" });
+const [options, program = "target/debug/reelmesh"] = readArguments("guides.mjs [PROGRAM]", {
+  guide: "",
+  containers: "",
+  bucket: false,
+});
 
 const ROOT = join(import.meta.dirname, "../..");
 const GUIDES = join(ROOT, "docs/guides");
@@ -85,11 +93,14 @@ async function follow(guide) {
   const realValues = new Map();
   let names = ["studio"];
   let [mode, path] = [];
+  const boot = (name) =>
+    options.containers ? bootContainer(name, options.containers) : Machine.boot(name, resolve(program));
 
   async function check({ command, shown }, mode) {
     for (const [example, real] of realValues) command = command.replaceAll(example, real);
+    if (options.bucket) command = withBucket(command);
     for (const name of names) {
-      if (!machines.has(name)) machines.set(name, await Machine.boot(name, resolve(program)));
+      if (!machines.has(name)) machines.set(name, await boot(name));
       let result;
       const endedAsExpected = () => mode === "endless" || (result.code !== 0) === (mode === "fails");
       const attempt = async () => {
@@ -110,10 +121,12 @@ async function follow(guide) {
   }
 
   await prepareNetwork();
+  if (options.bucket) await startBucket();
   const parts = /^<!-- test: (\w+) ?(.*?) -->$|^```(\w*)\n([\s\S]*?)^```$/gm;
   for (const [, directive, argument, language, block] of text.matchAll(parts)) {
     if (directive === "on") names = argument.split(" ");
     else if (directive === "run") await check({ command: argument });
+    else if (directive === "package") mode = options.containers ? undefined : "skip";
     else if (directive) {
       assert.match(directive, /^(skip|file|retry|fails|endless)$/, `${guide}.md has an unknown directive`);
       [mode, path] = [directive, argument];
@@ -126,6 +139,12 @@ async function follow(guide) {
       mode = undefined;
     }
   }
+
+  if (options.containers && !options.bucket)
+    await checkSetup((name, command, shown, mode) => {
+      names = [name];
+      return check({ command, shown }, mode);
+    });
 }
 
 function checkLabels(guide) {
@@ -152,6 +171,8 @@ guides.forEach(checkLabels);
 const env = { ...process.env, REELMESH_GUIDES_INSIDE: "1" };
 const followAlone = async (guide) => {
   const command = [...NAMESPACES, process.execPath, import.meta.filename, program, "--guide", guide];
+  if (options.containers) command.push("--containers", options.containers);
+  if (options.bucket) command.push("--bucket");
   const { stdout, stderr, code } = await run("unshare", command, { env }).catch((error) => error);
   console.log(`== ${guide}: ${code === undefined ? "passed" : "FAILED"}\n${stdout}${stderr}`);
   if (code !== undefined) process.exitCode = 1;

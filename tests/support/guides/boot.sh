@@ -45,6 +45,7 @@ mount --bind /run/nas /mnt/reelmesh
 mount --bind /run/homes /media/homes
 mount --bind "/run/homes/$name" /home/reader
 mount -t tmpfs -o mode=755 tmpfs /run
+mkdir -p /run/systemd/system
 
 printf '127.0.0.1 localhost\n' >/etc/hosts
 for number in 1 2 3; do echo "10.0.0.$number node-$number.studio.example node-$number"; done >>/etc/hosts

@@ -32,6 +32,19 @@ choose_password() {
   curl -fsS "${1%%\?*}" -d "code=${1##*code=}" --data-urlencode "password=$PASSWORD" --data-urlencode "again=$PASSWORD"
 }
 
+# play VIDEO_NAME NODE...: signs in as the administrator, and decodes the video's HLS from each node.
+play() {
+  local curl=(curl -sS --fail-with-body) video token node url playlist
+  video=$(reelmesh show "$1" --json | jq -r .id)
+  for node in "${@:2}"; do
+    url=https://$node.studio.example:8080
+    token=$("${curl[@]}" "$url/api/v1/session" \
+      --json "{\"name\": \"ana@studio.example\", \"password\": \"$PASSWORD\", \"token_name\": \"$1 $node\"}" | jq -er .token)
+    playlist=$("${curl[@]}" -X POST --oauth2-bearer "$token" "$url/api/v1/videos/$video/grant" | jq -er .hls_url)
+    [ "$(ffmpeg -v error -nostdin -i "$url$playlist" -map 0:v:0 -fps_mode passthrough -f framecrc - | grep -c '^0,')" = 72 ]
+  done
+}
+
 # guest LINK VIDEO_NAME METHOD RESOURCE JSON: opens a review link at this machine's node, and sends one request.
 guest() {
   local link=http://127.0.0.1:8080/r/${1##*/} video
