@@ -24,6 +24,7 @@ use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
+use crate::video::scale::UNPACK;
 use crate::video::{colour, half_prores, widen};
 
 /// Interval in frames between the IDR frames that the worker requests.
@@ -273,7 +274,7 @@ fn tag(video: &VideoTrack) -> String {
             " ! capssetter caps=\"video/x-raw,colorimetry=(string){colorimetry}\""
         );
     }
-    text + " ! videoconvert ! "
+    format!("{text} ! {UNPACK} ! ")
 }
 
 /// Turns the output of [`tag`] into the frames of the `top` rendition. Tone mapping and rotation

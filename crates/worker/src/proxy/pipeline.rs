@@ -33,6 +33,7 @@ use crate::gpu::plan::ProxyPlan;
 use crate::ladder::pipeline::{QUEUE, converts_while_scaling, normalise, to_top};
 use crate::pipeline::Pipeline;
 use crate::video::colour;
+use crate::video::scale::UNPACK;
 
 /// Maximum number of encoders. With more, the single decoder is the bottleneck.
 const LANES_MAX: u16 = 16;
@@ -193,7 +194,7 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
             let scale = Pipeline::SCALE;
             (
                 reducing_decoder(video, largest, format, decoder_threads)?,
-                format!("videoconvert ! {scale} ! capsfilter caps=video/x-raw,format={format}"),
+                format!("{UNPACK} ! {scale} ! capsfilter caps=video/x-raw,format={format}"),
             )
         }
         None => {

@@ -17,6 +17,10 @@ use protocol::failure::Failure;
 
 use crate::pipeline::{Pipeline, internal};
 
+/// Precedes the element, for formats that it can't read, such as v210. The default dither would
+/// raise about half of all 10-bit samples by one, and tone mapping amplifies that.
+pub(crate) const UNPACK: &str = "videoconvert dither=none";
+
 const OUTPUTS: [VideoFormat; 4] = [
     VideoFormat::I420,
     VideoFormat::I42010le,

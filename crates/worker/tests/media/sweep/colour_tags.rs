@@ -38,7 +38,7 @@ const BT2020_MATRIX: Tags = limited("bt2020-matrix", [1, 1, 9], "bt2020");
 #[rustfmt::skip]
 const HEADERS: &[(&str, &str, &str, ColourSource, &[Tags])] = &[
     ("nclx.mp4", UNTAGGED_H264, "yuv420p", Container, &[BT709, FULL, PQ, HLG]),
-    ("nclc.mov", "v210", "yuv422p10le", Container, &[BT709]),
+    ("nclc.mov", "v210", "yuv422p10le", Container, &[BT709, PQ, HLG]),
     ("nclc-dnxhr.mov", DNXHR, "yuv422p10le", Container, &[PQ, HLG]),
     ("no-colr-aclr.mov", DNXHR, "yuv422p10le", Container, &[FULL]),
     ("no-colr-vpcc.mp4", VP9, "yuv420p10le", Container, &[BT709, FULL, PQ, HLG]),

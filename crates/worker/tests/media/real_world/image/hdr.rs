@@ -56,6 +56,23 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
 }
 
 #[test]
+fn pq_grey_has_no_tint() {
+    let grey = "color=s=192x64:d=0.12,format=yuv422p10le,geq=lum=502:cb=512:cr=512";
+    for (name, codec) in [("v210.mov", "v210"), ("ffv1.mkv", "ffv1")] {
+        let options = format!("-vf {BT2020}:color_trc=16 -c:v {codec}");
+        let video = Video::new(name, grey, &options);
+        let probe = video.probe();
+        assert!(probe.video.hdr, "{name}");
+
+        let [rendition, ..] = video.playback(&probe);
+        let input = ["-i", rendition.to_str().expect("a plain path")];
+        let options = "-frames:v 1 -vf crop=4:4 -f rawvideo";
+        let bytes = ffmpeg(&input, options, Path::new("-"));
+        assert_eq!(bytes[16..], [128_u8; 8], "{name}");
+    }
+}
+
+#[test]
 fn the_sei_is_found_in_a_recording_that_starts_within_a_gop() {
     let options = format!(
         "-c:v libx264 -g 3 -bf 0 -x264-params alternative-transfer=arib-std-b67 -vf {BT2020}:color_trc=bt2020-10 -bsf:v noise=drop=not(n)"
