@@ -16,14 +16,21 @@ const REJECTING_FUNCTION: &str = "_gst_video_decoder_error";
 const NO_BUFFER: &str = "get_buffer() failed";
 /// Words in errors about metadata, or about frames before an open GOP. They don't affect the image.
 const HARMLESS: [&str; 4] = ["APP fields", "SEI", "VUI", "mmco"];
-/// Words in errors about invalid MPEG-1, MPEG-2 or MPEG-4 data. Missing references never cause them.
-const BAD_DATA: [&str; 6] = [
+/// Words in errors about slice data that can't be parsed. Missing references never cause them.
+const BAD_DATA: [&str; 10] = [
+    // MPEG-1, MPEG-2 and MPEG-4
     "ac-tex damaged",
     "mb incr damaged",
     "mb type in",
     "invalid cbp",
     "slice mismatch",
+    "end mismatch left",
     "Error at MB",
+    // H.264
+    "error while decoding MB",
+    // HEVC
+    "CABAC_MAX_BIN",
+    "The cu_qp_delta",
 ];
 /// Maximum number of errors in the job's log.
 const LOGGED_MAX: u64 = 5;
@@ -112,12 +119,37 @@ fn record(error: &str) {
         DISCARDED.fetch_add(1, Ordering::Relaxed);
     }
 
-    if BAD_DATA.iter().any(|word| error.contains(word)) {
+    if is_bad_data(error) {
         DATA_ERRORS.fetch_add(1, Ordering::Relaxed);
     }
 
     let is_harmless = HARMLESS.iter().any(|word| error.contains(word));
     if !is_harmless && ERRORS.fetch_add(1, Ordering::Relaxed) < LOGGED_MAX {
         crate::log(&format!("decoder: {error}"));
+    }
+}
+
+fn is_bad_data(error: &str) -> bool {
+    BAD_DATA.iter().any(|word| error.contains(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_keyframe_is_not_mistaken_for_a_seek() {
+        for (error, expected) in [
+            ("error while decoding MB 3 6, bytestream -5", true),
+            ("CABAC_MAX_BIN : 7", true),
+            ("The cu_qp_delta 40 is outside the valid range", true),
+            ("end mismatch left=80 2AAAAA at 0 7", true),
+            ("Missing reference picture, default is 0", false),
+            ("reference picture missing during reorder", false),
+            ("co located POCs unavailable", false),
+            ("decode_slice_header error", false),
+        ] {
+            assert_eq!(is_bad_data(error), expected, "{error}");
+        }
     }
 }
