@@ -208,6 +208,13 @@ impl Draft {
         planned.video = Some(stored.video);
         planned.is_duplicate = !stored.is_exact || stored.project != self.plan.project;
 
+        let has_frames = stored.is_pending || stored.list.files() > 0;
+        let shares_frame = shot
+            .frames
+            .iter()
+            .any(|(number, _)| stored.frame(*number).is_some());
+        planned.is_disjoint = has_frames && !shares_frame && !shot.frames.is_empty();
+
         let mut stored_frames = 0;
         for &(number, file) in &shot.frames {
             let Some(frame) = stored.frame(number) else {

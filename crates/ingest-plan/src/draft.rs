@@ -110,6 +110,7 @@ impl Draft {
                 video: None,
                 is_duplicate: false,
                 replaced_frames: 0,
+                is_disjoint: false,
                 needs_confirmation: false,
             })
             .collect();

@@ -279,6 +279,23 @@ fn only_new_and_changed_frames_are_sent() {
 }
 
 #[test]
+fn a_shot_that_shares_no_frame_with_its_sequence_is_disjoint() {
+    let is_disjoint = |library: &Project, files, expected| {
+        check(library, Detect::ALL, files, expected).shots[0].is_disjoint
+    };
+
+    let mut library = Project::with_sequence(|_| {});
+    assert!(is_disjoint(&library, "a.3.exr", "Send"));
+    assert!(!is_disjoint(&library, "a.2.exr=x a.3.exr", "Stored Send"));
+
+    Arc::make_mut(&mut library.sequences[0].list).frames.clear();
+    assert!(!is_disjoint(&library, "a.3.exr", "Send"));
+
+    library.sequences[0].is_pending = true;
+    assert!(is_disjoint(&library, "a.3.exr", "Send"));
+}
+
+#[test]
 fn frames_in_a_lost_pack_are_sent_again() {
     let library = Project::with_sequence(|stored| stored.available_packs[1] = false);
     let found = check(&library, Detect::ALL, "a.1.exr=x a.2.exr=x", "Stored Send");

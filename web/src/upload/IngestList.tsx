@@ -106,12 +106,14 @@ function Conflict({ ingest, name }: { ingest: Ingest; name: string }) {
   const [shot, other] = ingest.conflicts;
   if (!shot) return null;
 
-  const replace = () => retryIngest({ ...ingest, replaces: other ? [] : [shot.video] });
+  const overlaps = ingest.conflicts.every(({ replaced_frames }) => replaced_frames > 0);
+  const replacesShot = overlaps && !other;
+  const update = () => retryIngest({ ...ingest, replaces: replacesShot ? [shot.video] : [] });
   const keepBoth = () => retryIngest({ ...ingest, listing: { ...ingest.listing, name: nextName(name) } });
   return (
     <>
       <span role="status">
-        {UPLOAD.framesExist}{" "}
+        {overlaps ? UPLOAD.framesExist : UPLOAD.folderExists}{" "}
         {other ? (
           UPLOAD.shotCount(ingest.conflicts.length)
         ) : (
@@ -119,8 +121,8 @@ function Conflict({ ingest, name }: { ingest: Ingest; name: string }) {
         )}
         .
       </span>
-      <button className="button button-small" type="button" onClick={replace}>
-        {other ? UPLOAD.updateFolder : UPLOAD.replaceFrames}
+      <button className="button button-small" type="button" onClick={update}>
+        {replacesShot ? UPLOAD.replaceFrames : UPLOAD.updateFolder}
       </button>
       <button className="button button-small" type="button" onClick={keepBoth}>
         {UPLOAD.keepBoth}

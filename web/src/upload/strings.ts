@@ -91,6 +91,7 @@ export const UPLOAD = texts("UPLOAD", {
   separate: "Upload numbered images separately, not as a sequence",
   frames: (range: string, number: number) => `Frames ${range} (${count(number, "file")})`,
   framesExist: "Frames with these numbers already exist in",
+  folderExists: "A folder with this name already has frames of",
   updateFolder: "Update folder",
   keepBoth: "Keep both",
   replaceFrames: "Replace frames",

@@ -148,6 +148,9 @@ pub struct PlannedShot {
     pub is_duplicate: bool,
     /// Number of stored frames that the upload replaces with other content.
     pub replaced_frames: u64,
+    /// Whether `video` has frames, but none that is known to have the number of a listed one. It may
+    /// be another shot, from a folder with the same name.
+    pub is_disjoint: bool,
     /// Whether the card needs `POST /api/v1/ingest/confirm` after the frames have been sent.
     pub needs_confirmation: bool,
 }

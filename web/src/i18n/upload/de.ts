@@ -92,6 +92,7 @@ export default {
     separate: "Nummerierte Bilder einzeln statt als Bildsequenz hochladen",
     frames: (range, number) => `Frames ${range} (${files(number)})`,
     framesExist: "Frames mit diesen Nummern gibt es bereits in",
+    folderExists: "Ein Ordner mit diesem Namen enthält bereits Frames von",
     updateFolder: "Ordner aktualisieren",
     keepBoth: "Beide behalten",
     replaceFrames: "Frames ersetzen",

@@ -91,6 +91,7 @@ export default {
     separate: "Importer les images numérotées séparément, et non comme une séquence",
     frames: (range, number) => `Images ${range} (${files(number)})`,
     framesExist: "Des images portant ces numéros existent déjà dans",
+    folderExists: "Un dossier portant ce nom contient déjà des images de",
     updateFolder: "Mettre à jour le dossier",
     keepBoth: "Conserver les deux",
     replaceFrames: "Remplacer les images",

@@ -1,4 +1,4 @@
-// Finds the shots whose frames a dropped folder would replace, before anything is recorded or sent.
+// Finds the shots that a dropped folder could overwrite or join by mistake, before anything is recorded or sent.
 //
 // A browser reveals only the folder's name, so only the user can tell `ep2/sh020` from a new render of `ep1/sh020`.
 
@@ -14,7 +14,7 @@ export async function conflictingShots(
   if (listing.name === null || !options.findsSequences) return [];
 
   const plan = await fetchPlan("plan", listing, options, onProgress, ({ shots }) => shots.length === 0);
-  return plan.shots.filter(({ replaced_frames }) => replaced_frames > 0);
+  return plan.shots.filter(({ replaced_frames, is_disjoint }) => replaced_frames > 0 || is_disjoint);
 }
 
 /** Turns `sh020` into `sh020 (2)`, and that into `sh020 (3)`. */

@@ -126,6 +126,18 @@ it("records and sends nothing of a folder that would replace frames, until the u
   });
 });
 
+it("asks before it joins a shot with which a folder shares no frame", async () => {
+  const files = [["a.9.dpx", file("a.9.dpx")] as const];
+  responses = [plan([frame(9, "send")], { shots: [{ ...SHOT, video: "ep1", is_disjoint: true }] })];
+  await startIngest({
+    listing: { name: "sh020", files, unreadable: [], emptyFolders: [], isMixed: false },
+    options: { ...uploadOptions(), project: "B" },
+  });
+
+  expect([requests, queued.jobs]).toMatchObject([[{ path: "/ingest/plan" }], []]);
+  expect(ingests()[0]?.conflicts).toMatchObject([{ video: "ep1" }]);
+});
+
 it("numbers a folder that is kept beside another", () => {
   expect(["sh020", "sh020 (2)", "Coast (2026)"].map(nextName)).toEqual([
     "sh020 (2)",

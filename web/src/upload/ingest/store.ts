@@ -13,7 +13,7 @@ export interface Ingest extends Source {
   status: string;
   /** The projects to choose from; empty unless the user has been asked. */
   projects: Me["projects"];
-  /** The shots whose frames it would replace. It counts as failed until the user decides. */
+  /** The shots that it would overwrite or join. It counts as failed until the user decides. */
   conflicts: Plan["shots"];
   /** Set once the node has planned it. */
   outline: { summary: string; destination: string; card: string | null; isCameraCard: boolean } | null;
