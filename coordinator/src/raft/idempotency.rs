@@ -10,6 +10,7 @@ use protocol::id::BlobHash;
 
 use catalog::idempotency::IdempotencyKey;
 
+#[derive(Clone)]
 struct KeyScope {
     key: BlobHash,
     request: BlobHash,
@@ -41,6 +42,11 @@ pub async fn side_step<T>(work: impl Future<Output = T>) -> T {
     KEY_SCOPE
         .scope(None, COMMITS.scope(Cell::new(0), work))
         .await
+}
+
+/// Passes the current request's idempotency key on to `work`, which will run in another task.
+pub fn inherit<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    KEY_SCOPE.scope(with_key(KeyScope::clone), work)
 }
 
 /// Runs `work`, and also returns how many of its proposals were accepted.

@@ -51,6 +51,37 @@ impl Handle {
         })
     }
 
+    /// Like [`Self::propose_all`], for the difference between a request and the catalogue, such as
+    /// the changes of an import. Each attempt can have other commands, or none.
+    ///
+    /// # Errors
+    /// As for [`Self::propose_all`].
+    pub fn propose_difference(
+        &self,
+        caller: Caller,
+        commands: Vec<Command>,
+    ) -> BoxFuture<'_, Result<Reply, Error>> {
+        Box::pin(async move {
+            // Without transactions, replies are stored by position. A retry with only the remaining
+            // commands would get the replies of the earlier ones, and skip its own.
+            if !self.level().has_transactions() {
+                return idempotency::side_step(self.propose_all(caller, commands)).await;
+            }
+            if let Some(stored) = self.stored_reply() {
+                return stored.map_err(Error::Rejected);
+            }
+
+            let reply = self.propose_all(caller, commands).await?;
+
+            // Store the key even if nothing differs, or a retry would undo a later change.
+            if idempotency::peek().is_some_and(|next| next.number == 0) {
+                self.check_connected()?;
+                self.commit(caller, Command::Add(Vec::new())).await?;
+            }
+            Ok(reply)
+        })
+    }
+
     /// Whether the current request's idempotency key has been used before. Checks against the
     /// catalogue can then fail because of the request's own changes.
     pub fn is_retry(&self) -> bool {

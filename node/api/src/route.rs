@@ -15,7 +15,7 @@ use futures::future::BoxFuture;
 use utoipa::openapi::path::{HttpMethod, Operation};
 use utoipa::openapi::{RefOr, Schema};
 
-use super::error::Error;
+use super::error::{Error, extractor_errors};
 use super::state::Api;
 use crate::access::permissions::Object;
 use crate::server::idempotency_header;
@@ -24,7 +24,7 @@ use crate::server::idempotency_header;
 /// largest group, drawing or set of fields, even in indented JSON with escaped text.
 const BODY_MAX_BYTES: usize = 512 << 10;
 /// The same for routes that any client can call.
-const PUBLIC_BODY_MAX_BYTES: usize = 64 << 10;
+pub(super) const PUBLIC_BODY_MAX_BYTES: usize = 64 << 10;
 
 /// The permission required to call a route. The authentication middleware checks it before the
 /// handler runs.
@@ -37,7 +37,14 @@ pub(super) enum RouteAccess {
     /// Any user or API token.
     Account,
     /// Any user or API token. The handler filters its response, and checks the ids in the request.
+    /// A route with a body gets one of the next two instead; see [`Self::before_parsing`].
     CheckedByHandler,
+    /// An account with this permission in at least one project. The handler checks the rest.
+    InSomeProject(Permission),
+    /// A permission on the objects that the request names, which the handler checks. An account that
+    /// has it in no project can only send as much as an unauthenticated client, which is enough to
+    /// be told what is missing or skipped.
+    OnNamed(Permission),
     /// A permission in the project of the object that `{id}` in the path names.
     On(Object, Permission),
     /// An administrator, once the cluster has users.
@@ -51,17 +58,39 @@ impl RouteAccess {
     pub(super) const fn is_public(self) -> bool {
         matches!(self, Self::Public(_) | Self::ReviewLink)
     }
+
+    /// Adds the default check to a route whose handler would otherwise parse any account's body.
+    fn before_parsing(self, operation: &Operation, idempotency: Idempotency) -> Self {
+        let (Self::CheckedByHandler, Some(body)) = (self, &operation.request_body) else {
+            return self;
+        };
+        let needed = match idempotency {
+            Idempotency::Safe => Permission::Watch,
+            _ => Permission::Edit,
+        };
+
+        match body.content.keys().next().map(String::as_str) {
+            // tus doesn't parse its data.
+            Some("application/offset+octet-stream") => self,
+            Some("application/json" | "application/x-www-form-urlencoded") => Self::OnNamed(needed),
+            _ => Self::InSomeProject(needed),
+        }
+    }
 }
 
-/// How a route treats an `Idempotency-Key`.
+/// How a route treats an `Idempotency-Key`. A change is `Keyed` unless it gives a reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Idempotency {
     /// The request changes nothing.
     Safe,
     /// A request with a key takes effect once. The handler must take new ids from
-    /// [`idempotency_header::new_id`].
+    /// [`idempotency_header::new_id`]. If its commands depend on what is already there, as those
+    /// of an import do, it must use `propose_difference` and random ids instead.
     Keyed,
-    /// The key is ignored, for the given reason.
+    /// The key is ignored, but clients can retry, for the given reason. A late retry must not undo
+    /// another user's change.
+    Repeatable(&'static str),
+    /// The key is ignored, for the given reason, so clients don't retry.
     Ignored(&'static str),
     /// The key is ignored, for the given reason, and the request can commit several times. Each
     /// step must leave a state from which the client can continue. All other routes commit once.
@@ -161,6 +190,7 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
             [HttpMethod::Delete] => Method::DELETE,
             _ => unreachable!("an annotation has one method"),
         };
+        let permission = permission.before_parsing(&operation, idempotency);
         let mut route = Self::undescribed(method, &path, handler, permission, idempotency);
         route.declaration.operation = Some(operation);
         route.declaration.schemas = schemas;
@@ -220,6 +250,12 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
             handler = handler.route_layer(from_fn_with_state(
                 is_in_steps,
                 idempotency_header::own_write,
+            ));
+        }
+        if !route.declaration.method.is_safe() {
+            handler = handler.route_layer(from_fn_with_state(
+                route.body_max_bytes,
+                extractor_errors::name_limit,
             ));
         }
         let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));

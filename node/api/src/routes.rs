@@ -10,8 +10,8 @@ use axum::{Extension, Router};
 use catalog::access::users::Permission;
 use protocol::http::upload::ingest::LISTING_BYTES_MAX;
 
-use super::route::Idempotency::{self, Ignored, Keyed, Safe, Steps};
-use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, Public};
+use super::route::Idempotency::{self, Ignored, Keyed, Repeatable, Safe, Steps};
+use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, OnNamed, Public};
 use super::route::{self, AccessTable, Declaration, Route, RouteAccess, route};
 use super::state::Api;
 use super::{events, openapi, ui};
@@ -67,8 +67,7 @@ const NEW_SECRET: Idempotency =
 /// For routes that can receive a password. They ignore idempotency keys, because the catalogue
 /// would store a fast hash of the request body, from which the password could be guessed.
 const PASSWORD: Idempotency = Ignored("the request can contain a password");
-const REPEATABLE: Idempotency = Ignored("repeating the request has no further effect");
-const IMPORT: Idempotency = Ignored("an import only creates the items that are missing");
+const REPEATABLE: Idempotency = Repeatable("repeating the request has no further effect");
 const FORM: Idempotency = Steps("browsers and identity providers send no key");
 
 /// The permission for paths without a route. Pages of the web UI need an account instead.
@@ -135,14 +134,14 @@ fn videos() -> Vec<Route> {
         route!(video::list, CheckedByHandler, Safe),
         route!(safety::summary, CheckedByHandler, Safe),
         route!(safety::files, CheckedByHandler, Safe),
-        route!(verify::start, CheckedByHandler, Ignored("a repeated request only reads the copies again")),
+        route!(verify::start, CheckedByHandler, Repeatable("a repeated request only reads the copies again")),
         route!(verify::show, CheckedByHandler, Safe),
         route!(video::one, On(Video, Permission::Watch), Safe),
         route!(video::change, On(Video, Permission::Edit), Keyed),
         route!(fields::change, On(Video, Permission::Edit), Keyed),
         route!(fields::list_fields, CheckedByHandler, Safe),
         route!(fields::change_fields, CheckedByHandler, Keyed),
-        route!(field_import::import_fields, CheckedByHandler, REPEATABLE).body_limit(one_step::LIST_MAX_BYTES),
+        route!(field_import::import_fields, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
         route!(video::remove, On(Video, Permission::Edit), Keyed),
         route!(users::of_video, On(Video, Permission::Watch), Safe),
         route!(original::original, On(Video, Permission::DownloadOriginal), Safe),
@@ -162,12 +161,12 @@ fn videos() -> Vec<Route> {
         route!(subclip::download, On(Clip, Permission::DownloadFile), Safe),
         route!(card::list, CheckedByHandler, Safe),
         route!(card::file, CheckedByHandler, Keyed),
-        route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
+        route!(card_match::match_card, OnNamed(Permission::Edit), Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
         route!(card_manifest::extend_manifest, CheckedByHandler, REPEATABLE).body_limit(card_match::MANIFEST_MAX_BYTES),
-        route!(ingest::plan_ingest, CheckedByHandler, Safe).body_limit(LISTING_BYTES_MAX),
+        route!(ingest::plan_ingest, OnNamed(Permission::Edit), Safe).body_limit(LISTING_BYTES_MAX),
         route!(ingest::prepare_ingest, CheckedByHandler, Steps("a retry records only what is missing")).body_limit(LISTING_BYTES_MAX),
         route!(ingest::confirm::confirm_shot, CheckedByHandler, REPEATABLE).body_limit(LISTING_BYTES_MAX),
-        route!(upload_batch::upload_batch, CheckedByHandler, Steps("files that the card already has are kept")).body_limit(upload_batch::BODY_MAX_BYTES),
+        route!(upload_batch::upload_batch, OnNamed(Permission::Edit), Steps("files that the card already has are kept")).body_limit(upload_batch::BODY_MAX_BYTES),
         route!(card::one, On(Card, Permission::Watch), Safe),
         route!(folder::of_card, On(Card, Permission::Watch), Safe),
         route!(card::remove, On(Card, Permission::Edit), Keyed),
@@ -208,12 +207,11 @@ fn sequences() -> Vec<Route> {
 /// Archiving and restoring originals.
 #[rustfmt::skip]
 fn archiving() -> Vec<Route> {
-    const REMAINDER: Idempotency = Ignored("a repeated request only does what remains");
     vec![
         route!(archives::list, CheckedByHandler, Safe),
-        route!(originals::archive, CheckedByHandler, REMAINDER),
-        route!(originals::restore, CheckedByHandler, REMAINDER),
-        route!(originals::cancel, CheckedByHandler, REMAINDER),
+        route!(originals::archive, CheckedByHandler, Keyed),
+        route!(originals::restore, CheckedByHandler, Keyed),
+        route!(originals::cancel, CheckedByHandler, Keyed),
         route!(originals_status::status, CheckedByHandler, Safe),
     ]
 }
@@ -248,7 +246,7 @@ fn transcripts() -> Vec<Route> {
         route!(transcript::get_transcript, On(Video, Permission::Watch), Safe),
         route!(transcript::delete_transcript, On(Video, Permission::Edit), Keyed),
         route!(transcript::correction::change_transcript, On(Video, Permission::Edit), Keyed),
-        route!(transcript::import::import_transcript, On(Video, Permission::Edit), Steps("a file that the video already has is not added again")).body_limit(transcript::import::BODY_MAX_BYTES),
+        route!(transcript::import::import_transcript, On(Video, Permission::Edit), Keyed).body_limit(transcript::import::BODY_MAX_BYTES),
         route!(transcript::import::attach_subtitle_file, On(Video, Permission::Edit), Keyed),
         route!(transcript::import::list_subtitle_files, CheckedByHandler, Safe),
         route!(transcript::export::export_transcript, On(Video, Permission::Watch), Safe),
@@ -268,10 +266,10 @@ fn transcripts() -> Vec<Route> {
 #[rustfmt::skip]
 fn imports() -> Vec<Route> {
     vec![
-        route!(one_step::import, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
-        route!(marker_import::import, On(Video, Permission::Comment), IMPORT).body_limit(one_step::LIST_MAX_BYTES),
-        route!(timeline_import::read, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
-        route!(timeline_import::create::clips, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(one_step::import, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(marker_import::import, On(Video, Permission::Comment), Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::read, OnNamed(Permission::Watch), Safe).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::create::clips, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
     ]
 }
@@ -298,7 +296,7 @@ fn proxies() -> Vec<Route> {
         route!(grade::remove_grade, On(Video, Permission::Edit), Keyed),
         route!(grade::import_grade, On(Video, Permission::Edit), Keyed).body_limit(one_step::LIST_MAX_BYTES),
         route!(grade::export_grade, On(Video, Permission::Watch), Safe),
-        route!(timeline_import::grades::import_grades, CheckedByHandler, Ignored("repeating it sets the same grades")).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::grades::import_grades, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
         route!(proxy_rule::list, CheckedByHandler, Safe),
         route!(proxy_rule::create, CheckedByHandler, Keyed),
         route!(proxy_rule::estimate, CheckedByHandler, Safe),
@@ -343,7 +341,7 @@ fn reviews() -> Vec<Route> {
         route!(comment::reword, On(Comment, Permission::Comment), Keyed),
         route!(comment::retract, On(Comment, Permission::Comment), Keyed),
         route!(inbox::list_inbox, CheckedByHandler, Safe),
-        route!(inbox::mark_inbox, CheckedByHandler, Keyed),
+        route!(inbox::mark_inbox, OnNamed(Permission::Watch), Keyed),
         route!(drawing::draw, On(Marker, Permission::Comment), Keyed),
         route!(drawing::erase, On(Marker, Permission::Comment), Keyed),
         route!(version::list, On(Video, Permission::Watch), Safe),
@@ -472,16 +470,16 @@ fn operations() -> Vec<Route> {
         route!(membership::create_token, Machine, NEW_SECRET),
         route!(membership::list_tokens, Admin, Safe),
         route!(membership::revoke_token, Admin, Keyed),
-        route!(membership::apply_file, Machine, REPEATABLE).body_limit(CONFIGURATION_MAX_BYTES),
+        route!(membership::apply_file, Machine, Ignored("each request applies the whole configuration")).body_limit(CONFIGURATION_MAX_BYTES),
         route!(ca::https_ca, Public("users need it before they can sign in securely"), Safe),
         route!(ca::ca_status, Admin, Safe),
         route!(ca::rotate_ca, Machine, Ignored("a rotation in progress continues")),
         route!(format_level::level, Account, Safe),
-        route!(format_level::raise_level, Machine, REPEATABLE),
+        route!(format_level::raise_level, Machine, Ignored("each request can raise the format level")),
         route!(membership::restart, Admin, Ignored("each request restarts the node")),
         route!(backup::backup, Machine, Safe),
-        route!(take_over::take_over_archive, Admin, REPEATABLE),
-        route!(retire::drain_archive, Admin, Ignored("files that are queued or copied are skipped")),
+        route!(take_over::take_over_archive, Admin, Ignored("each request takes the archive over")),
+        route!(retire::drain_archive, Admin, Repeatable("files that are queued or copied are skipped")),
         route!(retire::remove_archive, Admin, Ignored("repeating it finds no such archive")),
         route!(import::import_archive, Admin, Steps("files that the library has are skipped")),
         route!(origin_sweep::progress, Machine, Safe),

@@ -2,6 +2,7 @@
 
 import { canMove, fetchAnywhere } from "./endpoint";
 import { parametersOf, type VideoFilter } from "../library/search/filter";
+import { ONCE_ONLY } from "./onceOnly";
 import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
@@ -63,8 +64,9 @@ export async function request<T>(
   return (await readResponse(response)) as T;
 }
 
-/** Routes that ignore an `Idempotency-Key`. */
-const UNREPEATABLE = /^\/(tokens|imports|ingest|stringouts\/[^/]+\/video)\b/;
+/** Whether a node can ignore the request's `Idempotency-Key`. */
+export const isOnceOnly = (method: string, path: string): boolean =>
+  ONCE_ONLY.some((route) => RegExp(`^${route.replaceAll("*", "[^/]+")}(\\?|$)`).test(`${method} ${path}`));
 
 export function newIdempotencyKey(): string {
   // `randomUUID` is missing in pages without TLS.
@@ -82,7 +84,7 @@ function repeatableHeaders(headers: HeadersInit | undefined): Headers {
 export async function send(method: string, path: string, query: Query, init: RequestInit): Promise<Response> {
   const text = queryString(query);
   const isChange = method !== "GET";
-  const isRepeatable = !isChange || (canMove() && !UNREPEATABLE.test(path));
+  const isRepeatable = !isChange || (canMove() && !isOnceOnly(method, path));
   const headers = isChange && isRepeatable ? { headers: repeatableHeaders(init.headers) } : {};
   const url = `${BASE}${path}${text ? `?${text}` : ""}`;
   let response: Response;

@@ -6,6 +6,7 @@ import io
 import logging
 import math
 import random
+import re
 import time
 import uuid
 from collections.abc import Iterator, Mapping
@@ -16,6 +17,7 @@ import requests
 from urllib3.exceptions import ConnectTimeoutError
 
 from .errors import ApiError, Error, NetworkError, NotFoundError
+from .once_only import ONCE_ONLY
 
 T = TypeVar("T")
 # A response, whose type depends on the route.
@@ -39,6 +41,17 @@ class Request:
     json: Json = None
     data: bytes | Mapping[str, str] | None = None
     headers: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def path(self) -> str:
+        return "/" + self.route.removeprefix("/api/v1/").lstrip("/")
+
+    def can_retry(self, error: Error) -> bool:
+        """A change that may have taken effect is retried only if every node honours its idempotency key."""
+        name = f"{self.method} {self.path.partition('?')[0]}"
+        is_once_only = any(re.fullmatch(route.replace("*", "[^/]+"), name) for route in ONCE_ONLY)
+        is_repeatable = self.method == "GET" or ("Idempotency-Key" in self.headers and not is_once_only)
+        return is_temporary(error) if is_repeatable else had_no_effect(error)
 
 
 def had_no_effect(error: Error) -> bool:
@@ -90,7 +103,7 @@ class Transport:
     ) -> Json:
         """Makes a change that takes effect once, however often it is retried."""
         request = Request(method, route, params, json, data, {"Idempotency-Key": key or str(uuid.uuid4())})
-        return json_of(self.retry(lambda: self.send(request)))
+        return json_of(self.retry(lambda: self.send(request), request.can_retry))
 
     def items(self, route: str, **params: object) -> Iterator[dict[str, Any]]:
         while True:
@@ -136,7 +149,7 @@ class Transport:
         try:
             response = self._session.request(
                 request.method,
-                f"{base}/api/v1/{request.route.removeprefix('/api/v1/').lstrip('/')}",
+                f"{base}/api/v1{request.path}",
                 params=_query(request.params),
                 json=request.json,
                 # A stream is sent in blocks, so that a slow link doesn't exceed the time limit of one write.

@@ -11,6 +11,7 @@ use protocol::name::folded;
 use protocol::transcript::{TranscriptId, name};
 
 use crate::Catalog;
+use crate::access::caller::Actor;
 use crate::context::Context;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
@@ -131,6 +132,35 @@ impl Catalog {
         files
     }
 
+    /// Checks that `by` could attach a file that hasn't been stored yet.
+    pub fn check_new_subtitles(
+        &self,
+        by: Option<Actor>,
+        video: VideoId,
+        filename: &str,
+        language: Option<&str>,
+    ) -> Result<(), Rejection> {
+        let target = self.video_or_refuse(video)?;
+        if !target.is_media() || target.blob.is_none() {
+            return Err(Reason::NotPlanned.into());
+        }
+
+        let replaced = self
+            .named(video, Some(filename), language)
+            .into_iter()
+            .max_by_key(|it| it.number);
+        let others = self
+            .shown_files(video)
+            .into_iter()
+            .filter(|(it, _)| replaced.is_none_or(|replaced| replaced.series != it.series));
+        if others.count() >= SUBTITLE_FILES_PER_VIDEO_MAX {
+            let limit = count(SUBTITLE_FILES_PER_VIDEO_MAX);
+            return Err(Reason::TooManySubtitleFiles { limit }.into());
+        }
+
+        self.check_media_change(by, video)
+    }
+
     pub(super) fn attach_on_request(
         &mut self,
         context: &mut Context,
@@ -210,15 +240,28 @@ impl Catalog {
         file: VideoId,
         language: Option<&str>,
     ) -> Option<&Attachment> {
+        let filename = self.original(file).map(Video::subtitle_name);
+        self.named(video, filename, language)
+            .into_iter()
+            .filter(|it| it.file != file)
+            .max_by_key(|it| it.number)
+    }
+
+    /// The attachments that have this file name and no other language.
+    fn named(
+        &self,
+        video: VideoId,
+        filename: Option<&str>,
+        language: Option<&str>,
+    ) -> Vec<&Attachment> {
         let name_of = |id| Some(folded(self.original(id)?.subtitle_name()));
-        let own = name_of(file);
+        let own = filename.map(folded);
         let namesakes = self.attachments(video).filter(|it| {
             let languages = language.zip(it.language.as_deref());
-            it.file != file
-                && languages.is_none_or(|(one, other)| one.eq_ignore_ascii_case(other))
+            languages.is_none_or(|(one, other)| one.eq_ignore_ascii_case(other))
                 && name_of(it.file) == own
         });
-        namesakes.max_by_key(|it| it.number)
+        namesakes.collect()
     }
 
     /// Whether corrections would be lost with `attachment`, because it is the last of its series.

@@ -31,17 +31,28 @@ pub(crate) enum Object {
 }
 
 /// Checks a permission in the project of the object `id`. The handler reports a missing object or
-/// an invalid id.
+/// an invalid id, unless it would first parse a large body for an account that has the permission
+/// in no project.
 pub(crate) fn check(
     catalog: &Catalog,
     permissions: &Permissions,
     act: Permission,
     kind: Object,
     id: &str,
+    has_large_body: bool,
 ) -> Result<(), Error> {
     let Some(found) = PathObject::find(catalog, kind, id) else {
         return Ok(());
     };
+    if found.projects.is_empty() {
+        let is_refused = has_large_body && check_any_project(catalog, permissions, act).is_err();
+        return if is_refused {
+            Err(found.missing)
+        } else {
+            Ok(())
+        };
+    }
+
     // The download of a card leaves out its files in hidden projects.
     let skips_hidden = kind == Object::Card && act == Permission::DownloadOriginal;
     let may = |act| {
@@ -64,6 +75,21 @@ pub(crate) fn check(
     Err(refusal(kind, act))
 }
 
+/// Checks that an account has a permission in at least one project, or manages an archived one.
+pub(crate) fn check_any_project(
+    catalog: &Catalog,
+    permissions: &Permissions,
+    act: Permission,
+) -> Result<(), Error> {
+    let is_permitted = permissions.is_cluster_wide()
+        || catalog
+            .projects()
+            .map(|project| project.id)
+            .chain([ProjectId::LIBRARY])
+            .any(|id| catalog.permits(permissions, act, id) || catalog.manages(permissions, id));
+    is_permitted.then_some(()).ok_or_else(|| Error::lacks(act))
+}
+
 /// Rejects an edit of a video that is not in the catalogue yet.
 pub(crate) fn check_synced(catalog: &Catalog, video: VideoId) -> Result<(), Error> {
     if catalog.is_waiting_to_sync(video) {
@@ -83,7 +109,7 @@ fn refusal(kind: Object, act: Permission) -> Error {
 
 /// An object that is referenced in a request path.
 struct PathObject {
-    /// The object's project. A card can have files in several projects.
+    /// The object's project, or none if it doesn't exist. A card can have files in several projects.
     projects: Vec<ProjectId>,
     /// The error for accounts that cannot see the object.
     missing: Error,
@@ -91,56 +117,56 @@ struct PathObject {
 
 impl PathObject {
     fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
-        let of = |video: VideoId| {
-            let project = catalog.video(video)?.project;
-            Some(vec![project])
-        };
-        let (projects, missing) = match kind {
+        let of = |id: VideoId| catalog.video(id).map(|video| video.project);
+        let (project, missing) = match kind {
             Object::Video => {
                 let id = text.parse().ok()?;
-                (of(id)?, Error::video_not_found(id))
+                (of(id), Error::video_not_found(id))
             }
             Object::Clip => {
                 let id = text.parse().ok()?;
-                (of(catalog.clip(id)?.video)?, Error::clip_not_found(id))
+                let project = catalog.clip(id).and_then(|clip| of(clip.video));
+                (project, Error::clip_not_found(id))
             }
             Object::Proxy => {
                 let id = text.parse().ok()?;
-                (of(catalog.proxy(id)?.video)?, Error::proxy_not_found(id))
+                let project = catalog.proxy(id).and_then(|proxy| of(proxy.video));
+                (project, Error::proxy_not_found(id))
             }
             Object::Marker => {
                 let id = text.parse().ok()?;
-                (of(catalog.marker(id)?.video)?, Error::marker_not_found(id))
+                let project = catalog.marker(id).and_then(|marker| of(marker.video));
+                (project, Error::marker_not_found(id))
             }
             Object::Comment => {
                 let id = text.parse().ok()?;
-                (
-                    of(catalog.comment(id)?.video)?,
-                    Error::comment_not_found(id),
-                )
+                let project = catalog.comment(id).and_then(|comment| of(comment.video));
+                (project, Error::comment_not_found(id))
             }
             Object::Job => {
                 let id = text.parse().ok()?;
-                (of(catalog.job(id)?.video)?, Error::job_not_found(id))
+                let project = catalog.job(id).and_then(|job| of(job.video));
+                (project, Error::job_not_found(id))
             }
             Object::Bin => {
                 let id = text.parse().ok()?;
-                (vec![catalog.bin(id)?.project], Error::bin_not_found(id))
+                let project = catalog.bin(id).map(|bin| bin.project);
+                (project, Error::bin_not_found(id))
             }
             Object::Search => {
                 let id = text.parse().ok()?;
-                let project = catalog.search(id)?.project;
-                (vec![project], Error::search_not_found(id))
+                let project = catalog.search(id).map(|search| search.project);
+                (project, Error::search_not_found(id))
             }
             Object::Share => {
                 let id = text.parse().ok()?;
-                let project = catalog.share(id)?.project;
-                (vec![project], Error::share_not_found(id))
+                let project = catalog.share(id).map(|share| share.project);
+                (project, Error::share_not_found(id))
             }
             Object::Stringout => {
                 let id = text.parse().ok()?;
-                let project = catalog.any_stringout(id)?.project;
-                (vec![project], Error::stringout_not_found(id))
+                let project = catalog.any_stringout(id).map(|stringout| stringout.project);
+                (project, Error::stringout_not_found(id))
             }
             Object::Card => {
                 let id = text.parse().ok()?;
@@ -148,13 +174,15 @@ impl PathObject {
                 let mut projects: Vec<_> = files.map(|(_, video)| video.project).collect();
                 projects.sort_unstable();
                 projects.dedup();
-                if projects.is_empty() {
-                    catalog.card(id)?;
+                if projects.is_empty() && catalog.card(id).is_some() {
                     projects.push(ProjectId::LIBRARY);
                 }
-                (projects, Error::card_not_found(id))
+                let missing = Error::card_not_found(id);
+                return Some(Self { projects, missing });
             }
         };
+
+        let projects = project.into_iter().collect();
         Some(Self { projects, missing })
     }
 }

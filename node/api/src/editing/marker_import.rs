@@ -15,12 +15,12 @@ use protocol::http::problem::Problem;
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::FrameRange;
 use serde::Deserialize;
+use uuid::Uuid;
 
 use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::{Id, Json, Query};
-use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -132,7 +132,9 @@ pub(crate) async fn import(
     }
     let new_markers = commands.len() as u64;
     if !how.dry_run {
-        api.catalog.propose(caller, Command::Add(commands)).await?;
+        api.catalog
+            .propose_difference(caller, vec![Command::Add(commands)])
+            .await?;
     }
     Ok(Json(MarkerList {
         new_markers,
@@ -144,7 +146,7 @@ pub(crate) async fn import(
 
 fn create(video: VideoId, new: interchange::Marker) -> Addition {
     let create = CreateMarker {
-        marker: MarkerId::from_uuid(new_id()),
+        marker: MarkerId::from_uuid(Uuid::now_v7()),
         video,
         frames: new.frames,
         colour: new.colour,

@@ -5,7 +5,6 @@ use axum::http::StatusCode;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use catalog::access::caller::Caller;
-use catalog::access::users::Permission;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use media::colour_transforms::curves;
@@ -205,12 +204,6 @@ pub(crate) async fn add_lut(
     Query(named): Query<LutUploadQuery>,
     body: axum::body::Bytes,
 ) -> Result<(StatusCode, Json<Lut>), Error> {
-    if !api
-        .catalog
-        .read(|catalog| catalog.edits_any_project(&access.0))
-    {
-        return Err(Error::lacks(Permission::Edit));
-    }
     if !access.0.is_admin {
         let action = "Uploading a LUT without an administrator's account";
         require_level(&api, FormatLevel::lets_editors_upload_luts, action)?;

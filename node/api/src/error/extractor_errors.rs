@@ -1,10 +1,11 @@
 //! Converts the plain-text errors of axum's own extractors into problem documents.
 
-use axum::body::to_bytes;
-use axum::extract::Request;
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use protocol::http::problem::Problem;
 
 use super::Error;
 
@@ -30,13 +31,39 @@ pub(crate) async fn to_problem(request: Request, next: Next) -> Response {
     Response::from_parts(parts, body)
 }
 
+/// Middleware: names the route's limit in the refusal of a larger body, whichever extractor read it.
+pub(crate) async fn name_limit(
+    State(max_bytes): State<usize>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let response = next.run(request).await;
+    if response.status() != StatusCode::PAYLOAD_TOO_LARGE {
+        return response;
+    }
+
+    // Uploads and listings have limits and error codes of their own.
+    let (parts, body) = response.into_parts();
+    let text = to_bytes(body, usize::MAX).await.unwrap_or_default();
+    if serde_json::from_slice::<Problem>(&text).is_ok_and(|it| it.code != "body_too_large") {
+        return Response::from_parts(parts, Body::from(text));
+    }
+
+    let limit = match max_bytes.trailing_zeros() {
+        20.. => format!("{} MiB", max_bytes >> 20),
+        10..20 => format!("{} KiB", max_bytes >> 10),
+        _ => format!("{max_bytes} bytes"),
+    };
+    let detail = format!(
+        "The request is larger than the limit of {limit}. Send a smaller file, or split the request."
+    );
+    Error::bad_body(parts.status, detail).into_response()
+}
+
 fn error(status: StatusCode, text: &str) -> Error {
     let detail = format!("The request is invalid: {}.", text.trim_end_matches('.'));
     match status {
         _ if status.is_server_error() => Error::internal("handle the request", &text),
-        StatusCode::PAYLOAD_TOO_LARGE => {
-            Error::bad_body(status, "The request body is larger than this route allows.")
-        }
         // The rejections of `Path` differ from those of bodies only in their text.
         _ if text.starts_with("Invalid URL") => Error::bad_id(detail),
         _ => Error::bad_body(status, detail),

@@ -96,7 +96,7 @@ pub(crate) async fn import_fields(
         .into_iter()
         .map(|(video, changes)| ChangeFields { video, changes }.into())
         .collect();
-    api.catalog.propose_all(caller, commands).await?;
+    api.catalog.propose_difference(caller, commands).await?;
     Ok(Json(report))
 }
 

@@ -58,7 +58,9 @@ pub(super) fn operation(route: &Declaration) -> Option<Value> {
             let key = json!({ "$ref": "#/components/parameters/IdempotencyKey" });
             operation["parameters"] = parameters.chain([key]).collect();
         }
-        Idempotency::Ignored(reason) | Idempotency::Steps(reason) => {
+        Idempotency::Repeatable(reason)
+        | Idempotency::Ignored(reason)
+        | Idempotency::Steps(reason) => {
             paragraphs.push(format!("Ignores `Idempotency-Key`: {reason}."));
         }
     }
@@ -96,7 +98,12 @@ fn permission(permission: RouteAccess) -> String {
         RouteAccess::Public(reason) => return format!("No authentication required: {reason}."),
         RouteAccess::ReviewLink => "a review link, and its password if it has one",
         RouteAccess::Account => "any account",
-        RouteAccess::CheckedByHandler => "an account with access to the relevant projects",
+        RouteAccess::InSomeProject(Permission::Edit) => {
+            "permission to edit in at least one project"
+        }
+        RouteAccess::CheckedByHandler | RouteAccess::InSomeProject(_) | RouteAccess::OnNamed(_) => {
+            "an account with access to the relevant projects"
+        }
         RouteAccess::On(_, Permission::Watch) => "permission to view the project",
         RouteAccess::On(_, Permission::Comment) => "permission to comment in the project",
         RouteAccess::On(_, Permission::DownloadFile) => {
@@ -118,8 +125,11 @@ fn permission(permission: RouteAccess) -> String {
 fn errors(route: &Declaration, has_parameters: bool, has_body: bool) -> Vec<&'static str> {
     let is_change = route.idempotency != Idempotency::Safe;
     let can_refuse = route.permission != RouteAccess::Account || route.method != Method::GET;
-    let names_objects =
-        route.path.contains('{') || route.permission == RouteAccess::CheckedByHandler;
+    let names_objects = route.path.contains('{')
+        || matches!(
+            route.permission,
+            RouteAccess::CheckedByHandler | RouteAccess::InSomeProject(_) | RouteAccess::OnNamed(_)
+        );
     let statuses = [
         ("400", has_parameters || has_body),
         ("401", true),

@@ -49,6 +49,7 @@ pub(crate) async fn archive(
 ) -> Result<Json<OriginalsChange>, Error> {
     require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let (name, frees) = (request.archive.clone(), !request.keep_local);
+    let is_dry_run = request.dry_run;
     let plan = selection::blocking(&api, move |api| plan_archiving(api, &access, &request)).await?;
     let (commands, change) = plan.into_commands(|files| {
         ArchiveCommand::Archive(ArchiveFiles {
@@ -57,7 +58,9 @@ pub(crate) async fn archive(
             frees,
         })
     });
-    api.catalog.propose_all(caller, commands).await?;
+    if !is_dry_run {
+        api.catalog.propose_difference(caller, commands).await?;
+    }
     Ok(Json(change))
 }
 
@@ -75,9 +78,12 @@ pub(crate) async fn restore(
     Json(request): Json<RestoreOriginals>,
 ) -> Result<Json<OriginalsChange>, Error> {
     require_level(&api, FormatLevel::manages_storage, "Restoring originals")?;
+    let is_dry_run = request.dry_run;
     let plan = selection::blocking(&api, move |api| plan_restore(api, &access, &request)).await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Restore(ids(files)));
-    api.catalog.propose_all(caller, commands).await?;
+    if !is_dry_run {
+        api.catalog.propose_difference(caller, commands).await?;
+    }
     Ok(Json(change))
 }
 
@@ -105,7 +111,7 @@ pub(crate) async fn cancel(
     });
     let plan = plan.await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Cancel(ids(files)));
-    api.catalog.propose_all(caller, commands).await?;
+    api.catalog.propose_difference(caller, commands).await?;
     Ok(Json(change))
 }
 

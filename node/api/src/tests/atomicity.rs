@@ -153,6 +153,38 @@ async fn a_refused_permanent_deletion_changes_nothing() {
 }
 
 #[tokio::test]
+async fn a_refused_subtitle_import_stores_no_file() {
+    let (node, video) = Node::studio().await;
+    let node = node.with_spool();
+    let project = format!("/projects/{}", test_project());
+    node.succeed(
+        "manager",
+        "PATCH",
+        &project,
+        json!({ "editors_share": false }),
+    )
+    .await;
+    node.succeed(
+        "manager",
+        "POST",
+        "/shares",
+        json!({ "items": [{ "video": video }] }),
+    )
+    .await;
+
+    let state = |all: &Catalog| (all.originals_after(None).count(), all.audit_log_len());
+    let before = node.catalog.read(state);
+    let path = format!("/api/v1/videos/{video}/transcripts/import");
+    let file = "1\n00:00:01,000 --> 00:00:02,000\nHello\n";
+    let refused = node.by("editor", "POST", &path, file).await;
+    assert_eq!(refused.status, StatusCode::FORBIDDEN);
+    assert_eq!(node.catalog.read(state), before);
+
+    let imported = node.by("manager", "POST", &path, file).await;
+    assert_eq!(imported.status, StatusCode::CREATED);
+}
+
+#[tokio::test]
 async fn a_repeated_restore_succeeds() {
     let node = Node::new().await;
     let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;

@@ -1,7 +1,9 @@
 //! Tests that every route matches its declared permission, idempotency and errors.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use catalog::access::users::Permission;
 use serde_json::{Value, json};
 
 use super::access::users::{secret, test_project};
@@ -18,7 +20,7 @@ fn declared() -> impl Iterator<Item = Declaration> {
 }
 
 /// Replaces every parameter of `path` with `value`.
-fn filled(path: &str, value: &str) -> String {
+pub(super) fn filled(path: &str, value: &str) -> String {
     let parts = path
         .split('/')
         .map(|part| if part.starts_with('{') { value } else { part });
@@ -44,6 +46,12 @@ fn declarations_match_their_method_and_path() {
         let name = format!("{} {}", route.method, route.path);
         if matches!(route.permission, RouteAccess::On(..)) {
             assert!(route.path.contains("{id}"), "{name}");
+        }
+        if route.idempotency == Idempotency::Safe {
+            assert!(
+                route.method.is_safe() || route.method == Method::POST,
+                "{name}"
+            );
         }
         let is_for_guests = route.path.starts_with("/r/");
         assert_eq!(
@@ -161,6 +169,8 @@ async fn every_retried_creation_returns_the_first_result() {
     let creations: BTreeSet<String> = declared()
         .filter(|route| route.idempotency == Idempotency::Keyed && !route.permission.is_public())
         .filter(|route| json!(route.operation)["responses"].get("201").is_some())
+        // It needs a spool, so `retries` tests it.
+        .filter(|route| !route.path.ends_with("/transcripts/import"))
         .map(|route| route.path)
         .collect();
     let sampled: BTreeSet<String> = samples.iter().map(|(path, _)| (*path).to_owned()).collect();
@@ -288,14 +298,62 @@ async fn every_error_of_the_api_is_a_described_problem() {
 }
 
 #[tokio::test]
-async fn a_body_over_the_limit_is_a_problem_with_and_without_a_key() {
+async fn a_refusal_for_size_names_the_limit() {
     let node = Node::new().await;
     let body = " ".repeat((32 << 20) + 1);
-    for (path, key) in [
-        ("/api/v1/imports", "x-none"),
-        ("/api/v1/bins", "idempotency-key"),
+    for (path, limit) in [
+        ("/api/v1/fields/import", "32 MiB"),
+        ("/api/v1/bins", "512 KiB"),
     ] {
-        let answer = node.call(Method::POST, path, &[(key, "k")], &body).await;
-        answer.check_problem(413, "body_too_large");
+        for key in ["x-none", "idempotency-key"] {
+            let headers = [(key, "k"), ("content-type", "application/json")];
+            let answer = node.call(Method::POST, path, &headers, &body).await;
+            answer.check_problem(413, "body_too_large");
+            assert!(answer.json::<Problem>().detail.contains(limit), "{path}");
+        }
+    }
+}
+
+/// Whether the node starts to read a body of unknown length.
+async fn reads_body(node: &Node, role: &str, method: &Method, path: &str) -> bool {
+    let is_read = Arc::new(AtomicBool::new(false));
+    let flag = Arc::clone(&is_read);
+    let body = futures::stream::once(async move {
+        flag.store(true, Ordering::Relaxed);
+        Ok::<_, std::io::Error>("{")
+    });
+
+    let request = Request::builder()
+        .method(method)
+        .uri(path)
+        .header(header::HOST, "localhost:8080")
+        .header(header::AUTHORIZATION, format!("Bearer {}", secret(role)))
+        .header(header::CONTENT_TYPE, "application/json")
+        .body(Body::from_stream(body));
+    node.send(request.unwrap()).await;
+    is_read.load(Ordering::Relaxed)
+}
+
+#[tokio::test]
+async fn no_route_reads_a_large_body_without_permission() {
+    let (node, video) = Node::studio().await;
+    assert!(reads_body(&node, "editor", &Method::POST, "/api/v1/fields/import").await);
+
+    // A guest must send the password of a review link to get any permission.
+    let routes =
+        declared().filter(|route| !route.method.is_safe() && !route.path.ends_with("/passphrase"));
+    for route in routes {
+        let role = match route.permission {
+            RouteAccess::Public(_) | RouteAccess::Account => continue,
+            RouteAccess::On(_, Permission::Watch)
+            | RouteAccess::OnNamed(Permission::Watch)
+            | RouteAccess::InSomeProject(Permission::Watch) => "outsider",
+            _ => "viewer",
+        };
+        for id in [video.to_string(), NOTHING.to_owned()] {
+            let path = filled(&route.path, &id);
+            let is_read = reads_body(&node, role, &route.method, &path).await;
+            assert!(!is_read, "{role}: {} {path}", route.method);
+        }
     }
 }

@@ -20,6 +20,7 @@ mod outage;
 mod playback;
 mod pools;
 mod requests;
+mod retries;
 mod review;
 mod storage;
 mod tls;

@@ -11,7 +11,7 @@ use catalog::access::caller::Caller;
 use catalog::command::RenameVideo;
 use catalog::transcript::{Source, TranscriptCommand};
 use catalog::{Catalog, Command};
-use coordinator::raft;
+use coordinator::raft::{self, idempotency};
 use futures::StreamExt as _;
 use node_base::runtime::{blocking, join, spawn};
 use node_ingest::upload::generated::GeneratedFile;
@@ -91,17 +91,26 @@ pub(crate) async fn import_transcript(
     let language = query.language.as_deref().map(parse_language).transpose()?;
     let hash = check(&given, language.clone(), bytes.clone()).await?;
     let caller = caller.in_project(api.catalog.node(), project);
-    if let Some(file) = api.catalog.read(|it| attached(it, video, hash)) {
-        if language.is_some() {
-            let command = attach(video, file, language);
-            api.catalog.propose(caller, command).await?;
-        }
-        return respond(&api, StatusCode::OK, video, file).await;
+
+    let known = api.catalog.read(|it| attached(it, video, hash));
+    if known.is_some() || api.catalog.is_retry() {
+        let set_language = known
+            .filter(|_| language.is_some())
+            .map(|file| attach(video, file, language));
+        api.catalog
+            .propose_difference(caller, set_language.into_iter().collect())
+            .await?;
+        return respond(&api, StatusCode::OK, video, known.ok_or_else(Error::gone)?).await;
     }
+
+    // Refuse before the file is stored, because a locked project would have to keep it.
+    api.catalog.read(|catalog| {
+        catalog.check_new_subtitles(caller.by(), video, &filename, language.as_deref())
+    })?;
+
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
-    // The task continues if the client disconnects.
-    let task = spawn(async move {
+    let task = Box::pin(async move {
         let upload = GeneratedFile {
             filename: provisional_name(&filename),
             size_bytes: bytes.len() as u64,
@@ -109,7 +118,7 @@ pub(crate) async fn import_transcript(
         };
         let bytes = futures::stream::iter([Ok(bytes)]).boxed();
         let imported = Box::pin(uploads.import_generated(caller, upload, bytes, Duration::MAX));
-        let file = match imported.await {
+        let file = match idempotency::side_step(imported).await {
             Ok(file) => file,
             Err(error) => return Ok(tus::error_response(error)),
         };
@@ -118,27 +127,28 @@ pub(crate) async fn import_transcript(
             filename,
         });
         // An upload that repairs a lost or archived file returns that file, which must stay as it is.
-        let name = api
-            .catalog
-            .read(|it| Some(it.video(file)?.filename.clone()));
-        let is_new = name.is_some_and(|name| name.starts_with(PROVISIONAL));
+        let is_new = is_provisional(&api, file);
         let mut commands: Vec<Command> = is_new.then_some(rename).into_iter().collect();
         commands.push(attach(video, file, language));
-        match api.catalog.propose_all(caller, commands).await {
-            Ok(_) => respond(&api, StatusCode::CREATED, video, file).await,
-            Err(raft::Error::Rejected(rejection)) => {
-                if is_new {
-                    discard(&api, file).await;
-                }
-                // Another request may have imported the same file.
-                let other = api.catalog.read(|it| attached(it, video, hash));
-                respond(&api, StatusCode::OK, video, other.ok_or(rejection)?).await
-            }
+        let error = match api.catalog.propose_all(caller, commands).await {
+            // Another attempt with the same idempotency key came first.
+            Ok(_) if find(&api, video, TranscriptId::File(file)).is_err() => Error::gone(),
+            Ok(_) => return respond(&api, StatusCode::CREATED, video, file).await,
+            Err(raft::Error::Rejected(rejection)) => Error::from(rejection),
             // The file may have been attached after all, so it must stay.
-            Err(error) => Err(error.into()),
+            Err(error) => return Err(Error::from(error)),
+        };
+        if is_provisional(&api, file) {
+            idempotency::side_step(discard(&api, file)).await;
         }
+
+        // Another request may have imported the same file.
+        let other = api.catalog.read(|it| attached(it, video, hash));
+        respond(&api, StatusCode::OK, video, other.ok_or(error)?).await
     });
-    join::<Result<Response, Error>>(task).await
+
+    // The task continues if the client disconnects.
+    join::<Result<Response, Error>>(spawn(idempotency::inherit(task))).await
 }
 
 /// Attach a stored subtitle file
@@ -219,6 +229,14 @@ fn stored_name(mut name: String) -> Result<String, Error> {
 pub(crate) fn provisional_name(filename: &str) -> String {
     let unique = uuid::Uuid::now_v7().as_u128() & 0xffff_ffff;
     format!("{PROVISIONAL}{unique:08x}) {filename}")
+}
+
+fn is_provisional(api: &Api, file: VideoId) -> bool {
+    api.catalog.read(|catalog| {
+        catalog
+            .video(file)
+            .is_some_and(|file| file.filename.starts_with(PROVISIONAL))
+    })
 }
 
 /// Parses the file, and returns its hash.

@@ -4,6 +4,7 @@ mod endpoint;
 mod lookup;
 pub(crate) mod matching;
 mod named;
+mod once_only;
 pub(crate) mod places;
 mod resume;
 pub(crate) mod unknown;
@@ -37,23 +38,6 @@ const CONNECT_MAX_OF_SEVERAL: Duration = Duration::from_secs(2);
 /// If there are other nodes to try, a node that doesn't answer a health check within this time is
 /// considered frozen.
 const HEALTH_CHECK_MAX: Duration = Duration::from_secs(2);
-
-/// Path suffixes that do not support `Idempotency-Key`.
-const ONCE_ONLY_SUFFIXES: [&str; 3] = ["/restart", "/tokens", "/video"];
-
-/// Path prefixes that do not support `Idempotency-Key`, so changes to them are never sent twice.
-const ONCE_ONLY: [&str; 10] = [
-    "/api-tokens",
-    "/cluster/",
-    "/groups",
-    "/imports",
-    "/ingest/",
-    "/me",
-    "/origin/sweep",
-    "/people",
-    "/session",
-    "/tokens",
-];
 
 /// Hint for a node that does not respond.
 pub(crate) const UNREACHABLE_HINT: &str =
@@ -272,10 +256,9 @@ impl Client {
         file: Vec<u8>,
     ) -> Result<T, Error> {
         let request = Request {
-            method: Method::POST,
-            body: Some(file),
+            query,
             kind: "application/octet-stream",
-            ..Request::get(path, query)
+            ..self.mutating_request(Method::POST, path, Some(file))
         };
         let body = self.exchange(&request).await?;
         self.parse(&body)
@@ -458,11 +441,7 @@ impl Client {
         path: &'a str,
         body: Option<Vec<u8>>,
     ) -> Request<'a> {
-        let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix))
-            || ONCE_ONLY_SUFFIXES
-                .iter()
-                .any(|suffix| path.ends_with(suffix));
-        let has_key = self.nodes.len() > 1 && !is_once_only;
+        let has_key = self.nodes.len() > 1 && !once_only::contains(&method, path);
         Request {
             method,
             body,

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::RequestExt as _;
+use axum::body::HttpBody as _;
 use axum::extract::{MatchedPath, RawPathParams, Request, State};
 use axum::http::Method;
 use axum::http::header::{self, HeaderMap, HeaderValue};
@@ -27,7 +28,7 @@ use super::permissions::{self, Access};
 use super::return_url;
 use super::sign_in::accepts_pages;
 use crate::error::Error;
-use crate::route::RouteAccess;
+use crate::route::{PUBLIC_BODY_MAX_BYTES, RouteAccess};
 use crate::routes::{PERMISSIONS, UI_FILES};
 use crate::server::cookie;
 use crate::server::local_client::{Local, Loopback};
@@ -218,7 +219,15 @@ impl AuthPolicy {
         request: &mut Request,
         permissions: &Permissions,
     ) -> Result<(), Error> {
+        let size_bytes = request.body().size_hint().upper();
+        let is_large = !request.method().is_safe()
+            && size_bytes.is_none_or(|size| size > PUBLIC_BODY_MAX_BYTES as u64);
+
         match permission {
+            RouteAccess::OnNamed(_) if !is_large => Ok(()),
+            RouteAccess::OnNamed(act) | RouteAccess::InSomeProject(act) => self
+                .catalog
+                .read(|catalog| permissions::check_any_project(catalog, permissions, act)),
             RouteAccess::Admin if permissions.is_admin => Ok(()),
             RouteAccess::Admin => Err(Error::not_allowed("Only administrators can do this.")),
             RouteAccess::On(kind, act) => {
@@ -227,8 +236,9 @@ impl AuthPolicy {
                 let params = params.map_err(|error| Error::bad_id(error.body_text()))?;
                 let id = params.iter().find(|(name, _)| *name == "id");
                 let (_, id) = id.ok_or_else(Error::forbidden)?;
-                self.catalog
-                    .read(|catalog| permissions::check(catalog, permissions, act, kind, id))
+                self.catalog.read(|catalog| {
+                    permissions::check(catalog, permissions, act, kind, id, is_large)
+                })
             }
             RouteAccess::Public(_)
             | RouteAccess::ReviewLink

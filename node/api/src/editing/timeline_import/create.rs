@@ -1,5 +1,7 @@
 //! Serves `/api/v1/imports/clips`: creates subclips and markers from confirmed events.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
@@ -13,13 +15,13 @@ use protocol::http::editing::timeline_import::{
 use protocol::http::problem::Problem;
 use protocol::id::ClipId;
 use protocol::subclip::Mode;
+use uuid::Uuid;
 
 use super::plan::Plan;
 use crate::access::permissions::Access;
 use crate::editing::source::Source;
 use crate::error::Error;
 use crate::server::extract::Json;
-use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Create subclips from the confirmed events of a timeline
@@ -35,6 +37,33 @@ pub(crate) async fn clips(
     access: Access,
     Json(request): Json<ImportCuts>,
 ) -> Result<Json<ImportedClips>, Error> {
+    let request = Arc::new(request);
+    let (report, commands) = prepare(&api, caller, access.clone(), Arc::clone(&request)).await;
+    let is_retry = api.catalog.is_retry();
+    api.catalog.propose_difference(caller, commands).await?;
+
+    let has_all = api.catalog.read(|catalog| {
+        let mut ids = report.clips.iter().filter_map(|clip| clip.clip_id);
+        ids.all(|id| catalog.clip(id).is_some())
+    });
+    if has_all && !is_retry {
+        return Ok(Json(report));
+    }
+
+    // Another attempt with the same idempotency key came first, and its subclips have other ids.
+    let (report, _) = prepare(&api, caller, access, request).await;
+    Ok(Json(
+        api.catalog.read(|catalog| only_existing(catalog, report)),
+    ))
+}
+
+/// Returns the commands of an import, and its report if they succeed.
+async fn prepare(
+    api: &Api,
+    caller: Caller,
+    access: Access,
+    request: Arc<ImportCuts>,
+) -> (ImportedClips, Vec<Command>) {
     let mut draft = Draft {
         catalog: api.catalog.without_local_view().read(Catalog::clone),
         caller,
@@ -42,13 +71,31 @@ pub(crate) async fn clips(
         additions: Vec::new(),
         renders: Vec::new(),
     };
-    let (made, commands) = blocking(move || {
+    blocking(move || {
         let made = draft.add_all(&access, &request);
         (made, draft.into_commands())
     })
-    .await;
-    api.catalog.propose_all(caller, commands).await?;
-    Ok(Json(made))
+    .await
+}
+
+/// Corrects the report of a retry, which creates nothing.
+fn only_existing(catalog: &Catalog, mut report: ImportedClips) -> ImportedClips {
+    const REASON: &str =
+        "This import was already applied, and the subclip has since been changed or deleted.";
+
+    for clip in &mut report.clips {
+        if clip.clip_id.is_some_and(|id| catalog.clip(id).is_none()) {
+            *clip = ImportedClip {
+                clip_id: None,
+                outcome: ImportOutcome::Failed,
+                reason: Some(REASON.to_owned()),
+            };
+        }
+    }
+
+    report.new_clips = 0;
+    report.new_markers = 0;
+    report
 }
 
 /// Tries each event on a copy of the catalogue, and collects the changes that succeed.
@@ -94,7 +141,7 @@ impl Draft {
     ) -> Result<(ImportedClip, u64), Error> {
         access.check(&self.catalog, Permission::Edit, cut.video_id)?;
         let source = Source::in_catalog(&self.catalog, cut.video_id)?;
-        let mut plan = Plan::new(new_id);
+        let mut plan = Plan::new(Uuid::now_v7);
         let event = plan.add_event(&self.catalog, &source, cut, request.handles, request.mode)?;
         let additions = plan.into_additions();
         self.apply(Command::Add(additions.clone()))?;

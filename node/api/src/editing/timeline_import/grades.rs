@@ -106,7 +106,7 @@ pub(crate) async fn import_grades(
     });
     let changed_videos = commands.len() as u64;
     if !query.dry_run {
-        api.catalog.propose_all(caller, commands).await?;
+        api.catalog.propose_difference(caller, commands).await?;
     }
     Ok(Json(GradeImport {
         grades,

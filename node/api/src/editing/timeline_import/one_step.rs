@@ -12,6 +12,7 @@ use protocol::http::editing::timeline_import::ImportOutcome;
 use protocol::http::problem::Problem;
 use protocol::subclip::Mode;
 use serde::Deserialize;
+use uuid::Uuid;
 
 use super::matching::MatchedTimeline;
 use super::plan::Plan;
@@ -20,7 +21,6 @@ use crate::editing::error::EditError;
 use crate::editing::source::Source;
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
-use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view::frame_number;
 
@@ -70,7 +70,7 @@ pub(crate) async fn import(
         );
         return Err(Error::bad_request("bad_cut_list", detail));
     }
-    let mut plan = Plan::new(new_id);
+    let mut plan = Plan::new(Uuid::now_v7);
     let mut cuts: Vec<Cut> = Vec::with_capacity(found.list.cuts.len());
     for (cut, matched) in found.list.cuts.iter().zip(&found.matches) {
         let added = api
@@ -79,7 +79,9 @@ pub(crate) async fn import(
         cuts.push(added?);
     }
     if !how.dry_run {
-        api.catalog.propose(caller, plan.into_command()).await?;
+        api.catalog
+            .propose_difference(caller, vec![plan.into_command()])
+            .await?;
     }
     let new = cuts.iter().filter(|cut| cut.outcome == CutOutcome::New);
     Ok(Json(SubclipImport {

@@ -89,8 +89,8 @@ async fn fields_are_imported_completely_or_not_at_all() {
     let preview: Value = import("editor", "dry_run=true", table).await.json();
     assert_eq!(preview["rows"][0]["videos"][0]["video_id"], json!(video));
     assert_eq!(preview["rows"][1]["outcome"], "unmatched");
-    let hidden: Value = import("reviewer", "", table).await.json();
-    assert_eq!(hidden["rows"][0]["outcome"], "unmatched");
+    let refused = import("reviewer", "", table).await;
+    refused.check_problem(403, "forbidden");
     let long = format!(
         "Name,Artist,Notes\nReel é,Ana,\nReel é,,{}",
         "x".repeat(401)

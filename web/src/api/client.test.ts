@@ -1,0 +1,12 @@
+import { expect, test } from "vitest";
+import { isOnceOnly } from "./client";
+
+test.each([
+  ["POST", "/api-tokens", true],
+  ["POST", "/people/7/invitation", true],
+  ["POST", "/fields/import?project=7", true],
+  ["DELETE", "/tokens/7", false],
+  ["POST", "/stringouts", false],
+])("%s %s is sent only once: %s", (method, path, expected) => {
+  expect(isOnceOnly(method, path)).toBe(expected);
+});
