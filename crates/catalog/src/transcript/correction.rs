@@ -66,6 +66,16 @@ impl Catalog {
         all.flat_map(Corrections::values).cloned().collect()
     }
 
+    /// The indexes of the embedded tracks that have corrections, also for a video in the trash.
+    pub fn corrected_tracks(&self, video: VideoId) -> Vec<u16> {
+        self.corrected_transcripts(video)
+            .filter_map(|(id, _)| match id {
+                TranscriptId::Track(index) => Some(index),
+                TranscriptId::File(_) | TranscriptId::Speech => None,
+            })
+            .collect()
+    }
+
     pub(crate) fn has_corrections(&self, video: VideoId) -> bool {
         self.corrected_transcripts(video).next().is_some()
     }

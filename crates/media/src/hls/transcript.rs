@@ -32,8 +32,6 @@ pub struct Track {
     pub key: String,
     pub language: Option<String>,
     pub label: String,
-    /// The embedded track whose stored rendition it replaces.
-    pub replaces: Option<u16>,
 }
 
 /// A subtitle playlist such as `720p/media.text-speech.m3u8`, or a segment such as
@@ -111,6 +109,29 @@ pub fn language_tag(code: &str) -> Option<String> {
     language::tag(code)
 }
 
+/// The index of the embedded track whose stored rendition has the file `name`.
+pub fn stored_track(name: &str) -> Option<u16> {
+    name.rsplit('/').nth(1)?.strip_prefix("text-")?.parse().ok()
+}
+
+/// Removes the stored renditions of these embedded tracks from a multivariant playlist.
+pub fn without_stored(master: &str, indexes: &[u16]) -> String {
+    let mut text = String::new();
+    for line in master.lines() {
+        let index = attribute(line, "URI").and_then(stored_track);
+        if index.is_none_or(|index| !indexes.contains(&index)) {
+            let _ = writeln!(text, "{line}");
+        }
+    }
+
+    if text.contains(ENTRY) {
+        text
+    } else {
+        // A variant must not name a group without renditions (RFC 8216, 4.3.4.2).
+        text.replace(&format!(",SUBTITLES=\"{GROUP}\""), "")
+    }
+}
+
 /// Adds `tracks` to a multivariant playlist, after the subtitles that it already has.
 pub fn multivariant(master: &str, tracks: &[Track]) -> String {
     let first_variant = master.lines().find(|line| !line.starts_with('#'));
@@ -118,19 +139,11 @@ pub fn multivariant(master: &str, tracks: &[Track]) -> String {
     let Some(stem) = stem.filter(|_| !tracks.is_empty()) else {
         return master.to_owned();
     };
-    let is_replaced = |line: &str| {
-        let folder = attribute(line, "URI").and_then(|uri| uri.rsplit('/').nth(1));
-        let index = folder.and_then(|folder| folder.strip_prefix("text-")?.parse::<u16>().ok());
-        index.is_some() && tracks.iter().any(|track| track.replaces == index)
-    };
     let group = format!(",SUBTITLES=\"{GROUP}\"");
     let (mut text, mut entries, mut unwritten) = (String::new(), Entries::default(), tracks);
     for line in master.lines() {
         let mut suffix = "";
         if line.starts_with(ENTRY) {
-            if is_replaced(line) {
-                continue;
-            }
             entries.reserve(line);
         } else if line.starts_with(VARIANT) {
             for track in std::mem::take(&mut unwritten) {
@@ -173,12 +186,11 @@ mod tests {
     use super::super::playlist::Clock;
     use super::*;
 
-    fn track(key: &str, label: &str, replaces: Option<u16>) -> Track {
+    fn track(key: &str, label: &str) -> Track {
         Track {
             key: key.to_owned(),
             language: Some("eng".to_owned()),
             label: label.to_owned(),
-            replaces,
         }
     }
 
@@ -192,10 +204,7 @@ mod tests {
         let variant =
             "#EXT-X-STREAM-INF:BANDWIDTH=1,SUBTITLES=\"subtitles\"\n../../720p/full.m3u8\n";
         let master = format!("{}{}{variant}", stored("English", 0), stored("Director", 1));
-        let tracks = [
-            track("track-2", "Director", Some(1)),
-            track("speech", "Eng\"lish\n", None),
-        ];
+        let tracks = [track("track-2", "Director"), track("speech", "Eng\"lish\n")];
         let added = |name: &str, key: &str| {
             format!(
                 "{ENTRY}GROUP-ID=\"subtitles\",NAME=\"{name}\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=NO,FORCED=NO,URI=\"../../720p/full.text-{key}.m3u8\"\n"
@@ -204,10 +213,11 @@ mod tests {
         let (kept, corrected) = (stored("English", 0), added("Director", "track-2"));
         let speech = added("English (3)", "speech");
         assert_eq!(
-            multivariant(&master, &tracks),
+            multivariant(&without_stored(&master, &[1]), &tracks),
             format!("{kept}{corrected}{speech}{variant}")
         );
         assert_eq!(multivariant(&master, &[]), master);
+        assert!(!without_stored(&master, &[0, 1]).contains("SUBTITLES"));
     }
 
     #[test]

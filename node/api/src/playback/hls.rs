@@ -193,6 +193,10 @@ pub(super) async fn file(
     let kind = Kind::of(name)
         .filter(|kind| names::is_valid(name) && (synced.is_some() || *kind != Kind::Manifest))
         .ok_or_else(Error::object_not_found)?;
+    if let Some(response) = hls_subtitles::withheld(api, video_id, name, headers) {
+        return response;
+    }
+
     let generation = api.catalog.read(|catalog| {
         let generation = catalog.generation(generation_id);
         // The files of an on-demand render are only served as segments of its parent.

@@ -48,6 +48,26 @@ pub(crate) fn handles(name: &str) -> bool {
     name.rsplit('/').next() == Some(names::MASTER) || FileRequest::parse(name).is_some()
 }
 
+/// The response for a stored file of a corrected track; `None` for any other file.
+pub(super) fn withheld(
+    api: &Api,
+    video: VideoId,
+    name: &str,
+    headers: &HeaderMap,
+) -> Option<Result<Response, Error>> {
+    let index = hls_text::stored_track(name)?;
+    let corrected = api.catalog.read(|catalog| catalog.corrected_tracks(video));
+
+    corrected.contains(&index).then(|| {
+        if Kind::of(name) == Some(Kind::Playlist) {
+            Err(Error::object_not_found())
+        } else {
+            // A player that already has the playlist may stop the video if a segment is missing.
+            Ok(segment(&[], &Range::default(), "no-store", headers))
+        }
+    })
+}
+
 /// Serves a file that this module [`handles`], in the folder of a generation.
 pub(super) async fn of_video(
     api: &Api,
@@ -70,11 +90,17 @@ pub(super) async fn of_video(
         let clip = subclip_frames(name);
         let mut infos = api.catalog.read(|catalog| catalog.transcripts(video));
         infos.retain(|info| needs_track(info, clip));
-        let mut response = if let Some(rate) = rate.filter(|_| !infos.is_empty()) {
+        let corrected = api.catalog.read(|catalog| catalog.corrected_tracks(video));
+        let is_rewritten = !infos.is_empty() || !corrected.is_empty();
+        let mut response = if let Some(rate) = rate.filter(|_| is_rewritten) {
             let master = hls::file(api, video, generation, name, client, &unconditional).await?;
             let tracks = in_time(tracks_of_video(api.clone(), infos, rate, clip)).await;
             let tracks = tracks.unwrap_or_default();
-            let add = |text: &str| Some(hls_text::multivariant(text, &tracks));
+            // A stored track is removed even if its replacement is empty or can't be read.
+            let add = |text: &str| {
+                let text = hls_text::without_stored(text, &corrected);
+                Some(hls_text::multivariant(&text, &tracks))
+            };
             rewritten(master, headers, add).await?
         } else {
             hls::file(api, video, generation, name, client, headers).await?
@@ -178,10 +204,6 @@ async fn tracks_of_video(
 ) -> Vec<Track> {
     let mut tracks = Vec::new();
     for info in infos {
-        let replaces = match info.id {
-            TranscriptId::Track(index) => Some(index),
-            TranscriptId::File(_) | TranscriptId::Speech => None,
-        };
         let Ok(text) = api.transcripts.text(info.video, info.id).await else {
             continue;
         };
@@ -196,7 +218,6 @@ async fn tracks_of_video(
                 key: info.id.to_string(),
                 language: text.language.clone(),
                 label: label(&info, text.language.as_deref()),
-                replaces,
             });
         }
     }
@@ -213,7 +234,6 @@ async fn tracks_of_timeline(api: Api, shown: Timeline) -> Vec<Track> {
             .to_owned(),
         language: it.language,
         label: it.label,
-        replaces: None,
     });
     tracks.collect()
 }
