@@ -77,8 +77,8 @@ impl Catalog {
         })
     }
 
-    /// Checks the rules for guests that `apply` lacks at older format levels. Below level 4, it
-    /// doesn't protect review links, so the command is tried on a copy.
+    /// Checks the rules for guests that `apply` lacks at older format levels. Below level 5, it
+    /// doesn't fully protect review links, so the command is tried on a copy.
     fn check_guest_rules(&self, caller: Caller, command: &Command) -> Result<(), Rejection> {
         if let Command::Review(ReviewCommand::SetApproval(approval)) = command
             && approval.revision.is_none()
@@ -89,7 +89,11 @@ impl Catalog {
 
         let by = caller.by().filter(|_| self.level < FormatLevel::FOURTH);
         self.check_guest_frames(by, command)?;
-        let Some(links) = self.guard_links(by) else {
+
+        let by = caller
+            .by()
+            .filter(|_| !self.level.guards_transcripts_and_renders());
+        let Some(links) = self.guard_links(by, FormatLevel::NEWEST) else {
             return Ok(());
         };
         let stamp = Stamp::new(0, self.at);

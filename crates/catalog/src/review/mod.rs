@@ -2,6 +2,7 @@
 //! versions and approvals.
 
 pub mod approval;
+mod audience;
 pub mod carry_comments;
 pub mod drawing;
 pub mod inbox;
@@ -109,7 +110,7 @@ impl Catalog {
         context: &mut Context,
         command: ReviewCommand,
     ) -> Result<Reply, Rejection> {
-        match command {
+        let reply = match command {
             ReviewCommand::Label(command) => self.set_labels(context, command),
             ReviewCommand::Annotate(command) => self.annotate(context, &command),
             ReviewCommand::MarkRead(command) => self.mark_read(command),
@@ -135,7 +136,12 @@ impl Catalog {
             ReviewCommand::SetApproval(command) => self.set_approval(context, command),
             ReviewCommand::CarryComments(command) => self.carry_comments(context, command),
             ReviewCommand::RequestApproval(command) => self.request_approval(context, command),
+        }?;
+
+        if reply != Reply::Already {
+            self.record_private_guest(context.by);
         }
+        Ok(reply)
     }
 
     fn order_clips(

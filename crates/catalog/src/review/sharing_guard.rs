@@ -2,16 +2,17 @@
 //!
 //! A caller's command is judged by its result: the contents of each review link that the caller
 //! couldn't create must be the same afterwards. Automatic changes can't be refused, so they ask
-//! [`Catalog::needs_approval`] first. Comments and approvals have their own permissions, and
-//! editors can always correct and transcribe what is said.
+//! [`Catalog::needs_approval`] first. Comments and approvals have their own permissions.
 
 use std::collections::BTreeSet;
 
+use protocol::format_level::FormatLevel;
 use protocol::grade::Cdl;
 use protocol::http::library::sequence::AppliedSettings;
-use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
+use protocol::id::{BlobHash, ClipId, GenerationId, ProjectId, ProxyId, ShareId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::audio_roles::AudioChoice;
+use protocol::preset::template::Values;
 use protocol::review_link::Download;
 use protocol::sequence::{NumberRange, Settings};
 use protocol::stringout::ItemKind;
@@ -29,11 +30,16 @@ use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::library::video::Video;
 use crate::outcome::Rejection;
 use crate::rejection::Reason;
+use crate::transcript::TranscriptInfo;
 use crate::upload::link::is_link_account;
 
 /// The contents of the links that a caller must leave unchanged.
 #[derive(Debug)]
-pub(crate) struct Guarded(Vec<(ShareId, Contents)>);
+pub(crate) struct Guarded {
+    /// The format level whose rules apply.
+    level: FormatLevel,
+    links: Vec<(ShareId, Contents)>,
+}
 
 /// Everything that a link shows or offers, whether or not it has been rendered yet.
 #[derive(Debug, PartialEq, Eq)]
@@ -42,6 +48,7 @@ struct Contents {
     timelines: Vec<(Timeline, Vec<Media>)>,
     /// The versions that its string-outs skip for now, and can show once they have been probed.
     next_versions: Vec<VideoId>,
+    outputs: Vec<Outputs>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -75,10 +82,23 @@ struct Media {
     subtitle_files: Vec<VideoId>,
 }
 
+/// The subtitles, renditions and downloads of a shared video or a timeline's source.
+#[derive(Debug, PartialEq, Eq)]
+struct Outputs {
+    /// A correction of only a speaker counts too, because it can change the default transcript.
+    transcripts: Vec<TranscriptInfo>,
+    next_speech: Option<GenerationId>,
+    /// Of the video and its synced recording. Rendering again discards them, and can add captions.
+    renditions: [Option<GenerationId>; 2],
+    /// Retrying a proxy reads the video's fields again.
+    burn_ins: Vec<Values>,
+    original_names: Vec<String>,
+}
+
 impl Catalog {
     /// Records the contents of the active links that `by` could affect but not create. `None` if
     /// there are none, which is the usual case.
-    pub(crate) fn guard_links(&self, by: Option<Actor>) -> Option<Guarded> {
+    pub(crate) fn guard_links(&self, by: Option<Actor>, level: FormatLevel) -> Option<Guarded> {
         let permissions = self.permissions(&authorize::account(&by?)?);
         let may = |act, project| self.permits(&permissions, act, project);
         let mut projects: BTreeSet<ProjectId> = self.projects().map(|it| it.id).collect();
@@ -89,15 +109,17 @@ impl Catalog {
         projects.first()?;
         let links = self.links_beyond(&permissions);
         let links = links.filter(|link| projects.contains(&link.project));
-        let links: Vec<_> = links.map(|link| (link.id, self.contents(link))).collect();
-        (!links.is_empty()).then_some(Guarded(links))
+        let links: Vec<_> = links
+            .map(|link| (link.id, self.contents(link, level)))
+            .collect();
+        (!links.is_empty()).then_some(Guarded { level, links })
     }
 
     /// Refuses if a guarded link is still active, and has other contents than before.
     pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
-        let changed = before.0.iter().find_map(|(id, contents)| {
+        let changed = before.links.iter().find_map(|(id, contents)| {
             self.open_share(*id, self.at)
-                .filter(|link| self.contents(link) != *contents)
+                .filter(|link| self.contents(link, before.level) != *contents)
         });
         changed.map_or(Ok(()), |link| {
             let title = link.title.clone();
@@ -116,6 +138,18 @@ impl Catalog {
         let permissions = self.permissions(&account);
         self.links_beyond(&permissions)
             .any(|link| self.shows_frames_of(link, video))
+    }
+
+    /// The videos that keep the subtitle file `file` although it matches the `nearer` ones better,
+    /// because the uploader of one of those can't change them.
+    pub(crate) fn videos_keeping(&self, file: VideoId, nearer: &[VideoId]) -> Vec<VideoId> {
+        self.attachments_of_file(file)
+            .map(|attachment| attachment.video)
+            .filter(|video| {
+                self.level.guards_transcripts_and_renders()
+                    && nearer.iter().any(|new| self.needs_approval(*new, *video))
+            })
+            .collect()
     }
 
     /// Whether `file` came through an upload link. Older format levels exempt the link's own videos.
@@ -239,7 +273,7 @@ impl Catalog {
         may(Permission::Share) && (!has_originals || may(Permission::DownloadOriginal))
     }
 
-    fn contents(&self, link: &Share) -> Contents {
+    fn contents(&self, link: &Share, level: FormatLevel) -> Contents {
         let videos = self.shared(link).into_iter();
         let videos = videos.filter_map(|(id, clip)| self.shared_video(link, self.video(id)?, clip));
         let timelines = self.shared_timelines(link).into_iter();
@@ -254,7 +288,57 @@ impl Catalog {
             videos: videos.collect(),
             timelines: timelines.collect(),
             next_versions: self.next_versions(link),
+            outputs: self.outputs_of_link(link, level),
         }
+    }
+
+    fn outputs_of_link(&self, link: &Share, level: FormatLevel) -> Vec<Outputs> {
+        if !level.guards_transcripts_and_renders() {
+            return Vec::new();
+        }
+
+        // Each video, and whether the link shares all of it.
+        let mut videos: BTreeSet<(VideoId, bool)> = self
+            .shared(link)
+            .into_iter()
+            .map(|(id, clip)| (id, clip.is_none()))
+            .collect();
+        let timelines = self.shared_timelines(link).into_iter();
+        for timeline in timelines.filter_map(|id| self.timeline(id)) {
+            videos.extend(timeline.sources().map(|source| (source.video, false)));
+        }
+
+        videos
+            .into_iter()
+            .filter_map(|(id, is_whole)| self.outputs_of_video(link, id, is_whole))
+            .collect()
+    }
+
+    /// Returns `None` for a sequence without frames, which can expire during any command.
+    fn outputs_of_video(&self, link: &Share, id: VideoId, is_whole: bool) -> Option<Outputs> {
+        let video = self
+            .video(id)
+            .filter(|video| video.sequence.is_none() || video.blob.is_some())?;
+        let offers = |kind: Download| is_whole && link.downloads.contains(&kind);
+        let synced = self
+            .active_recording(id)
+            .and_then(|pair| self.video(pair.recording)?.published);
+
+        Some(Outputs {
+            transcripts: self.transcripts(id),
+            next_speech: self.recognition(id).and_then(|speech| speech.building),
+            renditions: [video.published, synced],
+            burn_ins: self
+                .proxies_of_video(id)
+                .filter(|_| offers(Download::Proxy))
+                .map(|proxy| proxy.values.clone())
+                .collect(),
+            original_names: self
+                .sources(video)
+                .filter(|_| offers(Download::Original))
+                .map(|file| file.filename.clone())
+                .collect(),
+        })
     }
 
     fn next_versions(&self, link: &Share) -> Vec<VideoId> {

@@ -1,8 +1,10 @@
 //! Pure: the records of review links, versions, approvals, drawings and inboxes.
 
 use protocol::Record;
+use protocol::id::{GuestId, ShareId};
 
 use super::approval::{Approval, ApprovalTable};
+use super::audience::PrivateGuestTable;
 use super::carry_comments::{Carry, CarryTable};
 use super::drawing::{Stroke, StrokeTable};
 use super::inbox::{InboxTable, ReadState, Reader};
@@ -19,6 +21,7 @@ pub(crate) struct ReviewTables {
     pub(super) carries: CarryTable,
     pub(super) requests: ApprovalRequestTable,
     pub(super) inboxes: InboxTable,
+    pub(super) private_guests: PrivateGuestTable,
 }
 
 /// One record of a snapshot. Append only.
@@ -35,6 +38,9 @@ pub enum ReviewRecord {
     ApprovalRequest(RequestApproval) = 7,
     #[since(3)]
     Inbox(Reader, ReadState) = 8,
+    /// A guest whose feedback only this link shows. The link may have been deleted.
+    #[since(5)]
+    PrivateGuest(GuestId, ShareId) = 9,
 }
 
 impl ReviewTables {
@@ -53,6 +59,7 @@ impl ReviewTables {
             .cloned()
             .map(ReviewRecord::ApprovalRequest);
         let inboxes = self.inboxes.clone().into_iter();
+        let guests = self.private_guests.iter().copied();
         links
             .chain(visits)
             .chain(leading.map(ReviewRecord::Leading))
@@ -62,6 +69,7 @@ impl ReviewTables {
             .chain(carries)
             .chain(requests)
             .chain(inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader, state)))
+            .chain(guests.map(|(guest, link)| ReviewRecord::PrivateGuest(guest, link)))
     }
 
     pub(crate) fn load(&mut self, record: ReviewRecord) {
@@ -86,6 +94,9 @@ impl ReviewTables {
             }
             ReviewRecord::Inbox(reader, state) => {
                 self.inboxes.insert(reader, state);
+            }
+            ReviewRecord::PrivateGuest(guest, link) => {
+                self.private_guests.insert((guest, link));
             }
             ReviewRecord::ApprovalRequest(request) => {
                 let key = (request.video, request.reviewer.clone());

@@ -99,6 +99,7 @@ export default {
     createdCopied: "Link in die Zwischenablage kopiert. Senden Sie ihn an Ihre Reviewer.",
     existing: "Aktive Links",
     commentsHint: "Gäste anderer Links zum selben Video sehen diese Kommentare ebenfalls.",
+    privateCommentsHint: "Nur Ihr Team und die Gäste dieses Links sehen diese Kommentare.",
     createdOnly: "Kopieren Sie den Link und senden Sie ihn an Ihre Reviewer.",
     address: "URL des Review-Links",
     copy: "Link kopieren",

@@ -99,6 +99,7 @@ export default {
     createdCopied: "Lien copié dans le presse-papiers. Envoyez-le à vos réviseurs.",
     existing: "Liens actifs",
     commentsHint: "Les invités des autres liens vers la même vidéo voient aussi ces commentaires.",
+    privateCommentsHint: "Seuls votre équipe et les invités de ce lien voient ces commentaires.",
     createdOnly: "Copiez le lien et envoyez-le à vos réviseurs.",
     address: "URL du lien de révision",
     copy: "Copier le lien",

@@ -59,7 +59,7 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
         <Choice
           name="comments"
           label={S.comments}
-          hint={S.commentsHint}
+          hint={items.length === 0 || share?.stringouts?.length ? S.privateCommentsHint : S.commentsHint}
           defaultChecked={share?.comments ?? true}
         />
         {(items.length > 0 || (share?.approves_stringouts ?? true)) && (

@@ -203,6 +203,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         ("visit", ReviewRecord::Visit(visit())),
         (
+            "private_guest",
+            ReviewRecord::PrivateGuest(guest_id(), share_id()),
+        ),
+        (
             "leading",
             ReviewRecord::Leading(Leading {
                 share: share_id(),

@@ -471,6 +471,59 @@ fn an_upload_link_adds_subtitles_only_to_its_own_videos() {
 }
 
 #[test]
+fn a_guests_subtitle_file_does_not_replace_the_teams() {
+    let mut world = studio(FormatLevel::NEWEST);
+    let guest = world.upload_link();
+    world.add_wav(guest, 20, "INT.mp4");
+    world.add_wav(editor(), 21, "INT.en.srt");
+    let attach = catalog::transcript::TranscriptCommand::Attach {
+        video: video_id(20),
+        file: video_id(21),
+        language: None,
+    };
+    world.must(Some(editor()), Command::Transcript(attach));
+    let before = world.catalog.transcripts(video_id(20));
+
+    world.add_wav(guest, 22, "INT.en.srt");
+
+    assert_eq!(world.catalog.transcripts(video_id(20)), before);
+}
+
+#[test]
+fn comments_on_a_stringout_are_private_before_and_after_an_upgrade() {
+    let mut world = studio(FormatLevel::FOURTH);
+    let options = ShareOptions {
+        stringouts: vec![StringoutId::LEAST],
+        ..ShareOptions::default()
+    };
+    let source = share(2, vec![ShareItem::Video(video_id(3))]);
+    world.must(Some(actor(MANAGER)), link(Vec::new(), options));
+    world.must(Some(actor(MANAGER)), source);
+    let visits = vec![Visit {
+        share: share_id(1),
+        guest: guest_id(1),
+        name: String::new(),
+        first_at: at_ms(0),
+        last_at: at_ms(0),
+        watched: [].into(),
+    }];
+    world.must(None, Command::Share(ShareCommand::Visited { visits }));
+    world.guest(1, 1, pin(1, 3, "Boring")).unwrap();
+    let shows = |all: &Catalog, number: u64| {
+        let thread = all.marker(marker_id(1)).unwrap();
+        all.shares_thread(all.share(share_id(number)).unwrap(), thread)
+    };
+    assert!(shows(&world.catalog, 1) && !shows(&world.catalog, 2));
+
+    world.must(None, commands::raise_level(FormatLevel::FOURTH.next()));
+    assert!(shows(&world.catalog, 1));
+
+    let delete = ShareCommand::Delete { share: share_id(1) };
+    world.must(None, Command::Share(delete));
+    assert!(!shows(&world.catalog, 2));
+}
+
+#[test]
 fn the_subtitles_of_a_guest_wait_even_for_the_guests_own_video() {
     let mut world = studio(FormatLevel::NEWEST);
     let guest = world.upload_link();

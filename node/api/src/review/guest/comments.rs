@@ -53,10 +53,7 @@ pub(super) async fn create(
         is_shared: true,
         ..Default::default()
     };
-    if on.is_some() && guest.share.comments {
-        // Webhooks find the comment's string-out through the visit.
-        visits::store_first(&api, &guest).await?;
-    }
+    store_visit(&api, &guest).await?;
     guest
         .propose(&api, drawing::with_drawings(create, new.strokes))
         .await?;
@@ -137,6 +134,7 @@ pub(super) async fn reply(
         author: guest.called(&api, &new.name)?,
         is_shared: true,
     });
+    store_visit(&api, &guest).await?;
     guest.propose(&api, Command::Review(create)).await?;
     shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, Json(comment)))
 }
@@ -188,6 +186,7 @@ pub(super) async fn draw(
         letterbox.to_source(&mut new.points);
     }
     let draw = Command::Review(drawing::command(marker, new));
+    store_visit(&api, &guest).await?;
     guest.propose(&api, draw).await?;
     shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, Json(comment)))
 }
@@ -204,6 +203,16 @@ pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<Status
     Ok(StatusCode::NO_CONTENT)
 }
 
+/// Stores the visit of a string-out's guest before their feedback. Webhooks find the string-out
+/// through it, and below format level 5 it also hides the feedback from other links.
+async fn store_visit(api: &Api, guest: &Guest) -> Result<(), Error> {
+    if guest.share.has_private_feedback() && guest.share.comments {
+        api.transient.visits.opened(guest, api.catalog.now());
+        visits::store_first(api, guest).await?;
+    }
+    Ok(())
+}
+
 /// The comment in the request path, if it is visible to guests.
 fn shared_comment(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
     let id = guest.named("note")?;
@@ -214,7 +223,9 @@ fn shared_comment(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
 fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
     let id: CommentId = guest.named("comment")?;
     let marker = api.catalog.read(|catalog| {
-        let comment = catalog.comment(id).filter(|comment| comment.is_shared);
+        let comment = catalog
+            .comment(id)
+            .filter(|comment| catalog.shares_reply(&guest.share, comment));
         comment.map(|comment| comment.marker)
     });
     let marker = marker.ok_or_else(|| Error::comment_not_found(id))?;
@@ -248,7 +259,9 @@ fn shown_on(
     on: Option<&Timeline>,
 ) -> Result<SharedComment, Error> {
     let found = api.catalog.read(|catalog| {
-        let marker = catalog.marker(id).filter(|marker| marker.is_shared)?;
+        let marker = catalog
+            .marker(id)
+            .filter(|marker| catalog.shares_thread(&guest.share, marker))?;
         if let Some(on) = on {
             return timeline::comment(catalog, guest, on, marker);
         }

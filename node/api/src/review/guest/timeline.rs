@@ -148,7 +148,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
     }
 }
 
-/// A source's comment at its position on the timeline. `None` if it is internal, or on frames that
+/// A source's comment at its position on the timeline. `None` if it is hidden, or on frames that
 /// aren't included.
 pub(super) fn comment(
     catalog: &Catalog,
@@ -156,7 +156,7 @@ pub(super) fn comment(
     timeline: &Timeline,
     marker: &Marker,
 ) -> Option<body::SharedComment> {
-    let marker = Some(marker).filter(|it| it.is_shared)?;
+    let marker = Some(marker).filter(|it| catalog.shares_thread(&guest.share, it))?;
     let frames = timeline.locate(marker.video, marker.frames)?;
     let letterbox = letterbox(catalog, timeline, marker.video);
     let mut shown = view::shared_comment(catalog, guest, marker);

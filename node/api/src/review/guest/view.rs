@@ -95,6 +95,8 @@ fn video(
     let seekable = view::is_seekable(catalog, video);
     let url = |url: String| match grant {
         Some(grant) => grant.url(&url),
+        // A public CDN may read from the bucket, which has only the uncorrected track.
+        None if !catalog.corrected_tracks(id).is_empty() => url,
         None => format!("{}{url}", view::cdn_prefix(catalog, location, video)),
     };
     let hls = |generation| match clip {
@@ -112,7 +114,7 @@ fn video(
     };
     let comments = catalog
         .sorted_markers(id)
-        .filter(|marker| marker.is_shared)
+        .filter(|marker| catalog.shares_thread(&guest.share, marker))
         .filter(is_within);
     let peaks = |generation| match &clip {
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
@@ -197,7 +199,14 @@ pub(super) fn shared_comment(
     let is_mine = |by: Option<AuthorId>| by == Some(AuthorId::Guest(guest.id));
     let comments = catalog
         .comments_of_marker(marker.id)
-        .filter(|comment| comment.is_shared);
+        .filter(|comment| catalog.shares_reply(&guest.share, comment));
+    let mut strokes = view::strokes(catalog, marker.id);
+    strokes.retain(|shown| {
+        catalog
+            .stroke(marker.id, shown.id)
+            .is_some_and(|stroke| catalog.shares_feedback_by(&guest.share, stroke.by))
+    });
+
     body::SharedComment {
         id: marker.id,
         in_frame: marker.frames.start,
@@ -214,7 +223,7 @@ pub(super) fn shared_comment(
         created_at: marker.created_at,
         edited_at: marker.edited_at,
         resolved_at: marker.resolved.as_ref().map(|resolved| resolved.at),
-        strokes: view::strokes(catalog, marker.id),
+        strokes,
         carried_from_version: catalog.carried_from_version(marker),
         comments: comments
             .map(|comment| body::ReviewComment {

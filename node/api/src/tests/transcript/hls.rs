@@ -177,6 +177,18 @@ async fn an_embedded_track_is_replaced_when_it_is_corrected() {
     let body = r#"{"cues":[{"start_ms":500,"end_ms":900,"text":"corrected"}]}"#;
     node.json(Method::PATCH, &path, body).await;
     assert!(play(&node, &master).await.1.contains("corrected"));
+    let stored = node.get(&beside(&master, "text-0/media.m3u8")).await;
+    assert_eq!(stored.status, StatusCode::NOT_FOUND);
+
+    // Guests bypass a public CDN, which may read the stored track from the bucket.
+    let settings = Settings {
+        delivery_base_url: "https://cdn.example".to_owned(),
+        ..Settings::default()
+    };
+    propose(&node.catalog, Command::SetSettings { settings }).await;
+    let link = link(&node, json!({ "items": [{ "video": video }] })).await;
+    let review: Review = node.get(&format!("{link}/review")).await.json();
+    assert_eq!(review.videos[0].hls_url, Some(master));
 }
 
 #[tokio::test]

@@ -1,0 +1,106 @@
+//! Tests that feedback through a string-out's link reaches no other guests.
+
+use catalog::Command;
+use catalog::review::ReviewCommand;
+use catalog::review::carry_comments::{CarriedComment, CarryComments};
+use node_storage::blob::fixture::propose;
+use protocol::http::review::review_link::Share;
+use protocol::id::MarkerId;
+use protocol::media::FrameRange;
+use serde_json::{Value, json};
+
+use super::guests::Browser;
+use crate::tests::*;
+
+async fn post<T: DeserializeOwned>(node: &Node, path: &str, body: Value) -> T {
+    let path = format!("/api/v1{path}");
+    let answer = node.json(Method::POST, &path, &body.to_string()).await;
+    assert!(answer.status.is_success(), "{path}: {:?}", answer.body);
+    answer.json()
+}
+
+/// The number of replies and drawings in each thread that a guest sees.
+async fn threads(guest: &Browser<'_>) -> Vec<(usize, usize)> {
+    let review = guest.review().await;
+    review.videos[0]
+        .comments
+        .iter()
+        .map(|thread| (thread.comments.len(), thread.strokes.len()))
+        .collect()
+}
+
+#[tokio::test]
+async fn feedback_through_a_stringouts_link_reaches_no_other_guests() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let new = json!({ "name": "Cut", "items": [{ "video": video, "follow_newest": true }] });
+    let stringout: Value = post(&node, "/stringouts", new).await;
+    let cut = stringout["id"].as_str().unwrap();
+
+    let own: Share = post(&node, "/shares", json!({ "stringouts": [cut] })).await;
+    let second: Share = post(&node, "/shares", json!({ "stringouts": [cut] })).await;
+    let source: Share = post(
+        &node,
+        "/shares",
+        json!({ "items": [{ "newest_of": video }] }),
+    )
+    .await;
+    let [client, colleague, investor, interviewee] =
+        [&own, &own, &second, &source].map(|link| Browser::new(&node, link));
+
+    // The client starts a thread, and adds a reply and a drawing to the team's thread.
+    let markers = format!("/videos/{video}/markers");
+    let new = json!({ "in_frame": 1, "text": "For all", "shared": true });
+    let public: Value = post(&node, &markers, new).await;
+    let public = public["id"].as_str().unwrap();
+    let new = json!({ "in_frame": 3, "text": "Boring", "name": "Client" });
+    let path = format!("/videos/{cut}/notes");
+    let private: Value = client.ask(Method::POST, &path, &new).await.json();
+    let private = private["id"].as_str().unwrap();
+    let reply = json!({ "text": "Cut it", "name": "Client" });
+    let drawing = json!({ "shape": "pen", "points": [[1, 1]] });
+    for (kind, body) in [("comments", &reply), ("strokes", &drawing)] {
+        let path = format!("/notes/{public}/{kind}");
+        assert_eq!(client.ask(Method::POST, &path, body).await.status, 201);
+
+        let path = format!("/notes/{private}/{kind}");
+        assert_eq!(interviewee.ask(Method::POST, &path, body).await.status, 404);
+    }
+    let agreed = json!({ "text": "Agreed", "shared": true });
+    post::<Value>(&node, &format!("/markers/{private}/comments"), agreed).await;
+
+    let check = async || {
+        assert_eq!(threads(&colleague).await, [(1, 1), (1, 0)]);
+        assert_eq!(threads(&investor).await, [(0, 0)]);
+        assert_eq!(threads(&interviewee).await, [(0, 0)]);
+    };
+    check().await;
+
+    let (to, _) = fixture::probed(&node.catalog, 2, "v2.mov", b"second").await;
+    post::<Value>(
+        &node,
+        &format!("/videos/{video}/versions"),
+        json!({ "video": to }),
+    )
+    .await;
+    let copies = [(public, 1_u64), (private, 3)].map(|(id, start)| CarriedComment {
+        from: id.parse().unwrap(),
+        marker: MarkerId::from_uuid(uuid::Uuid::from_u128(start.into())),
+        frames: Some(FrameRange { start, end: 5 }),
+        is_sure: true,
+    });
+    let carry = ReviewCommand::CarryComments(CarryComments {
+        from: video,
+        to,
+        comments: copies.to_vec(),
+    });
+    propose(&node.catalog, Command::Review(carry)).await;
+    check().await;
+
+    let path = format!("/api/v1/shares/{}", own.id);
+    assert_eq!(node.call(Method::DELETE, &path, &[], "").await.status, 204);
+    assert_eq!(threads(&interviewee).await, [(0, 0)]);
+
+    let team: Value = node.get(&format!("/api/v1{markers}")).await.json();
+    assert_eq!(team["items"][1]["text"], "Boring");
+}
