@@ -8,8 +8,9 @@ use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use tantivy::indexer::{IndexWriterOptions, LogMergePolicy};
-use tantivy::{IndexReader, IndexSettings, IndexWriter, ReloadPolicy, Term};
+use tantivy::index::SegmentId;
+use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
+use tantivy::{IndexReader, IndexSettings, IndexWriter, ReloadPolicy, SegmentReader, Term};
 
 use crate::Error;
 use crate::directory::Folder;
@@ -38,7 +39,7 @@ pub enum Change<K> {
     Remove(K),
 }
 
-/// An index in a folder that no other `Index` uses. It has threads only during [`Self::apply`].
+/// An index in a folder that no other `Index` uses. It has threads only while it is being changed.
 pub struct Index<K> {
     inner: tantivy::Index,
     reader: IndexReader,
@@ -127,6 +128,34 @@ impl<K: Key> Index<K> {
         Ok(())
     }
 
+    /// Whether the files still contain the text of a removed or replaced document.
+    pub fn has_deleted_text(&self) -> bool {
+        self.segment_with_deletions().is_some()
+    }
+
+    /// Rewrites one segment without its deleted text. The merge policy never does that for a large
+    /// segment. Repeat this while [`Self::has_deleted_text`].
+    pub fn erase_deleted_text(&mut self) -> Result<(), Error> {
+        let Some(segment) = self.segment_with_deletions() else {
+            return Ok(());
+        };
+
+        let mut writer = self.writer()?;
+        writer.set_merge_policy(Box::new(NoMergePolicy));
+        writer.merge(&[segment]).wait()?;
+        self.reload()?;
+        writer.garbage_collect_files().wait()?;
+        Ok(writer.wait_merging_threads()?)
+    }
+
+    fn segment_with_deletions(&self) -> Option<SegmentId> {
+        let searcher = self.reader.searcher();
+        let mut segments = searcher.segment_readers().iter();
+        segments
+            .find(|segment| segment.has_deletes())
+            .map(SegmentReader::segment_id)
+    }
+
     fn writer(&self) -> Result<IndexWriter, Error> {
         let options = IndexWriterOptions::builder()
             .memory_budget_per_thread(WRITER_MEMORY_BYTES)
@@ -138,7 +167,6 @@ impl<K: Key> Index<K> {
         policy.set_min_layer_size(4);
         policy.set_level_log_size(2.0);
         policy.set_max_docs_before_merge(MERGED_DOCUMENTS_MAX);
-        policy.set_del_docs_ratio_before_merge(0.25);
         writer.set_merge_policy(Box::new(policy));
         Ok(writer)
     }

@@ -78,6 +78,30 @@ fn hits_have_context_and_prefer_the_whole_phrase() {
 }
 
 #[test]
+fn deleted_text_is_erased_from_the_files_even_after_a_restart() {
+    const SECRET: &str = "Qz7XkW2vJ9";
+    let mut changes: Vec<_> = (2..10).map(|key| put(key, &["draft"])).collect();
+    changes.push(put(1, &[SECRET]));
+    let (folder, mut index) = index_of(changes);
+    let is_on_disk = || {
+        fs::read_dir(folder.path()).unwrap().any(|entry| {
+            let bytes = fs::read(entry.unwrap().path()).unwrap();
+            String::from_utf8_lossy(&bytes).contains(SECRET)
+        })
+    };
+    index.apply(vec![Change::Remove(1)], drop).unwrap();
+    assert!(is_on_disk());
+
+    drop(index);
+    let mut index = Index::<u8>::open(folder.path()).unwrap();
+    while index.has_deleted_text() {
+        index.erase_deleted_text().unwrap();
+    }
+    assert!(!is_on_disk());
+    assert_eq!(search(&index, "draft").len(), 8);
+}
+
+#[test]
 fn damage_is_detected_when_the_index_is_opened() {
     let (folder, _) = index_of(vec![put(1, &["one", "two"])]);
     let index = Index::<u8>::open(folder.path()).unwrap();

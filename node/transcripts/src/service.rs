@@ -26,7 +26,7 @@ use crate::handle::fingerprint;
 use crate::search::{Key, without_panic};
 use crate::{Error, Handle};
 
-/// Interval between checks for due retries. It is also the first backoff.
+/// Interval between checks for due retries and deleted text. It is also the first backoff.
 const TICK: Duration = Duration::from_secs(5);
 const BACKOFF: Backoff = Backoff::new(TICK, Duration::from_mins(10));
 /// Interval between comparisons of all videos, if the catalogue has changed.
@@ -192,6 +192,9 @@ impl Service {
                         self.queue_all();
                     }
                     self.queue_retries();
+                    if let Err(error) = self.erase_deleted_text().await {
+                        return error;
+                    }
                 }
                 () = sleep_until(commit_at.unwrap_or_else(Instant::now)), if commit_at.is_some() => {}
                 () = yield_now(), if has_more => {}
@@ -304,6 +307,19 @@ impl Service {
             self.active.remove(&video);
             self.changed.insert(video);
         }
+    }
+
+    /// Rewrites at most one segment, so that a large deletion doesn't hold up other changes.
+    async fn erase_deleted_text(&mut self) -> Result<(), text_search::Error> {
+        let Some(mut index) = self.index.take_if(|index| index.has_deleted_text()) else {
+            return Ok(());
+        };
+
+        let erase = move || index.erase_deleted_text().map(|()| index);
+        let index = blocking(move || without_panic(erase)).await?;
+        self.handle.index.set(Some(index.snapshot()));
+        self.index = Some(index);
+        Ok(())
     }
 
     async fn commit(&mut self) -> Result<(), text_search::Error> {
