@@ -15,13 +15,14 @@ import { deletePolicy, savePolicy, usePolicies, type ArchiveInfo, type StoragePo
 import { PolicyDialog } from "./PolicyDialog";
 import { POLICIES as P } from "./strings";
 
-export function Policies({ archives }: { archives: readonly ArchiveInfo[] }) {
+/** A manager sees only the policies of their restricted projects, and can disable and enable them. */
+export function Policies({ archives, isAdmin }: { archives: readonly ArchiveInfo[]; isAdmin: boolean }) {
   const policies = usePolicies();
   const hidden = useDeletedIds();
   const { run } = useChange("storage-policies");
   const [edited, setEdited] = useState<StoragePolicy | "new" | null>(null);
   const rows = policies.data?.items.filter(({ id }) => !hidden.has(id));
-  if (archives.length === 0 && !rows?.length) return null;
+  if ((!isAdmin || archives.length === 0) && !rows?.length) return null;
   const actions = (policy: StoragePolicy) => {
     const { id, settings } = policy;
     const toggle = () => void run(() => savePolicy(id, { ...settings, is_disabled: !settings.is_disabled }));
@@ -37,7 +38,7 @@ export function Policies({ archives }: { archives: readonly ArchiveInfo[] }) {
       { key: "edit", name: P.edit, run: () => setEdited(policy) },
       { key: "toggle", name: settings.is_disabled ? P.enable : P.disable, run: toggle },
       { key: "remove", name: ACCESS.remove, run: remove },
-    ];
+    ].filter(({ key }) => isAdmin || key === "toggle");
     return <ActionMenu label={P.actions(settings.name)} text="" icon="dots" down items={items} />;
   };
   return (
@@ -45,10 +46,17 @@ export function Policies({ archives }: { archives: readonly ArchiveInfo[] }) {
       title={P.title}
       hint={P.hint}
       actions={
-        <button className="button" type="button" disabled={!archives.length} onClick={() => setEdited("new")}>
-          <Icon name="plus" />
-          {P.add}
-        </button>
+        isAdmin && (
+          <button
+            className="button"
+            type="button"
+            disabled={!archives.length}
+            onClick={() => setEdited("new")}
+          >
+            <Icon name="plus" />
+            {P.add}
+          </button>
+        )
       }
     >
       <LoadFailed query={policies} />

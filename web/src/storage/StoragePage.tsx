@@ -76,7 +76,7 @@ export default function StoragePage() {
           )}
           <Projects report={report} />
           {isAdmin && <Archives archives={archives} report={report} />}
-          {isAdmin && <Policies archives={archives} />}
+          {(isAdmin || report.projects.length > 0) && <Policies archives={archives} isAdmin={isAdmin} />}
         </>
       )}
     </Settings>

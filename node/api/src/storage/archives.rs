@@ -59,7 +59,7 @@ fn info(catalog: &Catalog, live: &LiveStats, access: &Access, name: &str) -> Arc
             site: archive.and_then(|it| it.details.site.clone()),
             is_retained: archive.is_some_and(|it| it.details.is_retained),
             nodes,
-            problems: reported_problems(catalog, live, name),
+            problems: reported_problems(catalog, live, access, name),
             stored: stored(catalog, access, name),
         }),
     }
@@ -76,9 +76,20 @@ fn stored(catalog: &Catalog, access: &Access, name: &str) -> FileTotal {
     total
 }
 
-/// The problems that online nodes report for an archive. They can contain URLs and the names of any
-/// project's files, so only administrators get them.
-pub(super) fn reported_problems(catalog: &Catalog, live: &LiveStats, name: &str) -> Vec<String> {
+/// The problems that online nodes report for an archive. They can contain URLs, so only
+/// administrators get them.
+///
+/// The error of a transfer can name any project's files, so it needs access to all projects.
+pub(super) fn reported_problems(
+    catalog: &Catalog,
+    live: &LiveStats,
+    access: &Access,
+    name: &str,
+) -> Vec<String> {
+    let sees_all = catalog
+        .projects()
+        .all(|project| sees(catalog, access, project.id));
+
     let mut nodes = BTreeMap::<&str, Vec<&str>>::new();
     for report in live.vitals.values() {
         let own = report.archives.iter().find(|it| it.name == name);
@@ -86,6 +97,11 @@ pub(super) fn reported_problems(catalog: &Catalog, live: &LiveStats, name: &str)
             && let Some(node) = catalog.node(report.node)
             && live.reachable.contains(&report.node)
         {
+            let problem = if sees_all || own.is_some_and(|archive| archive.is_blocked) {
+                problem
+            } else {
+                "work on some files failed; the error is only in the node's log, because it can name the files of a restricted project"
+            };
             nodes.entry(problem).or_default().push(&node.name);
         }
     }

@@ -27,6 +27,8 @@ use crate::state::Api;
 const LISTED_MAX: usize = 100;
 
 /// List storage policies by name
+///
+/// A manager who isn't an administrator gets the policies of their restricted projects.
 #[utoipa::path(get, path = "/api/v1/storage/policies", tag = "policies",
     responses((status = 200, body = Page<StoragePolicy>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<StoragePolicy>> {
@@ -55,6 +57,8 @@ pub(crate) async fn create(
 }
 
 /// Replace the settings of a storage policy
+///
+/// This needs an administrator. The managers of a restricted project can change only `is_disabled`.
 #[utoipa::path(put, path = "/api/v1/storage/policies/{id}", tag = "policies",
     params(("id" = PolicyId, Path)), request_body = PolicySettings,
     responses((status = 200, body = StoragePolicy), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
@@ -65,7 +69,13 @@ pub(crate) async fn replace(
     Id(id): Id<PolicyId>,
     Json(settings): Json<PolicySettings>,
 ) -> Result<Json<StoragePolicy>, Error> {
-    check_exists(&api, &access, id)?;
+    check_exists(&api, &access, id).map_err(|error| {
+        if access.0.is_admin {
+            error
+        } else {
+            Error::not_allowed("Only administrators can change this storage policy.")
+        }
+    })?;
     save(&api, caller, &access, id, settings).await
 }
 
@@ -194,10 +204,17 @@ fn problem(catalog: &Catalog, policy: &Policy) -> Option<String> {
     })
 }
 
-/// The policies that the caller can see. Those of a sealed project are only for its managers.
+/// The policies that the caller can see. Those of a sealed project are for its managers, and all
+/// others for administrators.
 fn visible<'a>(catalog: &'a Catalog, access: &'a Access) -> impl Iterator<Item = &'a Policy> {
     let policies = catalog.storage_policies();
-    policies.filter(move |it| it.project.is_none_or(|id| catalog.manages(&access.0, id)))
+    policies.filter(move |policy| {
+        let project = policy.project.and_then(|id| catalog.project(id));
+        (access.0.is_admin || project.is_some_and(|project| project.is_sealed))
+            && policy
+                .project
+                .is_none_or(|id| catalog.manages(&access.0, id))
+    })
 }
 
 fn check_exists(api: &Api, access: &Access, id: PolicyId) -> Result<(), Error> {
@@ -250,10 +267,14 @@ async fn save(
 ) -> Result<Json<StoragePolicy>, Error> {
     let policy = validated(api, access, id, settings)?;
     let is_namesake = |other: &Policy| other.id != id && is_same(&other.name, &policy.name);
-    if api
-        .catalog
-        .read(|catalog| visible(catalog, access).any(is_namesake))
-    {
+    // Administrators who can't see each other's projects may have chosen the same name.
+    let is_taken = api.catalog.read(|catalog| {
+        catalog
+            .storage_policy(id)
+            .is_none_or(|old| old.name != policy.name)
+            && visible(catalog, access).any(is_namesake)
+    });
+    if is_taken {
         let detail = format!("A storage policy named {:?} already exists.", policy.name);
         return Err(Error::conflict("policy_exists", detail));
     }

@@ -163,7 +163,7 @@ fn plan_drain(
         }
         let reported = api
             .catalog
-            .read(|catalog| archives::reported_problems(catalog, &live, name));
+            .read(|catalog| archives::reported_problems(catalog, &live, access, name));
         drain.problems.extend(reported);
     }
 

@@ -202,7 +202,7 @@ impl<'a> Tally<'a> {
                     "No online node at an allowed site can read the archive {name}."
                 ));
             }
-            let reported = archives::reported_problems(catalog, self.live, name);
+            let reported = archives::reported_problems(catalog, self.live, access, name);
             if access.0.is_admin {
                 problems.extend(reported);
             } else if !reported.is_empty() {

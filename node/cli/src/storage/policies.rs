@@ -44,6 +44,9 @@ enum Policies {
         options: Options,
     },
     /// Change, enable or disable a policy.
+    ///
+    /// The managers of a restricted project can enable and disable its policies. Other changes need
+    /// an administrator.
     #[command(after_help = examples!("storage policies set Unused --unused-for 180d --dry-run", "storage policies set Unused --disabled"))]
     Set {
         /// Name or ID of the policy.
@@ -123,8 +126,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Policies::Ls => list(shared, &client).await,
         Policies::Show { policy } => {
             let policy = find(&client, &policy).await?;
-            let preview = preview(&client, &policy.settings).await?;
-            show(shared, &policy, Some(&preview));
+            let preview = match preview(&client, &policy.settings).await {
+                // A project's managers see the policy, but only administrators get its preview.
+                Err(error) if error.code() == "forbidden" => None,
+                result => Some(result?),
+            };
+            show(shared, &policy, preview.as_ref());
             Ok(())
         }
         Policies::Create {

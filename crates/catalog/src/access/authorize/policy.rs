@@ -23,7 +23,8 @@ impl Catalog {
         }
     }
 
-    /// Requires an administrator who also manages the policy's project, which may be sealed.
+    /// Requires an administrator who also manages the policy's project, which may be sealed. A sealed
+    /// project may have no such user, so its managers can disable and enable the policy.
     fn on_policy_change(
         &self,
         by: &Actor,
@@ -36,8 +37,21 @@ impl Catalog {
             let mut projects = old.project.into_iter().chain(new.project);
             projects.find(|project| !self.manages(&permissions, *project))
         });
+        let toggled = Policy {
+            is_disabled: new.is_disabled,
+            ..old.clone()
+        };
+        let is_toggle = matches!(action, Action::PolicyChange)
+            && *new == toggled
+            && self.level().lets_managers_disable_policies();
+        let sealed = new
+            .project
+            .filter(|id| is_toggle && self.project(*id).is_some_and(|project| project.is_sealed));
+
         Authorization {
-            needs: hidden.map_or(Requirement::Admin, Requirement::ManagerOf),
+            needs: hidden
+                .or(sealed)
+                .map_or(Requirement::Admin, Requirement::ManagerOf),
             project: new.project.unwrap_or_default(),
             is_of_project: new.project.is_some(),
             ..Authorization::admin(action, &new.name)

@@ -211,7 +211,8 @@ impl Cluster<'_> {
             let is_configured = !problems.is_empty() || archive.is_some_and(|it| it.is_used);
             let is_cold = archive.is_some_and(|it| it.details.is_cold);
             if (is_configured && !is_cold) || has_work(catalog, name) {
-                let cause = problems.first().and_then(|(_, it)| it.problem.clone());
+                let blocked = problems.iter().find(|(_, report)| report.is_blocked);
+                let cause = blocked.and_then(|(_, report)| report.problem.clone());
                 found.add_because("ReelmeshArchiveUnavailable", name, cause);
             }
         }

@@ -126,6 +126,7 @@ async fn the_certificate_and_the_archive_of_another_node_raise_alerts() {
     report.archives.push(ArchiveReport {
         name: "nas".to_owned(),
         problem: Some("it is not mounted".to_owned()),
+        is_blocked: true,
         ..ArchiveReport::default()
     });
     let found = alerts(&mut node, report.clone(), "beta").await;

@@ -117,6 +117,22 @@ fn the_file() -> Value {
 }
 
 #[tokio::test]
+async fn an_archive_error_names_no_file_of_a_restricted_project() {
+    let mut studio = Studio::new(false).await;
+    studio.set_report(Some("secret.mov failed"), Vec::new());
+    let restrict = UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
+        is_sealed: Some(true),
+        ..Default::default()
+    });
+    studio.node.users(restrict).await;
+
+    let page = studio.get("admin", "/originals/archives").await.to_string();
+    assert!(page.contains("has a problem"), "{page}");
+    assert!(!page.contains("secret.mov"), "{page}");
+}
+
+#[tokio::test]
 async fn the_status_follows_a_file_into_the_archive_and_back() {
     let mut studio = Studio::new(false).await;
     studio.check_state("not_archived", false).await;

@@ -88,6 +88,52 @@ async fn a_restricted_project_is_hidden_from_other_administrators() {
 }
 
 #[tokio::test]
+async fn the_managers_of_a_restricted_project_see_and_disable_its_policy() {
+    let (node, _) = Node::studio().await;
+    mount(&node).await;
+    let mut own = json!({"name": "Own", "archive": "nas", "project": test_project()});
+    let created: StoragePolicy = node
+        .by("admin", "POST", POLICIES, &own.to_string())
+        .await
+        .json();
+    let other: StoragePolicy = node.by("admin", "POST", POLICIES, COPY_ALL).await.json();
+    let one = format!("{POLICIES}/{}", created.id);
+    own["is_disabled"] = true.into();
+    let disable = own.to_string();
+    let unrestricted = node.by("manager", "PUT", &one, &disable).await;
+    assert_eq!(unrestricted.status, StatusCode::FORBIDDEN);
+
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
+        is_sealed: Some(true),
+        ..Default::default()
+    }))
+    .await;
+    let disabled = node.by("manager", "PUT", &one, &disable).await;
+    assert_eq!(disabled.status, StatusCode::OK);
+    let page: Page<StoragePolicy> = node.by("manager", "GET", POLICIES, "").await.json();
+    assert_eq!(page.total, 1);
+    assert!(page.items[0].settings.is_disabled);
+
+    own["keep_local"] = true.into();
+    for (role, method, id, body) in [
+        ("editor", "PUT", created.id, disable),
+        ("manager", "PUT", created.id, own.to_string()),
+        ("manager", "PUT", other.id, COPY_ALL.to_owned()),
+        ("manager", "DELETE", created.id, String::new()),
+    ] {
+        let answer = node
+            .by(role, method, &format!("{POLICIES}/{id}"), &body)
+            .await;
+        assert_eq!(
+            answer.status,
+            StatusCode::FORBIDDEN,
+            "{role} {method} {body}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn with_a_cdn_opening_a_video_or_a_review_link_is_a_use() {
     for is_guest in [false, true] {
         let (node, video) = Node::studio().await;
