@@ -91,11 +91,16 @@ impl Catalog {
             return Err(refused(format!("not promised by node {} yet", node.name)));
         }
         let had_folders = self.level.has_folders();
+        let kept_files_with_video = self.level.keeps_files_with_video();
         self.level = *to;
         self.queue_all_subtitles(context);
         self.detect_all_documents(context);
         if !had_folders {
             self.assign_all_folders(context);
+        }
+        if !kept_files_with_video && self.level.keeps_files_with_video() {
+            self.repair_separated_subtitles(context);
+            self.unstack_separated_versions(context);
         }
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {

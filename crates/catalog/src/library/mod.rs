@@ -6,6 +6,7 @@ mod document;
 pub mod fields;
 pub mod folder;
 pub mod in_place;
+mod inputs;
 pub mod query;
 pub mod relink;
 mod replace;

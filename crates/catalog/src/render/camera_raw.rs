@@ -62,7 +62,17 @@ impl Catalog {
             .get(&id)
             .filter(|video| video.probe.is_none() && is_undecodable);
         let Some(found) = found else { return false };
-        let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
+        // A card's files can be in several projects.
+        let is_allowed = |proxy: &VideoId| {
+            !self.level().keeps_files_with_video()
+                || self
+                    .video(*proxy)
+                    .is_some_and(|file| file.project == found.project)
+        };
+        let proxy = found
+            .slots
+            .iter()
+            .find_map(|slot| self.proxy_of(slot).filter(is_allowed));
         let is_tried = |proxy: &VideoId| found.shown_from == Some(*proxy);
         let Some(proxy) = proxy.filter(|it| !is_tried(it) && !self.needs_approval(*it, id)) else {
             return false;

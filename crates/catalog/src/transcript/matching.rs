@@ -25,6 +25,7 @@ pub enum Unattached {
     VideoHasOwn,
     CardIncomplete,
     FromUploadLink,
+    VideoFromUploadLink,
     TooManyFiles,
     NeedsApproval,
     Removed,
@@ -42,6 +43,9 @@ impl Unattached {
             }
             Self::CardIncomplete => "Its card is incomplete, so its video may still arrive.",
             Self::FromUploadLink => "It came through an upload link, so a member has to attach it.",
+            Self::VideoFromUploadLink => {
+                "The video with its name came through an upload link, so a member has to attach it."
+            }
             Self::TooManyFiles => "Its video has the maximum number of subtitle files.",
             Self::NeedsApproval => {
                 "Its video was on a review link that the file's uploader isn't allowed to change."
@@ -73,12 +77,20 @@ enum Scope<'a> {
     Project,
 }
 
+/// Whose videos a file can match.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Uploaders {
+    Members,
+    /// Also the guests of upload links.
+    All,
+}
+
 type Candidates<'a> = BTreeMap<Scope<'a>, Vec<&'a Video>>;
 
 /// Looks each name up once, because every card of a camera can have the same names.
 struct Matcher<'a> {
     catalog: &'a Catalog,
-    by_name: BTreeMap<(ProjectId, String), Candidates<'a>>,
+    by_name: BTreeMap<(ProjectId, String, Uploaders), Candidates<'a>>,
 }
 
 impl<'a> Matcher<'a> {
@@ -98,14 +110,37 @@ impl<'a> Matcher<'a> {
         all.map(|scopes| self.nearest(file, &scopes)).collect()
     }
 
+    /// A guest's video neither takes a member's file, nor keeps it from a member's video.
     fn nearest(&mut self, file: &Video, scopes: &[Scope<'a>]) -> Result<Match, Unattached> {
+        if !self.catalog.level().confirms_guest_videos() || self.catalog.is_from_guest(file.id) {
+            return self.nearest_of(Uploaders::All, file, scopes);
+        }
+
+        let found = self.nearest_of(Uploaders::Members, file, scopes);
+        if found == Err(Unattached::NoVideo)
+            && self.nearest_of(Uploaders::All, file, scopes) != found
+        {
+            return Err(Unattached::VideoFromUploadLink);
+        }
+        found
+    }
+
+    fn nearest_of(
+        &mut self,
+        uploaders: Uploaders,
+        file: &Video,
+        scopes: &[Scope<'a>],
+    ) -> Result<Match, Unattached> {
         let catalog = self.catalog;
         let readings = name::readings(file.subtitle_name(), catalog.level());
         for scope in scopes {
             for reading in &readings {
-                let entry = self.by_name.entry((file.project, reading.video.clone()));
-                let all =
-                    entry.or_insert_with(|| candidates(catalog, file.project, &reading.video));
+                let entry = self
+                    .by_name
+                    .entry((file.project, reading.video.clone(), uploaders));
+                let all = entry.or_insert_with(|| {
+                    candidates(catalog, file.project, &reading.video, uploaders)
+                });
                 let Some(videos) = all.get(scope) else {
                     continue;
                 };
@@ -202,13 +237,19 @@ fn parent(path: &str) -> &str {
 }
 
 /// The videos of a project that have the name `stem`, with or without an extension.
-fn candidates<'a>(catalog: &'a Catalog, project: ProjectId, stem: &str) -> Candidates<'a> {
+fn candidates<'a>(
+    catalog: &'a Catalog,
+    project: ProjectId,
+    stem: &str,
+    uploaders: Uploaders,
+) -> Candidates<'a> {
     let mut all = Candidates::new();
     let ids = catalog.index.videos.by_text.with_stem(stem).into_iter();
     for video in ids.filter_map(|id| catalog.media_file(id)) {
         let is_missing = video.in_place.is_some() && video.state_in_place().is_none();
         let is_still = video.sequence.is_none() && card::is_image(&video.filename);
-        if video.project == project && !is_missing && !is_still {
+        let is_allowed = uploaders == Uploaders::All || !catalog.is_from_guest(video.id);
+        if video.project == project && is_allowed && !is_missing && !is_still {
             for scope in scopes(catalog, video)
                 .into_iter()
                 .flatten()

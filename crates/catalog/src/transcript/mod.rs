@@ -6,6 +6,7 @@ mod attachment;
 mod correction;
 mod lifecycle;
 mod matching;
+mod project;
 pub mod recognition;
 
 use std::collections::BTreeSet;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::command::Command;
 use catalog::editing::audio_sync::conflict::{self, Conflict};
 use catalog::editing::audio_sync::search::Search;
@@ -12,16 +13,21 @@ use catalog::editing::audio_sync::{
 };
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
+use catalog::rejection::Reason;
 use catalog::render::job::{Job, Kind, State};
-use catalog::{Catalog, Rejection, Reply};
+use catalog::{Catalog, Rejection, Reply, Stamp};
 use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
+use protocol::role::AccessLevel;
 use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
+
+use crate::model::actor;
+use crate::users::{create, member, project};
 
 const SECOND: i64 = 1_000_000_000;
 
@@ -350,6 +356,65 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
         .expect("there");
     let pair = library.world.catalog.synced_audio(video_id(1), recording);
     assert_eq!(pair, None);
+}
+
+#[test]
+fn a_shared_recording_is_protected_by_both_projects_and_moves_with_its_last_video() {
+    let mut library = with_two_recordings();
+    library.shoot(4);
+    for video in [1, 4] {
+        library.settle(video, 2, Some(0), Choice::Use).unwrap();
+    }
+    for to in 4..=5 {
+        library
+            .apply(commands::raise_level(FormatLevel::new(to)))
+            .unwrap();
+    }
+    let move_to = |number, to| commands::move_video(video_id(number), project(to));
+    let until = at_ms(1_000_000_000);
+    for command in [
+        create(0, true),
+        create(1, false),
+        commands::create_project(project(1), "Coast"),
+        commands::create_project(project(2), "Harbour"),
+        member(1, 1, AccessLevel::Manager),
+        move_to(1, 1),
+        move_to(4, 1),
+        move_to(4, 2),
+        UserCommand::ChangeProject(ChangeProject {
+            project: project(2),
+            locked_until: Some(until),
+            ..ChangeProject::default()
+        }),
+    ] {
+        library.apply(Command::Users(command)).unwrap();
+    }
+
+    let video = video_id(2);
+    let mut catalog = library.world.catalog.clone();
+    assert_eq!(catalog.video(video).unwrap().project, project(1));
+    let used = Reason::UsedInOtherProject("a.mov".to_owned());
+    for (user, command, reason) in [
+        (1, Command::Trash(TrashCommand::Put { video }), used.clone()),
+        (1, Command::DeleteVideo { video }, used),
+        (
+            0,
+            Command::DeleteVideo { video },
+            Reason::LockedByOtherProject(until),
+        ),
+    ] {
+        let stamp = Stamp::new(1 << 20, catalog.at());
+        let reply = catalog.apply_by(stamp, Some(actor(user, 1)), command).reply;
+        assert_eq!(reply, Err(reason.into()));
+    }
+
+    // The leader reports this match after the video has moved.
+    library.find(3, 4, true);
+    assert_eq!(
+        library.world.catalog.synced_audio(video_id(4), video_id(3)),
+        None
+    );
+    assert_eq!(library.used(4), Some(video));
 }
 
 /// A library with video 1 and recordings 2 and 3.

@@ -351,7 +351,7 @@ export default {
   },
   MOVE: {
     title: (number, project) => `${files(number)} in das Projekt ${project} verschieben?`,
-    versions: "Alle Versionen eines Videos werden zusammen verschoben.",
+    versions: "Alle Versionen eines Videos werden mit ihrem synchronisierten Audio verschoben.",
     links: "Diese Review-Links zeigen die verschobenen Videos dann nicht mehr an:",
     stringouts: "Diese String-outs haben Lücken, bis Sie die Videos zurückverschieben:",
     bins: "Diese Bins enthalten die verschobenen Videos dann nicht mehr:",

@@ -349,7 +349,7 @@ export default {
   },
   MOVE: {
     title: (number, project) => `Déplacer ${items(number)} vers le projet ${project} ?`,
-    versions: "Toutes les versions d’une vidéo sont déplacées ensemble.",
+    versions: "Toutes les versions d’une vidéo sont déplacées avec leur audio synchronisé.",
     links: "Ces liens de révision n’afficheront plus les vidéos déplacées :",
     stringouts: "Ces bout-à-bout auront des trous tant que les vidéos ne seront pas remises en place :",
     bins: "Ces chutiers ne contiendront plus les vidéos déplacées :",

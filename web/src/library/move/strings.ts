@@ -5,7 +5,7 @@ import { texts } from "../../i18n/language";
 
 export const MOVE = texts("MOVE", {
   title: (number: number, project: string) => `Move ${count(number, "item")} to ${project}?`,
-  versions: "All versions of a video move together.",
+  versions: "All versions of a video move together, with their synced audio.",
   links: "These review links will no longer show the moved videos:",
   bins: "These bins will no longer contain the moved videos:",
   stringouts: "These string-outs will have gaps until you move the videos back:",

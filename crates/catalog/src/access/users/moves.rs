@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::Record;
-use protocol::id::{BinId, ProjectId, ShareId, VideoId};
+use protocol::id::{BinId, FolderId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 
 use super::Permission;
@@ -38,7 +38,8 @@ pub struct Moved {
 /// The effects of a planned move.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MovePlan {
-    /// The requested videos and their other versions, except those already in the target project.
+    /// The requested videos with their other versions and their recordings, except those already in
+    /// the target project.
     pub videos: BTreeSet<VideoId>,
     /// The latest end of a deletion lock that a moved video keeps from its old project. Only locks
     /// that outlast the target project's lock count.
@@ -49,6 +50,8 @@ impl Catalog {
     /// Plans moving the videos `named` to project `to`.
     pub fn plan_move(&self, named: &[VideoId], to: ProjectId) -> MovePlan {
         let mut videos = self.with_versions(named, to);
+        let inputs = self.with_inputs(videos.clone(), to).into_iter();
+        videos.extend(inputs.filter(|id| self.listed_file(*id).is_some()));
         videos.retain(|id| self.video(*id).is_some());
         let moving = videos.iter().filter_map(|id| self.video(*id));
         let locked_until = moving.filter_map(|video| self.locked_until(video)).max();
@@ -79,6 +82,11 @@ impl Catalog {
 
     /// The time until which a video's original can't be permanently deleted. It may be in the past.
     pub fn locked_until(&self, video: &Video) -> Option<Timestamp> {
+        self.own_lock(video).max(self.lock_of_dependants(video))
+    }
+
+    /// The latest end of a lock in the video's current and previous projects.
+    pub(crate) fn own_lock(&self, video: &Video) -> Option<Timestamp> {
         let project = self.project(video.project);
         let own = self
             .moved
@@ -102,9 +110,10 @@ impl Catalog {
             count(videos.len()),
             count(MOVED_MAX),
         )?;
-        let keeps_context = self.level().moves_video_context();
-        let moving = if keeps_context {
-            self.with_card_files(self.with_versions(&videos, to))
+        let moving = if self.level().moves_video_context() {
+            // A recording has card files and parts of its own.
+            let items = self.with_inputs(self.with_versions(&videos, to), to);
+            self.with_inputs(self.with_card_files(items), to)
         } else {
             let is_elsewhere = |id: &VideoId| self.video(*id).is_some_and(|one| one.project != to);
             videos.into_iter().filter(is_elsewhere).collect()
@@ -121,34 +130,46 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         self.part_versions(context, &moving);
-        for id in moving {
-            let Some(mut video) = self.original(id).cloned() else {
-                continue;
-            };
-            let bins = if keeps_context {
-                self.remember_move(context, &video, to)
-            } else {
-                Vec::new()
-            };
-            self.log_move(context, &video, to);
-            self.queue_index_updates(&video);
-            video.project = to;
-            if video.belongs_in_folder() || video.folder.is_some() {
-                video.folder = into.or(video.folder);
+        for id in &moving {
+            if let Some(video) = self.original(*id).cloned() {
+                self.move_file(context, video, to, into);
             }
-            video.labels.bins = bins.into_iter().collect();
-            video.labels.tags = self.spelled(to, &video.labels.tags);
-            if self.video(id).is_some() {
-                self.put_video(context, video);
-            } else {
-                self.put_trashed(context, video);
-            }
-            self.cancel_excluded_copies(context, id);
         }
+        self.copy_separated_subtitles(context, &moving);
         context.wake(Effect::AccessChanged);
         context.wake(Effect::BinsChanged);
         context.wake(Effect::SharesChanged);
         Ok(Reply::Done)
+    }
+
+    /// Moves one file, which can be in the trash.
+    pub(crate) fn move_file(
+        &mut self,
+        context: &mut Context,
+        mut video: Video,
+        to: ProjectId,
+        into: Option<FolderId>,
+    ) {
+        let id = video.id;
+        let bins = if self.level().moves_video_context() {
+            self.remember_move(context, &video, to)
+        } else {
+            Vec::new()
+        };
+        self.log_move(context, &video, to);
+        self.queue_index_updates(&video);
+        video.project = to;
+        if video.belongs_in_folder() || video.folder.is_some() {
+            video.folder = into.or(video.folder);
+        }
+        video.labels.bins = bins.into_iter().collect();
+        video.labels.tags = self.spelled(to, &video.labels.tags);
+        if self.video(id).is_some() {
+            self.put_video(context, video);
+        } else {
+            self.put_trashed(context, video);
+        }
+        self.cancel_excluded_copies(context, id);
     }
 
     /// Writes the audit log entries of a moved file, in both projects.

@@ -171,7 +171,7 @@ impl AudioSyncTables {
     }
 
     /// Pairs in which `id` is the recording.
-    fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
+    pub(crate) fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.by_recording.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |(recording, _)| *recording == id);
         own.filter_map(|(recording, video)| self.pairs.get(&(*video, *recording)))
@@ -231,8 +231,16 @@ impl Catalog {
             matches,
         } = command;
         limits::at_most("the number of videos", count(matches.len()), count(AT_ONCE))?;
-        self.recording_or_refuse(recording)?;
+        let project = self.recording_or_refuse(recording)?.project;
         for found in matches {
+            // One of the two may have been moved during the search.
+            let is_elsewhere = self
+                .video(found.video)
+                .is_some_and(|video| video.project != project);
+            if is_elsewhere && self.level().keeps_files_with_video() {
+                continue;
+            }
+
             let is_settled = self
                 .synced_audio(found.video, recording)
                 .is_some_and(|pair| {

@@ -242,6 +242,7 @@ impl Catalog {
         ids: &[VideoId],
     ) -> Result<(), Rejection> {
         for file in ids.iter().filter_map(|id| self.video(*id)) {
+            self.check_other_projects(context.by, Permission::Edit, file)?;
             self.check_trashable(file)?;
         }
 
@@ -260,6 +261,10 @@ impl Catalog {
     /// Moves a video to the trash. From format level 4, this writes the audit log entry, so that
     /// automatic deletions have one too.
     fn trash_video(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
+        if let Some(file) = self.video(id) {
+            self.check_other_projects(context.by, Permission::Edit, file)?;
+        }
+
         let video = self.video(id).filter(|_| self.level.audits_each_video());
         let entry = video.map(|it| Authorization::on(it, Permission::Edit, Action::VideoDelete));
         self.put_into_trash(context, id)?;

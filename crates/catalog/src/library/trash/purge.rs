@@ -106,6 +106,9 @@ impl Catalog {
             what: format!("video {id}"),
         })?;
         self.require(&permissions, act, [video.project])?;
+        if item.is_none() {
+            self.check_other_projects(by, act, video)?;
+        }
         self.check_lock(video, at)?;
         self.check_not_a_part(video)?;
         self.check_not_the_model(id)?;
@@ -258,9 +261,13 @@ impl Catalog {
         Ok(())
     }
 
-    /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
+    /// Refuses while the video's project, or one that uses it or that it was moved from, has a
+    /// deletion lock.
     pub(crate) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
         self.check_project_lock(video.project, at)?;
+        if let Some(until) = self.lock_of_dependants(video).filter(|until| at < *until) {
+            return Err(Reason::LockedByOtherProject(until).into());
+        }
         match self.locked_until(video).filter(|until| at < *until) {
             Some(until) => Err(Rejection::WrongState {
                 what: format!("video {:?}", video.filename),

@@ -91,6 +91,7 @@ fn run(
             run.position = (seed, step);
             run.step(&targets);
             if step % 50 == 49 {
+                run.check_references();
                 let violations = invariant::check(&run.studio.catalog);
                 assert_eq!(violations, [], "seed {seed}, step {step}");
             }

@@ -21,7 +21,7 @@ use protocol::id::{GuestId, ProjectId};
 use protocol::time::Span;
 use testkit::world::{at_ms, clip_id};
 
-use super::check::{Broken, Ledger, Step, is_comment, is_retry_harmless};
+use super::check::{Broken, Crossings, Ledger, Step, is_comment, is_retry_harmless};
 use super::generate::{Source, days};
 use super::pipeline::NODE;
 use super::studio::{EDITOR, MANAGER, Proposer, Studio, USERS};
@@ -42,11 +42,12 @@ pub(super) enum Situation {
     MergedIntoInPlace,
     MergedBetweenAccounts,
     GradedBySidecar,
+    SharedSubtitlesSeparated,
 }
 
 impl Situation {
     /// Each situation, with the kind of command that leads to it.
-    pub(super) const ALL: [(Self, &'static str); 11] = [
+    pub(super) const ALL: [(Self, &'static str); 12] = [
         (Self::SharedSubclipChangeRefused, "change_clip"),
         (Self::ProjectWithStringoutsKept, "people_remove_project"),
         (Self::AudioMatched, "open_upload"),
@@ -58,6 +59,7 @@ impl Situation {
         (Self::MergedIntoInPlace, "open_upload"),
         (Self::MergedBetweenAccounts, "open_upload"),
         (Self::GradedBySidecar, "sidecar_graded"),
+        (Self::SharedSubtitlesSeparated, "people_move_videos"),
     ];
 }
 
@@ -282,6 +284,12 @@ impl<'a> Run<'a> {
             ledger,
         };
         let broken = step.broken();
+        let is_move = reply.is_ok() && step.moves_files();
+        if is_move && step.separates_subtitles() {
+            self.report
+                .reached
+                .insert(Situation::SharedSubtitlesSeparated);
+        }
         self.report.reached.extend(situations(&step));
         self.report.reached.extend(merge_situations(&step));
         if reply.is_ok() {
@@ -289,6 +297,17 @@ impl<'a> Run<'a> {
         }
         for rule in broken {
             self.record(rule, &format!("{command:?} by {by:?}: {reply:?}"));
+        }
+        if is_move {
+            self.check_references();
+        }
+    }
+
+    /// This reads every record, so it runs only after moves and with the invariants.
+    pub(super) fn check_references(&mut self) {
+        let forbidden = Crossings::of(&self.studio.catalog).forbidden;
+        if let Some(example) = forbidden.first() {
+            self.record(Broken::ReferenceCrossesProjects, example);
         }
     }
 

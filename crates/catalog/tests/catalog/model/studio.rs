@@ -16,6 +16,7 @@ use catalog::render::job::State;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::{ShareCommand, ShareItem, ShareOptions};
 use catalog::sequence::SequenceCommand;
+use catalog::transcript::TranscriptCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
@@ -180,6 +181,9 @@ impl Studio {
             let marker = ReviewCommand::CreateMarker(new_marker(self.rng.fresh(), videos[0]));
             self.must(Some(actor(2, number)), Command::Review(marker));
             self.share(number, videos.map(ShareItem::Video).into(), None);
+            if self.catalog.level().keeps_files_with_video() {
+                self.add_subtitles(number, videos);
+            }
         }
         for number in 1..=2 {
             let video = self.share_selections(number);
@@ -205,6 +209,25 @@ impl Studio {
             self.add_common_files();
         }
         self.accepted.clear();
+    }
+
+    /// Attaches one subtitle file to two videos, as for two cameras.
+    fn add_subtitles(&mut self, number: u64, videos: [VideoId; 2]) {
+        let by = Some(machine(number));
+        let name = format!("{}.srt", self.rng.name());
+        let open = commands::upload(self.rng.fresh(), name, 1, NODE);
+        let file = open.video;
+        self.must(by, Command::OpenUpload(open));
+        self.ingest();
+
+        for video in videos {
+            let attach = TranscriptCommand::Attach {
+                video,
+                file,
+                language: None,
+            };
+            self.must(by, Command::Transcript(attach));
+        }
     }
 
     /// Adds the items that later uploads merge into. Their sidecar files have yet to be read.

@@ -1,5 +1,7 @@
 //! Tests how subtitle files attach to videos, and what happens to their corrections.
 
+mod projects;
+
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::library::trash::TrashCommand;

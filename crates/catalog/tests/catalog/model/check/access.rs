@@ -322,10 +322,11 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
         .shares()
         .filter(|share| share.project == project)
         .map(|share| share.title.clone());
-    // WAV files and common files in different projects can have the same name.
+    // WAV files, subtitle files and common files in different projects can have the same name.
     let names = videos.chain(bins).chain(links);
     names
-        .filter(|name| !name.contains(".wav") && !COMMON_FILES.contains(&name.as_str()))
+        .filter(|name| !name.contains(".wav") && !name.contains(".srt"))
+        .filter(|name| !COMMON_FILES.contains(&name.as_str()))
         .collect()
 }
 

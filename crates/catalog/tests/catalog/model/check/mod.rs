@@ -7,6 +7,7 @@ mod access;
 mod archive;
 mod guests;
 mod ingest;
+mod projects;
 mod trash;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,7 @@ use testkit::world::blob;
 
 use super::pipeline::NODE;
 pub(super) use access::is_comment;
+pub(super) use projects::Crossings;
 pub(super) use trash::Sort;
 
 /// A broken rule.
@@ -43,6 +45,9 @@ pub(super) enum Broken {
     DeletedWithoutTombstone,
     OriginalWithoutProject,
     FreedWithoutArchives,
+    // Whatever belongs to a video is in that video's project.
+    ReferenceCrossesProjects,
+    PurgedByOtherProject,
     // Folders and duplicates.
     ItemWithoutFolder,
     MergedWithoutPermission,
@@ -121,6 +126,7 @@ impl Step<'_> {
                 self.check_guest(&mut rules);
                 self.check_trash(&mut rules);
                 self.check_tombstones(&mut rules);
+                self.check_shared_inputs(&mut rules);
                 self.check_archives(&mut rules);
                 self.check_ingest(&mut rules);
                 self.check_access(&mut rules);
