@@ -371,7 +371,11 @@ impl Pending {
                     effects.push(Effect::AccessChanged);
                     continue;
                 }
-                Item::SignIn(_) | Item::EmptyFile(_) | Item::CardReport(_) | Item::Manifest(_) => {
+                Item::SignIn(_)
+                | Item::EmptyFile(_)
+                | Item::CardReport(_)
+                | Item::Manifest(_)
+                | Item::UsedCode(_) => {
                     continue;
                 }
             };

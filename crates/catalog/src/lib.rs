@@ -270,7 +270,7 @@ impl Catalog {
     fn dispatch(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
         match command {
             Command::AnnounceNode { node } => self.announce_node(context, *node),
-            Command::SetSettings { settings } => self.set_settings(settings),
+            Command::SetSettings { settings } => self.set_settings(context, settings),
             Command::OpenUpload(command) => self.open_upload(context, command, None),
             Command::CompleteUpload(command) => self.complete_upload(context, command),
             Command::AbortUpload { upload } => self.abort_upload(context, upload),

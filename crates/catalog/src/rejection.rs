@@ -207,6 +207,14 @@ pub enum Reason {
         "this is not possible because the project still has sidecar files that can be footage, such as P2 audio without its video; delete their folders or run `reelmesh rm {0}`, then empty its trash"
     )]
     ProjectHasSidecars(VideoId) = 54,
+    #[since(5)]
+    #[error("this code has already been used; wait for the next one, or use another recovery code")]
+    CodeUsed = 55,
+    #[since(5)]
+    #[error(
+        "the account's two-factor authentication or the sign-in settings have changed; sign in again"
+    )]
+    SignInChanged = 56,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -5,3 +5,4 @@ pub mod oidc;
 pub mod password;
 pub mod public_certificate;
 pub mod signed_url;
+pub mod totp;

@@ -8,11 +8,14 @@ use std::time::{Duration, Instant};
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use argon2::{Algorithm, Argon2, Params, Version};
+use catalog::access::users::Totp;
 use protocol::cluster::node_status::{StatusReport, WrongPasswords};
-use protocol::id::NodeId;
+use protocol::id::{NodeId, UserId};
 use protocol::name::folded;
 use protocol::time::Backoff;
 use tokio::sync::{Semaphore, oneshot, watch};
+
+use crate::totp::attempts::Attempts;
 
 /// Memory in KiB, rounds and lanes: a check takes about 20 ms of one core.
 const COST: (u32, u32, u32) = (19 * 1024, 2, 1);
@@ -60,6 +63,7 @@ type Reports = watch::Receiver<Arc<BTreeMap<NodeId, StatusReport>>>;
 pub struct Passwords {
     waiting: Arc<Semaphore>,
     wrong: Arc<Mutex<FailureCounts>>,
+    codes: Arc<Mutex<Attempts>>,
     /// This node's id, and the reports with the other nodes' failure counts.
     others: Option<(NodeId, Reports)>,
 }
@@ -69,6 +73,7 @@ impl Default for Passwords {
         Self {
             waiting: Arc::new(Semaphore::new(WAITING_MAX)),
             wrong: Arc::default(),
+            codes: Arc::default(),
             others: None,
         }
     }
@@ -93,6 +98,8 @@ impl Passwords {
             .filter(|(_, (_, at))| at.elapsed() < FORGOTTEN_AFTER);
         let counts = recent.map(|(&of, &(count, _))| WrongPasswords { of, count });
         let mut counts: Vec<_> = counts.collect();
+        let codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
+        counts.extend(codes.report(Instant::now()));
         counts.sort_by_key(|one| Reverse(one.count));
         counts.truncate(REPORTED_MAX);
         counts
@@ -107,6 +114,18 @@ impl Passwords {
         let counts = others.flat_map(|report| report.wrong_passwords.iter());
         let counts = counts.filter(|one| one.of == of).map(|one| one.count);
         counts.fold(0, u32::saturating_add)
+    }
+
+    /// Counts an attempt at the second factor of `user`, or returns the time to wait.
+    pub fn count_code(&self, user: UserId, totp: &Totp) -> Result<(), Duration> {
+        // An accepted code changes the key, which resets the count on all nodes.
+        let step = totp.used_steps.last().copied().unwrap_or_default();
+        let state = format!("{} {step} {}", totp.id, totp.recovery_codes.len());
+        let key = hashed(&user.to_string(), &state);
+
+        let elsewhere = self.counted_elsewhere(key);
+        let mut codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
+        codes.count(user, key, elsewhere, Instant::now())
     }
 
     /// Hashes a new password.

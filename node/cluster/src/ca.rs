@@ -184,7 +184,7 @@ impl Service {
         let request = Request {
             ca_pem,
             needs_key,
-            https: None,
+            ..Default::default()
         };
         ask_key_holders(&self.client, &request).await
     }

@@ -1,4 +1,5 @@
 //! Gives voters the CA key, and members a certificate from a new CA or for HTTPS.
+//! Requests for TOTP secrets arrive here too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use transport::router::peer_certificates;
 use transport::{Handler, stream};
 
 use super::Peers;
+use super::totp_secrets::{Store, replicate};
 
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
@@ -22,6 +24,7 @@ const FRAME_WITHIN: Duration = Duration::from_secs(10);
 pub struct Server {
     pub identity: Arc<Identity>,
     pub peers: Peers,
+    pub totp_secrets: Store,
 }
 
 impl Server {
@@ -45,11 +48,16 @@ impl Server {
             ca_pem,
             needs_key,
             https,
+            totp_secrets,
         } = request;
+        let (catalog, hash) = (&self.peers.catalog, BlobHash::of(key));
+        if !totp_secrets.is_empty() {
+            let store = self.totp_secrets.clone();
+            return replicate::respond(store, catalog, node, hash, totp_secrets).await;
+        }
         let Ok(ca_key) = self.identity.key_pem_of(&ca_pem) else {
             return Err("it does not have the key".to_owned());
         };
-        let (catalog, hash) = (&self.peers.catalog, BlobHash::of(key));
         // This replica may not know yet that the peer was demoted or removed.
         catalog
             .linearize()

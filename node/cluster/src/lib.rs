@@ -13,6 +13,7 @@ mod raft_server;
 pub mod rolling_upgrade;
 pub mod rpc;
 pub mod settings;
+pub mod totp_secrets;
 
 pub use peer::Peers;
 pub use raft_client::{ANY, Client, RefusalReason};

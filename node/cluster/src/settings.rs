@@ -10,6 +10,7 @@ use node_base::config;
 use node_base::config::shared::{self, RULES, SITES, Shared};
 use node_base::config::startup::StartedWith;
 use node_base::runtime::now;
+use protocol::cluster::settings::SignInPolicy;
 use protocol::format_level::FormatLevel;
 use protocol::media::Lazy;
 use protocol::name::folded;
@@ -89,7 +90,7 @@ pub fn removed_rules(agreed: &Shared, file: &Shared) -> Shared {
 /// are kept.
 pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
     // An API client can also send individual settings, which says nothing about the rules.
-    let is_sent = |key: &&str| *key == shared::ARCHIVE_COPIES || file.contains_key(*key);
+    let is_sent = |key: &&str| shared::OPTIONAL_KEYS.contains(key) || file.contains_key(*key);
     if !shared::KEYS.iter().all(is_sent) {
         return file.clone();
     }
@@ -136,6 +137,7 @@ pub async fn apply_with(
     let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
     let (lazy, has_sites) = (settings.ladder.lazy, !settings.sites.is_empty());
+    let sign_in = settings.sign_in;
     let mut commands = Vec::new();
     if settings != before {
         commands.push(Command::SetSettings { settings });
@@ -161,6 +163,7 @@ pub async fn apply_with(
     if let Err(raft::Error::Rejected(_)) = &proposed {
         check_lazy(lazy, catalog.level())?;
         check_sites(has_sites, catalog.level())?;
+        check_sign_in(sign_in, catalog.level())?;
     }
     proposed?;
     Ok(found.iter().map(Difference::made).collect())
@@ -179,26 +182,38 @@ pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> Star
 }
 
 fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
-    let is_too_low = lazy != Lazy::Never && !level.renders_on_demand();
-    check_level(is_too_low, "render.lazy", "lazy rendering", level)
+    let (is_used, rule) = (lazy != Lazy::Never, FormatLevel::renders_on_demand);
+    check_level(is_used, rule, "render.lazy", "lazy rendering", level)
 }
 
 fn check_sites(has_sites: bool, level: FormatLevel) -> Result<(), config::Error> {
-    let is_too_low = has_sites && !level.has_sites();
-    check_level(is_too_low, SITES, "a [[site]] section", level)
+    let rule = FormatLevel::has_sites;
+    check_level(has_sites, rule, SITES, "a [[site]] section", level)
+}
+
+fn check_sign_in(policy: SignInPolicy, level: FormatLevel) -> Result<(), config::Error> {
+    let key = if policy.disable_passwords {
+        shared::DISABLE_PASSWORDS
+    } else {
+        shared::REQUIRE_TOTP
+    };
+    let is_used = policy != SignInPolicy::default();
+    check_level(is_used, FormatLevel::has_totp, key, "this setting", level)
 }
 
 fn check_level(
-    is_too_low: bool,
+    is_used: bool,
+    rule: fn(FormatLevel) -> bool,
     key: &str,
     feature: &str,
     level: FormatLevel,
 ) -> Result<(), config::Error> {
-    if !is_too_low {
+    if !is_used || rule(level) {
         return Ok(());
     }
     let problem = format!(
-        "{feature} requires format level 3, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
+        "{feature} requires format level {}, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
+        FormatLevel::first_with(rule).number(),
         level.number()
     );
     Err(config::Error::invalid(key, problem))

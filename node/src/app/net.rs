@@ -29,6 +29,7 @@ pub(crate) struct Net {
     /// Threads for the endpoint and for Raft.
     pub(crate) threads: Threads,
     identity: Arc<Identity>,
+    totp_secrets: node_cluster::totp_secrets::Store,
     /// Certificate for browsers and players, if HTTP uses TLS.
     pub(crate) public: Option<Certificate>,
 }
@@ -78,6 +79,7 @@ impl Net {
             endpoint,
             threads,
             identity: Arc::clone(identity),
+            totp_secrets: node_cluster::totp_secrets::Store::new(&node.data_dir),
             public,
         })
     }
@@ -128,6 +130,7 @@ impl Net {
         let ca = Arc::new(node_cluster::ca_server::Server {
             identity: Arc::clone(&self.identity),
             peers: peers.clone(),
+            totp_secrets: self.totp_secrets.clone(),
         });
         let mut router = transport::Router::default()
             .closing_on(self.identity.distrusted())

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use coordinator::raft::Backup;
 use node_base::runtime::blocking;
+use node_cluster::totp_secrets;
 use node_storage::archive::{Archives, OWN_FOLDER, marker};
 use node_storage::origin::Origin;
 use node_telemetry::metrics;
@@ -109,7 +109,9 @@ impl Destination<'_> {
             .linearize()
             .await
             .map_err(|_| Error::NoLeader)?;
-        let backup = Backup::of(&options.catalog);
+        let secrets = totp_secrets::Store::new(&options.node.data_dir);
+        let catalog = options.catalog.clone();
+        let backup = blocking(move || secrets.backup(&catalog)).await;
         let written = Archived {
             node: options.node.name.clone(),
             series: series.first,

@@ -24,6 +24,7 @@ use coordinator::raft::{Backup, Clock, Handle};
 use futures::future::join_all;
 use node_base::config::{self, Config};
 use node_base::runtime::blocking;
+use node_cluster::totp_secrets;
 use node_storage::archive::Archives;
 use node_storage::origin;
 use node_telemetry::{metrics, readings};
@@ -298,7 +299,7 @@ impl Options {
         let folder = self.open_folder()?;
         let name = &self.node.name;
         let mut all = self.list()?;
-        let backup = Backup::of(&self.catalog);
+        let backup = totp_secrets::Store::new(&self.node.data_dir).backup(&self.catalog);
         let number = all.last().map_or(1, |last| last.number.saturating_add(1));
         let stored = self.describe(&backup, number);
         let previous = all

@@ -21,6 +21,7 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::{now, try_blocking};
+use node_cluster::totp_secrets;
 use node_publish::origin_marker::last_written;
 use node_storage::blob;
 use node_storage::origin::{self, Origin};
@@ -121,6 +122,9 @@ pub(crate) async fn restore(
         address: node.peer_address().unwrap_or_default(),
         ..raft::Options::new(&beside, identity.node(), Arc::new(now))
     };
+    totp_secrets::Store::new(&data_dir)
+        .put(backup.catalog.totp_secrets_of_backup())
+        .context("cannot write the users' TOTP secrets")?;
     let found = options.clone();
     let made = try_blocking(move || backup.found(&found));
     let made = made.await.context("cannot write the catalogue")?;
@@ -327,6 +331,7 @@ fn remove(folder: &Path) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use catalog::access::users::{CreateUser, Totp, TotpCommand, TotpSecret, UserCommand};
     use catalog::command::CompleteUpload;
     use catalog::sequence::SequenceCommand;
     use catalog::sequence::command::OpenSequence;
@@ -334,7 +339,7 @@ mod tests {
     use node_base::config::Config;
     use node_publish::fixture;
     use node_storage::blob::labels::{Entry, Label, SequencePart};
-    use protocol::id::{UploadId, VideoId};
+    use protocol::id::{UploadId, UserId, VideoId};
     use protocol::sequence::{Settings, pack};
     use protocol::time::Timestamp;
 
@@ -374,6 +379,51 @@ mod tests {
             }
         }
         catalog
+    }
+
+    #[tokio::test]
+    async fn totp_secrets_are_restored_outside_the_catalogue() {
+        let dir = tempfile::tempdir().unwrap();
+        let catalog = fixture::library().await;
+        let user = UserId::derived(AT, 1, 1);
+        let secrets = [TotpSecret("SECRET".to_owned())];
+        let id = secrets[0].id();
+        let totp = Totp {
+            id,
+            ..Default::default()
+        };
+        for command in [
+            UserCommand::CreateUser(CreateUser {
+                user,
+                name: "ana".to_owned(),
+                is_admin: true,
+                ..Default::default()
+            }),
+            UserCommand::Totp(TotpCommand::Enrol { user, totp }),
+        ] {
+            catalog
+                .propose(Caller::Node, Command::Users(command))
+                .await
+                .unwrap();
+        }
+        let old = totp_secrets::Store::new(dir.path());
+        old.put(&secrets).unwrap();
+        let path = dir.path().join("backup");
+        old.backup(&catalog)
+            .write(&fs::File::create(&path).unwrap())
+            .unwrap();
+
+        let config = Config::load(None).unwrap();
+        let mut node = config.nodes[0].clone();
+        node.data_dir = dir.path().join("data");
+        restore(&config, &node, Backup::read(&path).unwrap(), false)
+            .await
+            .unwrap();
+
+        assert!(totp_secrets::Store::new(&node.data_dir).get(id).is_some());
+        let replicated = Backup::read(&path).unwrap().catalog.for_new_cluster();
+        assert!(replicated.totp_ids().contains(&id));
+        assert!(replicated.totp_secrets_of_backup().is_empty());
     }
 
     #[tokio::test]

@@ -26,7 +26,7 @@ impl NewCa {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Request {
     /// The CA's certificate.
     pub ca_pem: String,
@@ -36,6 +36,9 @@ pub struct Request {
     /// Asks for an HTTPS certificate instead of a node certificate.
     #[since(5)]
     pub https: Option<HttpsRequest>,
+    /// Asks for the TOTP secrets with these hashes instead. The response has one on each line.
+    #[since(5)]
+    pub totp_secrets: Vec<BlobHash>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]

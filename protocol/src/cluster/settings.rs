@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use serde::{Deserialize, Serialize};
+
 use super::site::{self, Site};
 use crate::Record;
 use crate::media::Ladder;
@@ -61,6 +63,35 @@ pub struct Settings {
     /// The archives that must have an original before the nodes' copies are removed; `None` is 1.
     #[since(4)]
     pub archive_copies: Option<u32>,
+    #[since(5)]
+    pub sign_in: SignInPolicy,
+}
+
+/// The rules for signing in with a password.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub struct SignInPolicy {
+    pub require_totp: RequireTotp,
+    pub disable_passwords: bool,
+}
+
+/// The users who need a second factor to sign in with a password. Append only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum RequireTotp {
+    #[default]
+    None = 0,
+    Administrators = 1,
+    All = 2,
+}
+
+impl SignInPolicy {
+    pub const fn requires_totp(self, is_admin: bool) -> bool {
+        match self.require_totp {
+            RequireTotp::None => false,
+            RequireTotp::Administrators => is_admin,
+            RequireTotp::All => true,
+        }
+    }
 }
 
 impl Default for Settings {
@@ -81,6 +112,7 @@ impl Default for Settings {
             raw: BTreeSet::new(),
             sites: Vec::default(),
             archive_copies: None,
+            sign_in: SignInPolicy::default(),
         }
     }
 }

@@ -276,9 +276,14 @@ fn joining(golden: &mut Golden) {
     let for_key = ca::Request {
         ca_pem: "authority".to_owned(),
         needs_key: true,
-        https: None,
+        ..Default::default()
     };
     golden.check_since(4, "ca_request", &for_key);
+    let for_totp = ca::Request {
+        totp_secrets: vec![BlobHash::of(b"secret")],
+        ..Default::default()
+    };
+    golden.check_since(5, "ca_request_totp", &for_totp);
     let for_https = ca::Request {
         needs_key: false,
         https: Some(ca::HttpsRequest {

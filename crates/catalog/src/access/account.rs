@@ -102,7 +102,9 @@ impl Catalog {
     pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
         if let Some(credential) = self.credential(hash) {
             let user = self.user(credential.user)?;
-            let is_valid = now < credential.valid_until && !user.is_disabled;
+            let is_valid = now < credential.valid_until
+                && !user.is_disabled
+                && self.allows_session(user, credential);
             return is_valid.then(|| user.account());
         }
         let account = self.account(hash)?;

@@ -101,8 +101,8 @@ impl Record {
             | Self::Upload(_)
             | Self::PieceRequest(_)
             // Drop all credentials, so that sessions revoked since the backup don't become valid
-            // again.
-            | Self::Users(UserRecord::Credential(_)) => return None,
+            // again. TOTP secrets must not reach the workers' replicas.
+            | Self::Users(UserRecord::Credential(_) | UserRecord::TotpSecret(_)) => return None,
             Self::Video(mut video) => {
                 // Otherwise it would count as freed, and the nodes would delete their files.
                 if let Some(archival) = video.archival.as_deref_mut()

@@ -3,13 +3,21 @@
 use protocol::cluster::settings::{Error, Settings};
 
 use crate::Catalog;
-use crate::outcome::{Rejection, Reply};
+use crate::context::Context;
+use crate::outcome::{Effect, Rejection, Reply};
 
 impl Catalog {
-    pub(crate) fn set_settings(&mut self, settings: Settings) -> Result<Reply, Rejection> {
+    pub(crate) fn set_settings(
+        &mut self,
+        context: &mut Context,
+        settings: Settings,
+    ) -> Result<Reply, Rejection> {
         settings.check().map_err(rejection)?;
         if self.settings == settings {
             return Ok(Reply::Already);
+        }
+        if self.settings.sign_in != settings.sign_in {
+            context.wake(Effect::AccessChanged);
         }
         self.settings = settings;
         Ok(Reply::Done)

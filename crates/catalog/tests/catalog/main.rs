@@ -33,6 +33,7 @@ mod sidecars;
 mod span;
 mod stills;
 mod throughput;
+mod totp;
 mod transaction;
 mod transcripts;
 mod users;

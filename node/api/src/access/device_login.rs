@@ -7,11 +7,14 @@ use axum::extract::{Extension, Form, Query, State};
 use axum::http::StatusCode;
 use axum::response::{Html, IntoResponse, Response};
 use catalog::Catalog;
+use catalog::access::sign_in_log::Method;
 use protocol::id::BlobHash;
 use serde::Deserialize;
 
 use super::authenticate::Identity;
 use super::permissions::Access;
+use super::session::gate::{self, NewSession, Parent, Proof};
+use super::sign_in_log::ClientAddress;
 use super::{offline_sign_in, session};
 use crate::error::Error;
 use crate::html::escaped;
@@ -77,37 +80,33 @@ pub(crate) async fn ask(
 
 pub(crate) async fn allow(
     State(api): State<Api>,
-    access: Access,
+    client: ClientAddress,
     Extension(identity): Extension<Identity>,
     Form(terminal): Form<Terminal>,
 ) -> Result<Response, Error> {
-    let (Some(user), Some(key)) = (access.user(), terminal.key()) else {
+    let (Some(parent), Some(key)) = (Parent::of(&api, &identity), terminal.key()) else {
         let detail = "The CLI could not be authorised. Sign in with a user account, then run `reelmesh login` again.";
         return Err(Error::not_allowed(detail));
     };
     let now = api.catalog.now();
     // A token authorised from a single sign-on session expires with that session, so that a user
-    // who leaves the organisation doesn't stay signed in.
-    let (sso_until, sso_session) = api.catalog.read(|catalog| {
-        let own = identity.secret.and_then(|own| catalog.credential(&own));
-        let own = own.filter(|own| own.is_sso);
-        (
-            own.map(|own| own.valid_until),
-            own.and_then(|own| own.sso_session),
-        )
-    });
-    let life = sso_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now));
+    // who leaves the organisation doesn't stay signed in. The same goes for a recovery session.
+    let life = if parent.is_from_password() {
+        session::TOKEN_VALID_FOR
+    } else {
+        parent.session.valid_until.since(now)
+    };
     // The browser's session may have been revoked at another site. A token from it must then not
     // outlast the period in which the session works here.
     let life = offline_sign_in::time_left(&api).map_or(life, |left| left.min(life));
-    let sign_in = session::NewSignIn {
-        user,
+    let new = NewSession {
+        user: parent.session.user,
         label: format!("reelmesh on {}", terminal.name),
         life,
-        is_sso: sso_until.is_some(),
-        sso_session,
+        client,
+        proof: Proof::Session(Method::Device, Box::new(parent)),
     };
-    if let Err(error) = session::store(&api, key, sign_in).await {
+    if let Err(error) = gate::open(&api, key, new).await {
         let body = format!("<p>{}</p>", escaped(&outage::text_for_page(&api, &error)));
         return Ok((error.status(), page("The CLI is not signed in", &body)).into_response());
     }

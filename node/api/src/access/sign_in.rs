@@ -1,13 +1,16 @@
 //! The browser sign-in page (`/api/v1/sign-in`), which takes a password or an API token.
 
 use axum::extract::{Form, Query, State};
-use axum::http::Extensions;
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Catalog;
 use protocol::api_token::Secret;
 use serde::Deserialize;
 
+use super::session::form_state::FormState;
+use super::session::gate::{self, Answer};
+use super::session::totp_pages::Attempt;
+use super::sign_in_log::ClientAddress;
 use super::{offline_sign_in, return_url, session, sso};
 use crate::error::Error;
 use crate::html;
@@ -76,11 +79,9 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
          that the node prints when it starts.</p>"
             .to_owned()
     };
-    let (users, open) = if has_users {
-        ("", "")
-    } else {
-        ("hidden", "open")
-    };
+    let has_passwords = has_users && !gate::policy(api).disable_passwords;
+    let users = if has_passwords { "" } else { "hidden" };
+    let open = if has_users { "" } else { "open" };
     let page = html::account_page("Sign in", include_str!("session/sign-in.html"));
     let page = page.replace("{people}", users).replace("{open}", open);
     let page = page
@@ -92,21 +93,32 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
 pub(crate) async fn sign_in(
     State(api): State<Api>,
     headers: HeaderMap,
-    extensions: Extensions,
+    client: ClientAddress,
     Form(form): Form<SignIn>,
 ) -> Response {
     let next = return_url::path(&form.next);
     let signed_in = if form.name.is_empty() {
-        by_token(&api, &form.token)
-    } else {
-        session::by_form(&api, &headers, &extensions, &form.name, form.password).await
-    };
-    match signed_in {
-        Ok(secret) => {
+        by_token(&api, &form.token).map(|secret| {
             let mut response = Redirect::to(&next).into_response();
             session::set_cookie(&mut response, is_tls(&headers), &secret);
             response
-        }
+        })
+    } else {
+        let state = FormState {
+            name: form.name.clone(),
+            password: form.password,
+            next: next.clone(),
+        };
+        let attempt = Attempt {
+            api: &api,
+            headers: &headers,
+            client,
+            state,
+        };
+        attempt.sign_in(Answer::default()).await
+    };
+    match signed_in {
+        Ok(response) => response,
         // An API client that signs in with a token needs the error code, not an HTML page.
         Err(error) if form.name.is_empty() && !accepts_pages(&headers) => error.into_response(),
         Err(error) => {

@@ -18,6 +18,8 @@ use tracing::warn;
 
 use super::authenticate::SIGN_IN;
 use super::permissions::Access;
+use super::session::gate::{self, NewSession, Proof};
+use super::sign_in_log::ClientAddress;
 use super::{offline_sign_in, return_url, session, sign_in};
 use crate::error::{Blocked, Error, sentence};
 use crate::html;
@@ -251,6 +253,7 @@ pub(crate) async fn finish(
     uri: Uri,
     access: Access,
     headers: HeaderMap,
+    client: ClientAddress,
     Query(answer): Query<CallbackQuery>,
 ) -> Response {
     let Some(provider) = &api.oidc else {
@@ -282,7 +285,7 @@ pub(crate) async fn finish(
         Ok(account) => account,
         Err(error) => return refused(&api, &error),
     };
-    match enter(&api, provider, &access, &flow, account, &headers).await {
+    match enter(&api, provider, &access, &flow, account, &headers, client).await {
         Ok(secret) => {
             let mut response = Redirect::to(&flow.next).into_response();
             let is_tls = here.starts_with("https://");
@@ -303,6 +306,7 @@ pub(crate) async fn enter(
     flow: &Flow,
     account: Account,
     headers: &HeaderMap,
+    client: ClientAddress,
 ) -> Result<Secret, Error> {
     let attempt = Attempt {
         account: &account,
@@ -335,19 +339,30 @@ pub(crate) async fn enter(
             return Err(denied(reason));
         }
     };
+    // Otherwise, a password reset link alone would bypass the second factor.
+    if let Some(user) = command.join.filter(|_| command.invitation.is_some())
+        && api
+            .catalog
+            .read(|catalog| catalog.user(user)?.totp_id())
+            .is_some()
+    {
+        return Err(Error::not_allowed(
+            "This account has two-factor authentication, so a link can't connect it to single sign-on. Sign in and connect it in your account settings, or ask an administrator to reset two-factor authentication.",
+        ));
+    }
     let user = if offline_sign_in::is_open(api) {
         offline_sign_in::sso_user(api, &command)?
     } else {
         update_user(api, &account, command).await?
     };
-    let sign_in = session::NewSignIn {
+    let new = NewSession {
         user,
         label: session::browser(headers),
         life: SIGNED_IN_FOR,
-        is_sso: true,
-        sso_session: account.session,
+        client,
+        proof: Proof::Sso(account.session),
     };
-    Ok(session::create_session(api, sign_in).await?.0)
+    Ok(gate::create(api, new).await?.0)
 }
 
 /// Creates or updates the user as the identity provider describes them.

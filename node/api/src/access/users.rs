@@ -13,6 +13,7 @@ use protocol::name::natural_key;
 use protocol::time::{Span, Timestamp};
 
 use super::authenticate::{API_INVITATION, INVITATION};
+use super::permissions::Access;
 use super::session::new_secret;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
@@ -31,7 +32,16 @@ pub(crate) fn shown(user: &catalog::access::users::User) -> User {
         is_disabled: user.is_disabled,
         is_invited: user.password.is_none() && user.identities.is_empty(),
         is_sso: !user.identities.is_empty(),
+        has_totp: user.totp.is_some(),
         created_at: user.created_at,
+    }
+}
+
+/// Like [`shown`], but doesn't reveal which accounts have only a password.
+fn shown_to_others(user: &catalog::access::users::User) -> User {
+    User {
+        has_totp: false,
+        ..shown(user)
     }
 }
 
@@ -48,10 +58,15 @@ async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), 
 /// List users by name
 #[utoipa::path(get, path = "/api/v1/people", tag = "people",
     responses((status = 200, body = Page<User>)))]
-pub(crate) async fn list(State(api): State<Api>) -> Json<Page<User>> {
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<User>> {
+    let show = if access.0.is_admin {
+        shown
+    } else {
+        shown_to_others
+    };
     let mut items: Vec<User> = api
         .catalog
-        .read(|catalog| catalog.users().map(shown).collect());
+        .read(|catalog| catalog.users().map(show).collect());
     items.sort_by_cached_key(|user| natural_key(&user.name));
     Json(Page {
         total: items.len() as u64,
@@ -74,7 +89,7 @@ pub(crate) async fn of_video(
         let mut users = catalog.users_in_project(video.project);
         users.sort_by_cached_key(|user| (natural_key(user.shown()), user.created_at));
         let users = users.into_iter();
-        Some(users.map(shown).collect::<Vec<_>>())
+        Some(users.map(shown_to_others).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
     Ok(Json(Page {

@@ -16,6 +16,7 @@ use catalog::access::caller::Caller;
 use coordinator::raft::Backup;
 use futures::TryStreamExt;
 use node_base::runtime::{now, try_blocking};
+use node_cluster::totp_secrets;
 use node_telemetry::metrics;
 use protocol::http::CHECKSUM_HEADER;
 use protocol::http::problem::Problem;
@@ -60,8 +61,10 @@ pub(crate) async fn backup(
     let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
     // The CLIs up to `aa2fe677` send no `User-Agent`.
     let is_older_cli = !request_headers.contains_key(header::USER_AGENT);
-    let written =
-        try_blocking(move || write(&Backup::of(&api.catalog), &api.data_dir, is_older_cli));
+    let written = try_blocking(move || {
+        let backup = totp_secrets::Store::new(&api.data_dir).backup(&api.catalog);
+        write(&backup, &api.data_dir, is_older_cli)
+    });
     let written = written.await.map_err(|error| failed(&error))?;
     let (file, size_bytes, checksum) = written.map_err(|error| failed(&error))?;
     let stream = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);

@@ -4,6 +4,7 @@
 
 pub(crate) mod extractor_errors;
 mod from;
+mod totp;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};

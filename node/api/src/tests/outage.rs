@@ -23,6 +23,7 @@ use testkit::world::offline_file;
 use super::access::users::{test_project, user};
 use super::*;
 use crate::access::permissions::Access;
+use crate::access::sign_in_log::ClientAddress;
 use crate::access::sso;
 use crate::events;
 
@@ -430,7 +431,16 @@ async fn single_sign_on_works_offline_only_for_an_unchanged_user() {
         };
         let (flow, headers) = (Flow::begin("/".to_owned()).unwrap(), HeaderMap::new());
         let (api, access) = (&studio.node.api, Access::default());
-        let entered = sso::enter(api, &provider, &access, &flow, account, &headers).await;
+        let entered = sso::enter(
+            api,
+            &provider,
+            &access,
+            &flow,
+            account,
+            &headers,
+            ClientAddress::default(),
+        )
+        .await;
         entered.map_err(|error| error.detail().to_owned())
     };
     enter("ana", "post").await.unwrap();

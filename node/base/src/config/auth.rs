@@ -1,8 +1,9 @@
 //! `[auth]`: access control of the API.
 
+use protocol::cluster::settings::{RequireTotp, SignInPolicy};
 use serde::{Deserialize, Serialize};
 
-use super::Span;
+use super::{Error, Oidc, Span};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -14,12 +15,33 @@ pub struct Auth {
     /// How long users can sign in at a node that has lost contact with the cluster; 0 turns this
     /// off.
     pub offline_sign_in: Span,
+    /// The users who need a second factor to sign in with a password.
+    #[serde(skip_serializing_if = "is_default")]
+    pub require_totp: RequireTotp,
+    /// Whether users can only sign in with single sign-on.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disable_passwords: bool,
 }
 
 impl Auth {
     /// How long sessions and tokens keep working at a node that has lost contact with the cluster.
     pub fn access_while_disconnected(&self) -> Span {
         self.stale.max(self.offline_sign_in)
+    }
+
+    pub(super) const fn sign_in_policy(&self) -> SignInPolicy {
+        SignInPolicy {
+            require_totp: self.require_totp,
+            disable_passwords: self.disable_passwords,
+        }
+    }
+
+    pub(super) fn check(&self, oidc: &Oidc) -> Result<(), Error> {
+        if self.disable_passwords && oidc.issuer.is_empty() {
+            let problem = "no user could sign in; set up single sign-on in [oidc] first";
+            return Err(Error::invalid("auth.disable_passwords", problem));
+        }
+        Ok(())
     }
 }
 
@@ -29,6 +51,13 @@ impl Default for Auth {
             require_token: false,
             stale: Span::from_millis(3_600_000),
             offline_sign_in: Span::from_millis(0),
+            require_totp: RequireTotp::None,
+            disable_passwords: false,
         }
     }
+}
+
+/// Defaults aren't serialised, because older nodes reject the keys.
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }

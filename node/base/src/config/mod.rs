@@ -189,6 +189,8 @@ impl Config {
             Some(path) => file::read(path)?,
         };
         config.check()?;
+        // Not part of `check`, which also runs on the cluster-wide settings alone, without `[oidc]`.
+        config.auth.check(&config.oidc)?;
         Ok(config)
     }
 

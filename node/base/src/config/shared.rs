@@ -2,20 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use protocol::cluster::settings::{Settings, TRASH_KEPT_FOR};
+use protocol::cluster::settings::{Settings, SignInPolicy, TRASH_KEPT_FOR};
 use protocol::preset::Preset;
 use serde_json::{Value, json};
 
 use super::rule::Rule;
 use super::site::{self, Site};
-use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
+use super::{Auth, ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
 
 /// Settings by key, such as `delivery.private`, with values as in the file. The preset named `x`
 /// has the key `render.presets.x`, the rule named `x` the key `rule.x`.
 pub type Shared = BTreeMap<String, Value>;
 
 /// All cluster-wide keys except the presets, rules and sites.
-pub const KEYS: [&str; 19] = [
+pub const KEYS: [&str; 21] = [
+    DISABLE_PASSWORDS,
+    REQUIRE_TOTP,
     ARCHIVE_COPIES,
     "cluster.copies",
     "delivery.base_url",
@@ -37,8 +39,11 @@ pub const KEYS: [&str; 19] = [
     "render.segment",
 ];
 
-/// Its value is null for the default, which older nodes accept. Older clients don't send it.
-pub const ARCHIVE_COPIES: &str = "cluster.archive_copies";
+/// Their value is null for the default, which older nodes accept. Older clients don't send them.
+pub const OPTIONAL_KEYS: [&str; 3] = [ARCHIVE_COPIES, DISABLE_PASSWORDS, REQUIRE_TOTP];
+const ARCHIVE_COPIES: &str = "cluster.archive_copies";
+pub const DISABLE_PASSWORDS: &str = "auth.disable_passwords";
+pub const REQUIRE_TOTP: &str = "auth.require_totp";
 const PRESETS: &str = "render.presets.";
 /// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
@@ -66,6 +71,7 @@ impl Config {
             trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != TRASH_KEPT_FOR),
             raw: self.render.raw.clone(),
             sites: site::to_catalog(&self.sites),
+            sign_in: self.auth.sign_in_policy(),
             ..Settings::default()
         }
     }
@@ -104,13 +110,15 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
             let sections = sections.unwrap_or_default();
             site::check(&sections)?;
             sites = site::to_catalog(&sections);
-        } else if key == ARCHIVE_COPIES {
-            let copies = if value.is_null() {
-                json!(1)
+        } else if OPTIONAL_KEYS.contains(&key.as_str())
+            && let Some((section, name)) = key.split_once('.')
+            && let Some(section) = file[section].as_object_mut()
+        {
+            if value.is_null() {
+                section.remove(name);
             } else {
-                value.clone()
-            };
-            file["cluster"]["archive_copies"] = copies;
+                section.insert(name.to_owned(), value.clone());
+            }
         } else if let Some(name) = key.strip_prefix(PRESETS) {
             let mut preset = value.clone();
             if let Some(preset) = preset.as_object_mut() {
@@ -139,6 +147,15 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
         ..config.settings()
     };
     Ok((changed, config.render.presets()))
+}
+
+/// The sign-in policy among the settings of a valid file.
+pub fn sign_in_policy(file: &Shared) -> SignInPolicy {
+    let value = |key: &str| file.get(key).cloned().unwrap_or_default();
+    SignInPolicy {
+        require_totp: serde_json::from_value(value(REQUIRE_TOTP)).unwrap_or_default(),
+        disable_passwords: value(DISABLE_PASSWORDS).as_bool().unwrap_or_default(),
+    }
 }
 
 /// Formats a value as in the file.
@@ -175,6 +192,7 @@ fn to_json(config: &Config) -> Value {
         "render": config.render,
         "limits": config.limits,
         "delivery": config.delivery,
+        "auth": config.auth,
     })
 }
 
@@ -242,6 +260,11 @@ fn sections(settings: &Settings) -> Config {
             private: settings.delivery_private,
             ..Delivery::default()
         },
+        auth: Auth {
+            require_totp: settings.sign_in.require_totp,
+            disable_passwords: settings.sign_in.disable_passwords,
+            ..Auth::default()
+        },
         ..Config::default()
     }
 }
@@ -267,6 +290,9 @@ mod tests {
         [cluster]
         copies = 3
         archive_copies = 2
+        [auth]
+        require_totp = "administrators"
+        disable_passwords = true
         [render]
         ladder = [{ height = 360, video_kbps = 800 }]
         segment = "4s"
@@ -304,6 +330,7 @@ mod tests {
         }
         let (settings, presets) = change(&Settings::default(), &expected).unwrap();
         assert_eq!(settings, file.settings());
+        assert_eq!(sign_in_policy(&expected), settings.sign_in);
         assert_eq!(presets, file.render.presets());
         assert_eq!(by_key(&sections(&settings)), by_key(&file));
         // Settings missing in the file are kept.
@@ -314,8 +341,10 @@ mod tests {
             ..file.settings()
         };
         assert_eq!(settings, expected);
-        assert_eq!(default[ARCHIVE_COPIES], Value::Null);
-        assert_eq!(change(&settings, &default).unwrap().0.archive_copies, None);
+        assert!(OPTIONAL_KEYS.iter().all(|key| default[*key].is_null()));
+        let (reset, _) = change(&settings, &default).unwrap();
+        assert_eq!(reset.archive_copies, None);
+        assert_eq!(reset.sign_in, SignInPolicy::default());
     }
 
     #[test]

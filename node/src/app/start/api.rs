@@ -16,6 +16,7 @@ use node_auth::public_certificate::HTTP3;
 use node_base::config::Node;
 use node_base::local_socket::Socket;
 use node_base::runtime::Reading;
+use node_cluster::totp_secrets;
 use protocol::cluster::alpn;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -240,7 +241,7 @@ fn membership(core: &Core) -> Reading<Membership> {
     })
 }
 
-/// Starts the service that keeps this node's certificates and CA key up to date.
+/// Starts the services that keep this node's certificates, CA key and TOTP secrets up to date.
 fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
     let (sender, warnings) = watch::channel(Vec::new());
     let service = node_cluster::ca::Service {
@@ -252,6 +253,11 @@ fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
         },
         warnings: sender,
     };
+    let store = totp_secrets::Store::new(&core.data_dir);
+    let client = service.client.clone();
+    services.add_on_replica("TOTP secrets", |stop| {
+        totp_secrets::replicate::run(store, client, stop)
+    });
     services.add("CA", |stop| service.run(stop));
     Ok(warnings)
 }

@@ -160,6 +160,7 @@ impl Renewal {
                     ca_names: self.ca_names.to_strings(),
                     at,
                 }),
+                ..Default::default()
             };
             node_cluster::ca::ask_key_holders(&self.client, &request).await?
         };

@@ -47,7 +47,12 @@ impl Exchange {
     async fn receive(&self, from: NodeId, update: Update) -> Response {
         let files = update.changed.iter().filter_map(Item::as_file);
         let complete: Vec<File> = files.filter(|file| file.blob.is_some()).cloned().collect();
-        let lacks_original = |item: &&Item| matches!(item, Item::EmptyFile(_) | Item::Manifest(_));
+        let lacks_original = |item: &&Item| {
+            matches!(
+                item,
+                Item::EmptyFile(_) | Item::Manifest(_) | Item::UsedCode(_)
+            )
+        };
         let records: Vec<Item> = update
             .changed
             .iter()

@@ -4,11 +4,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::totp::TotpStatus;
 use crate::id::{FolderId, GroupId, ProjectId, UserId, VideoId};
 use crate::role::{AccessLevel, MailChoice};
 use crate::time::Timestamp;
 
 /// The account that made the request.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Me {
@@ -29,6 +31,12 @@ pub struct Me {
     pub mail: Option<MailChoice>,
     /// The projects that the account can see, in alphabetical order.
     pub projects: Vec<MyProject>,
+    /// The user's two-factor authentication; `null` if there is no user.
+    #[serde(default)]
+    pub totp: Option<TotpStatus>,
+    /// Whether `auth.disable_passwords` is on.
+    #[serde(default)]
+    pub passwords_disabled: bool,
 }
 
 /// A project that the account can see.
@@ -51,6 +59,13 @@ pub struct SignIn {
     /// If set, the response has a personal token with this name instead of a cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_name: Option<String>,
+    /// A code from the user's authenticator app, or a recovery code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// Turns on two-factor authentication with this secret from `POST /session/totp`. Requires
+    /// `code`, and signs out all other browsers and personal tokens.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub totp_secret: Option<String>,
 }
 
 /// Redacted, so that no password appears in a log.
@@ -71,6 +86,9 @@ pub struct SignedIn {
     /// The token to send as `Authorization: Bearer`. Only present if one was requested.
     pub token: Option<String>,
     pub valid_until: Timestamp,
+    /// Only present if the request turned on two-factor authentication.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recovery_codes: Vec<String>,
 }
 
 /// Redacted, so that the token never appears in a log.
@@ -140,6 +158,10 @@ pub struct User {
     #[serde(default)]
     #[serde(rename = "is_by_directory")]
     pub is_sso: bool,
+    /// Whether the user has two-factor authentication. In lists, it is always `false` unless an
+    /// administrator requests `GET /people`.
+    #[serde(default)]
+    pub has_totp: bool,
     pub created_at: Timestamp,
 }
 

@@ -10,7 +10,7 @@ use crate::access::account::Account;
 use crate::access::api_token::AccessCommand;
 use crate::access::audit_action::{Action, Audience};
 use crate::access::users::{
-    ChangeUser, Member, MoveVideos, Permission, Project, SsoSignIn, User, UserCommand,
+    ChangeUser, Member, MoveVideos, Permission, Project, SsoSignIn, TotpCommand, User, UserCommand,
 };
 use crate::cluster::pool::PoolCommand;
 use crate::upload::link::UploadLinkCommand;
@@ -28,6 +28,10 @@ impl Catalog {
         let user_id = |id: UserId| user(id, self.user(id).map_or("", |user| &user.name));
         let of_member = |id: UserId, action, sealed| Authorization {
             also: self.sealed_with(sealed, |project| self.is_member(id, project.id)),
+            ..Authorization::admin(action, user_id(id))
+        };
+        let own = |id: UserId, action| Authorization {
+            needs: Requirement::Own(id),
             ..Authorization::admin(action, user_id(id))
         };
         let of_group = |id, action, name: &str| Authorization {
@@ -104,6 +108,17 @@ impl Catalog {
                     .join
                     .map_or_else(|| user(enter.new, &enter.name), user_id),
                 ..Authorization::nothing()
+            },
+            UserCommand::Totp(command) => match command {
+                TotpCommand::Enrol { user: id, .. } => own(*id, Action::UserTotpEnrol),
+                TotpCommand::Use(_) => Authorization::needing(Requirement::Node),
+                TotpCommand::ReplaceRecoveryCodes { user: id, .. } => {
+                    own(*id, Action::UserTotpCodes)
+                }
+                TotpCommand::Remove { user: id } => own(*id, Action::UserTotpRemove),
+                TotpCommand::Reset { user: id } => {
+                    of_member(*id, Action::UserTotpReset, Action::SealedUser)
+                }
             },
             UserCommand::CreateProject(new) => Authorization {
                 project: new.project,

@@ -8,7 +8,7 @@ use protocol::id::{BlobHash, FolderId, GroupId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
-use super::{Group, Identity, Invitation, Member, SsoSignIn};
+use super::{Group, Identity, Invitation, Member, SsoSignIn, TotpCommand};
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
@@ -51,6 +51,8 @@ pub enum UserCommand {
     SsoSignOut {
         identity: Identity,
     } = 15,
+    #[since(5)]
+    Totp(TotpCommand) = 16,
 }
 
 /// Adds a user. Once the first user exists, sign-in is required.
@@ -114,6 +116,12 @@ pub struct SignIn {
     /// which session to revoke.
     #[since(3)]
     pub sso_session: Option<BlobHash>,
+    /// The second factor that the user passed.
+    #[since(5)]
+    pub totp: Option<BlobHash>,
+    /// Whether the session comes from a recovery link, to which the sign-in policy doesn't apply.
+    #[since(5)]
+    pub is_recovery: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -188,6 +196,7 @@ impl Catalog {
             UserCommand::MoveVideos(command) => self.move_videos(context, command),
             UserCommand::SsoSignIn(command) => self.sso_sign_in(context, command),
             UserCommand::SsoSignOut { identity } => Ok(self.sso_sign_out(context, &identity)),
+            UserCommand::Totp(command) => self.change_totp(context, command),
         }
     }
 }

@@ -9,6 +9,7 @@ mod moves;
 mod permissions;
 mod project;
 mod sso;
+mod totp;
 mod user;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,7 @@ pub use moves::{MOVED_MAX, MovePlan, Moved};
 pub use permissions::{Permission, Permissions};
 pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
 pub use sso::{Identity, SsoSignIn};
+pub use totp::{Code, Totp, TotpCommand, TotpSecret, UseCode};
 pub use user::{Credential, Group, Invitation, User, account_of};
 
 use crate::Catalog;
@@ -44,6 +46,8 @@ pub(crate) struct UserTables {
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
     were_sealed: BTreeSet<ProjectId>,
+    /// Always empty in a replica.
+    secrets_of_backup: Vec<TotpSecret>,
 }
 
 /// One record of a snapshot. Append only.
@@ -59,6 +63,9 @@ pub enum UserRecord {
     WasSealed(ProjectId) = 4,
     #[since(3)]
     Branding(Branding) = 5,
+    /// Only in backups.
+    #[since(5)]
+    TotpSecret(TotpSecret) = 6,
 }
 
 impl UserTables {
@@ -113,6 +120,7 @@ impl Catalog {
     pub(crate) fn user_records(&self) -> impl Iterator<Item = UserRecord> {
         let branding = Some(self.branding().clone()).filter(|it| *it != Branding::default());
         let were_sealed = self.users.were_sealed.iter().copied();
+        let secrets = self.users.secrets_of_backup.iter().cloned();
         self.users()
             .cloned()
             .map(UserRecord::User)
@@ -127,6 +135,7 @@ impl Catalog {
             )
             .chain(branding.map(UserRecord::Branding))
             .chain(were_sealed.map(UserRecord::WasSealed))
+            .chain(secrets.map(UserRecord::TotpSecret))
     }
 
     pub(crate) fn load_user_record(&mut self, record: UserRecord) {
@@ -139,6 +148,7 @@ impl Catalog {
             }
             UserRecord::Project(project) => self.users.put_project(project),
             UserRecord::Branding(branding) => *self.branding = branding,
+            UserRecord::TotpSecret(secret) => self.users.secrets_of_backup.push(secret),
             UserRecord::WasSealed(project) => {
                 self.users.were_sealed.insert(project);
             }

@@ -8,8 +8,8 @@ use protocol::id::{BlobHash, GroupId, UserId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
-use super::Identity;
 use super::command::{ChangeUser, CreateUser, Invite, SetPassword, SignIn};
+use super::{Identity, Totp};
 use crate::Catalog;
 use crate::access::account::{Account, AccountKind};
 use crate::context::Context;
@@ -48,6 +48,8 @@ pub struct User {
     pub identities: Vec<Identity>,
     /// Whether the identity provider granted admin status, and can therefore revoke it.
     pub is_admin_by_sso: bool,
+    #[since(5)]
+    pub totp: Option<Box<Totp>>,
 }
 
 /// Redacted, so that password hashes never appear in logs.
@@ -95,6 +97,9 @@ pub struct Credential {
     /// which session to revoke.
     #[since(3)]
     pub sso_session: Option<BlobHash>,
+    /// Whether the session comes from a recovery link, to which the sign-in policy doesn't apply.
+    #[since(5)]
+    pub is_recovery: bool,
 }
 
 /// Returns the hash that identifies a user's account. Uploads are charged to the account, as they
@@ -317,6 +322,7 @@ impl Catalog {
         context: &mut Context,
         command: SignIn,
     ) -> Result<Reply, Rejection> {
+        self.check_new_session(&command)?;
         let SignIn {
             credential: hash,
             user: id,
@@ -324,6 +330,8 @@ impl Catalog {
             valid_until,
             is_sso,
             sso_session,
+            is_recovery,
+            ..
         } = command;
         if self.credential(&hash).is_some() {
             return Ok(Reply::Already);
@@ -353,6 +361,7 @@ impl Catalog {
             valid_until,
             is_sso,
             sso_session,
+            is_recovery,
             ..Default::default()
         };
         self.users.credentials.insert(hash, credential);

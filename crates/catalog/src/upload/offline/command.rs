@@ -13,6 +13,7 @@ use protocol::job::Unit;
 
 use super::{CardReport, EmptyFile, File, Item, PendingManifest, Render, SignIn};
 use crate::Catalog;
+use crate::access::users::UseCode;
 use crate::command::{Command, UnitTotals};
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
@@ -53,6 +54,8 @@ pub enum SyncStep {
     CardReport(Box<CardReport>) = 5,
     #[since(5)]
     Manifest(Box<PendingManifest>) = 6,
+    #[since(5)]
+    UsedCode(UseCode) = 7,
 }
 
 impl SyncStep {
@@ -61,7 +64,11 @@ impl SyncStep {
         match self {
             Self::File { copy, .. } => *copy,
             Self::Plan { node, .. } | Self::Units { node, .. } => Some(*node),
-            Self::EmptyFile(_) | Self::SignIn(_) | Self::CardReport(_) | Self::Manifest(_) => None,
+            Self::EmptyFile(_)
+            | Self::SignIn(_)
+            | Self::CardReport(_)
+            | Self::Manifest(_)
+            | Self::UsedCode(_) => None,
         }
     }
 
@@ -80,6 +87,7 @@ impl Item {
             Self::EmptyFile(empty) => vec![SyncStep::EmptyFile(Box::new(empty.clone()))],
             Self::SignIn(sign_in) => vec![SyncStep::SignIn(Box::new(sign_in.clone()))],
             Self::CardReport(report) => vec![SyncStep::CardReport(Box::new(report.clone()))],
+            Self::UsedCode(used) => vec![SyncStep::UsedCode(used.code)],
             Self::Manifest(manifest) => vec![SyncStep::Manifest(Box::new(manifest.clone()))],
         };
         let mut commands: Vec<Vec<SyncStep>> = Vec::new();
@@ -166,6 +174,7 @@ impl Catalog {
                 SyncStep::EmptyFile(empty) => self.import_empty_file(context, &empty),
                 SyncStep::SignIn(sign_in) => self.import_sign_in(context, &sign_in),
                 SyncStep::CardReport(report) => self.import_report(&report),
+                SyncStep::UsedCode(code) => self.import_used_code(code),
                 SyncStep::Manifest(manifest) => self.import_manifest(&manifest),
             };
         }

@@ -25,6 +25,8 @@ pub enum Item {
     CardReport(CardReport) = 3,
     #[since(5)]
     Manifest(PendingManifest) = 4,
+    #[since(5)]
+    UsedCode(UsedCode) = 5,
 }
 
 /// Identifies an item on all nodes. Append only.
@@ -41,6 +43,9 @@ pub enum ItemId {
     /// The key of its receipt.
     #[since(5)]
     Manifest(BlobHash) = 4,
+    /// The key of its receipt.
+    #[since(5)]
+    UsedCode(BlobHash) = 5,
 }
 
 /// An upload, finished or not.
@@ -112,6 +117,15 @@ pub struct SignIn {
     pub node: NodeId,
 }
 
+/// A code of a second factor that was used. It is separate from its session, so that signing out
+/// doesn't make the code valid again.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct UsedCode {
+    pub code: users::UseCode,
+    pub at: Timestamp,
+    pub node: NodeId,
+}
+
 impl Item {
     pub fn id(&self) -> ItemId {
         let hash = |location: &CardLocation| {
@@ -121,6 +135,7 @@ impl Item {
             Self::File(file) => ItemId::File(file.video),
             Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.location)),
             Self::CardReport(report) => ItemId::CardReport(hash(&report.location)),
+            Self::UsedCode(used) => ItemId::UsedCode(used.code.key()),
             Self::Manifest(manifest) => ItemId::Manifest(manifest.receipt_key()),
             Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
         }
@@ -132,6 +147,7 @@ impl Item {
             Self::File(File { node, .. })
             | Self::EmptyFile(EmptyFile { node, .. })
             | Self::CardReport(CardReport { node, .. })
+            | Self::UsedCode(UsedCode { node, .. })
             | Self::Manifest(PendingManifest { node, .. })
             | Self::SignIn(SignIn { node, .. }) => *node,
         }
@@ -140,7 +156,11 @@ impl Item {
     pub const fn as_file(&self) -> Option<&File> {
         match self {
             Self::File(file) => Some(file),
-            Self::EmptyFile(_) | Self::CardReport(_) | Self::Manifest(_) | Self::SignIn(_) => None,
+            Self::EmptyFile(_)
+            | Self::CardReport(_)
+            | Self::Manifest(_)
+            | Self::UsedCode(_)
+            | Self::SignIn(_) => None,
         }
     }
 
@@ -154,6 +174,7 @@ impl Item {
     pub const fn order(&self) -> (u8, Timestamp) {
         match self {
             Self::SignIn(sign_in) => (0, sign_in.at),
+            Self::UsedCode(used) => (0, used.at),
             Self::Manifest(manifest) => (0, manifest.at),
             Self::File(file) => (1, file.at),
             Self::EmptyFile(empty) => (2, empty.at),
@@ -167,6 +188,7 @@ impl Item {
             Self::File(file) => file.blob.map(|blob| file.receipt_key(blob)),
             Self::EmptyFile(empty) => Some(empty.receipt_key()),
             Self::CardReport(report) => Some(report.receipt_key()),
+            Self::UsedCode(used) => Some(used.code.key()),
             Self::Manifest(manifest) => Some(manifest.receipt_key()),
             Self::SignIn(sign_in) => Some(sign_in.session.credential),
         }
@@ -236,6 +258,7 @@ impl fmt::Display for ItemId {
             Self::File(video) => write!(f, "file-{video}"),
             Self::EmptyFile(hash) => write!(f, "empty-{hash}"),
             Self::CardReport(hash) => write!(f, "report-{hash}"),
+            Self::UsedCode(hash) => write!(f, "code-{hash}"),
             Self::Manifest(hash) => write!(f, "manifest-{hash}"),
             Self::SignIn(hash) => write!(f, "session-{hash}"),
         }

@@ -20,7 +20,7 @@ use protocol::id::{BlobHash, VideoId};
 pub use adopt::{ADOPT_WITHIN, Render};
 pub use command::SyncStep;
 pub use held::{HELD_UNTIL, Held, HoldReason};
-pub use item::{CardReport, EmptyFile, File, Item, ItemId, PendingManifest, SignIn};
+pub use item::{CardReport, EmptyFile, File, Item, ItemId, PendingManifest, SignIn, UsedCode};
 
 use crate::Catalog;
 

@@ -105,6 +105,8 @@ impl Catalog {
             Item::CardReport(report) => {
                 self.apply_report(&report.location, report.location.expected);
             }
+            // A rejection means that the code is already invalid.
+            Item::UsedCode(used) => drop(self.use_code(used.code)),
             Item::Manifest(manifest) => self.merge_manifest(&manifest.part, manifest.at),
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }

@@ -388,6 +388,7 @@ const fn name_of_user_command(command: &UserCommand) -> &'static str {
         UserCommand::MoveVideos(_) => "people_move_videos",
         UserCommand::SsoSignIn(_) => "people_enter_by_directory",
         UserCommand::SsoSignOut { .. } => "people_leave_by_directory",
+        UserCommand::Totp(command) => crate::totp::name_of(command),
     }
 }
 
@@ -1344,6 +1345,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(sequence::commands());
     commands.extend(intake::sidecars::commands());
     commands.extend(stringouts::commands());
+    commands.extend(crate::totp::commands());
     commands.extend(transactions::commands());
     commands.extend(policies::commands());
     commands.extend(transcripts::commands());
@@ -1427,6 +1429,7 @@ fn stored_bytes_never_change() {
     archive_names::check(&mut golden);
     intake::check(&mut golden);
     ca::check_join_records(&mut golden);
+    crate::totp::check_records(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -74,6 +74,8 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::TooManyFolders,
         Reason::FolderTooLarge,
         Reason::ProjectHasSidecars(testkit::world::video_id(1)),
+        Reason::CodeUsed,
+        Reason::SignInChanged,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

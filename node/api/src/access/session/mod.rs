@@ -1,14 +1,20 @@
 //! Signs users in and out (`/api/v1/session`, `/api/v1/me`), and lets them set a password.
 
+pub(crate) mod form_state;
+pub(crate) mod gate;
+mod second_factor;
 pub(crate) mod setup;
+pub(crate) mod totp;
+pub(crate) mod totp_pages;
 
 use axum::extract::{Extension, Form, Path, Query as RawQuery, State};
+use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap};
-use axum::http::{Extensions, StatusCode};
-use axum::response::{Html, IntoResponse, Redirect, Response};
+use axum::response::{Html, IntoResponse, Response};
 use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{ChangeUser, SetPassword, SignIn as Remember, User, UserCommand};
+use catalog::access::sign_in_log::Method;
+use catalog::access::users::{ChangeUser, SetPassword, User, UserCommand};
 use catalog::notify::NotifyCommand;
 use coordinator::raft::idempotency::side_step;
 use node_auth::password::LENGTH;
@@ -18,19 +24,22 @@ use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, UserId};
-use protocol::time::{Span, Timestamp};
+use protocol::time::Span;
 use serde::Deserialize;
 
+use self::form_state::FormState;
+use self::gate::{Answer, NewSession, Parent, Proof};
+use self::totp_pages::Attempt;
 use super::authenticate::{self, Identity};
 use super::permissions::Access;
 use super::sign_in::is_tls;
+use super::sign_in_log::{self, ClientAddress};
 use super::users::shown;
 use super::{offline_sign_in, sso};
 use crate::error::{Blocked, Error};
 use crate::html::{account_page, escaped};
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
-use crate::server::local_client::Peer;
 use crate::server::outage;
 use crate::state::Api;
 
@@ -40,26 +49,27 @@ const SIGNED_IN_FOR: Span = Span::from_secs(30 * 86_400);
 const COOKIE_LIFE_S: u32 = 30 * 86_400;
 /// How long a personal token is valid.
 pub(crate) const TOKEN_VALID_FOR: Span = Span::from_secs(90 * 86_400);
-/// Maximum length of a session's label in characters.
-const LABEL_MAX_CHARS: usize = 60;
 
 /// Sign in with a name and a password
 ///
 /// Sets a session cookie, or returns a personal token if the body has a `token_name`.
+/// A user with two-factor authentication also needs a `code`.
 #[utoipa::path(post, path = "/api/v1/session", tag = "access", request_body = SignIn,
-    responses((status = 200, body = SignedIn), (status = 401, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = SignedIn), (status = 401, body = Problem), (status = 403, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn sign_in(
     State(api): State<Api>,
     headers: HeaderMap,
-    extensions: Extensions,
+    client: ClientAddress,
     Json(request): Json<SignIn>,
 ) -> Result<Response, Error> {
     let SignIn {
         name,
         password,
         token_name,
+        code,
+        totp_secret,
     } = request;
-    let user = check(&api, &extensions, &name, password).await?;
+    let user = check(&api, client, &name, password).await?;
     let life = if token_name.is_some() {
         TOKEN_VALID_FOR
     } else {
@@ -67,18 +77,25 @@ pub(crate) async fn sign_in(
     };
     let is_token = token_name.is_some();
     let label = token_name.unwrap_or_else(|| browser(&headers));
-    let sign_in = NewSignIn {
+    let new = NewSession {
         user: user.id,
         label,
         life,
-        is_sso: false,
-        sso_session: None,
+        client,
+        proof: Proof::Password(
+            Method::Password,
+            Answer {
+                code,
+                secret: totp_secret,
+            },
+        ),
     };
-    let (secret, valid_until) = create_session(&api, sign_in).await?;
+    let (secret, opened) = gate::create(&api, new).await?;
     let answer = Json(SignedIn {
-        user: shown(&user),
+        user: shown(&gate::user(&api, user.id)?),
         token: is_token.then(|| secret.to_string()),
-        valid_until,
+        valid_until: opened.valid_until,
+        recovery_codes: opened.recovery_codes,
     });
     let mut response = answer.into_response();
     if !is_token {
@@ -87,103 +104,32 @@ pub(crate) async fn sign_in(
     Ok(response)
 }
 
-/// Signs in from the form of the sign-in page.
-pub(crate) async fn by_form(
-    api: &Api,
-    headers: &HeaderMap,
-    extensions: &Extensions,
-    name: &str,
-    password: String,
-) -> Result<Secret, Error> {
-    let user = check(api, extensions, name, password).await?;
-    let sign_in = NewSignIn::browser(user.id, headers);
-    Ok(create_session(api, sign_in).await?.0)
-}
-
 /// Verifies a name and password. The error doesn't reveal whether the user exists.
 async fn check(
     api: &Api,
-    extensions: &Extensions,
+    client: ClientAddress,
     name: &str,
     password: String,
 ) -> Result<User, Error> {
-    let user = api.catalog.read(|catalog| {
-        let user = catalog.user_by_name(name);
-        user.filter(|user| !user.is_disabled).cloned()
-    });
+    let user = api
+        .catalog
+        .read(|catalog| catalog.user_by_name(name).cloned());
+    let id = user.as_ref().map(|user| user.id);
+    let failed = |error: Error| {
+        sign_in_log::failed(api, id, Method::Password, client);
+        error
+    };
+    gate::check_passwords(api).map_err(failed)?;
+
+    let user = user.filter(|user| !user.is_disabled);
     let stored = user.as_ref().and_then(|user| user.password.clone());
-    let address = match extensions.get::<Peer>() {
-        Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
-        Some(Peer::Socket) | None => String::new(),
-    };
-    let is_correct = api
-        .passwords
-        .verify(name, &address, password, stored)
-        .await?;
-    if !is_correct {
-        tracing::warn!(address, "sign-in failed");
-    }
+    let address = client
+        .peer
+        .map_or_else(String::new, |peer| peer.to_string());
+    let verified = api.passwords.verify(name, &address, password, stored).await;
+    let is_correct = verified.map_err(|error| failed(error.into()))?;
     user.filter(|_| is_correct)
-        .ok_or_else(Error::sign_in_refused)
-}
-
-/// Parameters of a new session for a browser, an API client or the CLI.
-pub(crate) struct NewSignIn {
-    pub(crate) user: UserId,
-    pub(crate) label: String,
-    pub(crate) life: Span,
-    pub(crate) is_sso: bool,
-    pub(crate) sso_session: Option<BlobHash>,
-}
-
-impl NewSignIn {
-    fn browser(user: UserId, headers: &HeaderMap) -> Self {
-        Self {
-            user,
-            label: browser(headers),
-            life: SIGNED_IN_FOR,
-            is_sso: false,
-            sso_session: None,
-        }
-    }
-}
-
-/// Creates a session, and returns its secret and expiry time.
-pub(crate) async fn create_session(
-    api: &Api,
-    sign_in: NewSignIn,
-) -> Result<(Secret, Timestamp), Error> {
-    let secret = new_secret()?;
-    let valid_until = store(api, secret.hash(), sign_in).await?;
-    Ok((secret, valid_until))
-}
-
-/// Stores a session for the secret whose hash is `credential`, and returns its expiry time.
-pub(crate) async fn store(
-    api: &Api,
-    credential: BlobHash,
-    sign_in: NewSignIn,
-) -> Result<Timestamp, Error> {
-    let valid_until = api.catalog.now() + sign_in.life;
-    let label = sign_in.label.chars().filter(|letter| !letter.is_control());
-    let session = Remember {
-        credential,
-        user: sign_in.user,
-        label: label.take(LABEL_MAX_CHARS).collect(),
-        valid_until,
-        is_sso: sign_in.is_sso,
-        sso_session: sign_in
-            .sso_session
-            .filter(|_| api.catalog.level().stores_sso_sessions()),
-    };
-    if offline_sign_in::is_open(api) {
-        offline_sign_in::store(api, session).await?;
-    } else {
-        let command = Command::Users(UserCommand::SignIn(session));
-        let stored = api.catalog.propose(Caller::Node, command).await;
-        stored.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
-    }
-    Ok(valid_until)
+        .ok_or_else(|| failed(Error::sign_in_refused()))
 }
 
 /// Revokes the session for the secret whose hash is `credential`.
@@ -270,6 +216,7 @@ pub(crate) async fn me(State(api): State<Api>, access: Access) -> Json<Me> {
 }
 
 pub(crate) fn describe(api: &Api, access: &Access) -> Me {
+    let policy = gate::policy(api);
     api.catalog.read(|catalog| {
         let permissions = &access.0;
         let visible = catalog.projects().filter_map(|project| {
@@ -291,6 +238,8 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
                 .map(|user| catalog.mail_choice(user.id)),
             projects,
+            totp: user.map(|user| totp::status(user, policy)),
+            passwords_disabled: policy.disable_passwords,
         }
     })
 }
@@ -301,7 +250,8 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
 pub(crate) async fn change_me(
     State(api): State<Api>,
     access: Access,
-    extensions: Extensions,
+    Extension(identity): Extension<Identity>,
+    client: ClientAddress,
     headers: HeaderMap,
     Json(change): Json<MyChange>,
 ) -> Result<Response, Error> {
@@ -309,13 +259,15 @@ pub(crate) async fn change_me(
         let detail = "You must be signed in as a user to change account settings.";
         return Err(Error::not_allowed(detail));
     };
+    // A new password revokes this session, so read it first.
+    let parent = Parent::of(&api, &identity).filter(Parent::is_from_password);
     // Check the password first, so that a rejected request changes nothing.
     if let Some(password) = &change.password {
         let name = api
             .catalog
             .read(|catalog| catalog.user(id).map(|one| one.name.clone()));
         let old = change.old_password.unwrap_or_default();
-        check(&api, &extensions, &name.unwrap_or_default(), old).await?;
+        check(&api, client, &name.unwrap_or_default(), old).await?;
         check_length(password)?;
     }
     let mut commands = Vec::new();
@@ -344,8 +296,13 @@ pub(crate) async fn change_me(
     }
     let mut cookie = None;
     if ends_sessions {
+        let proof = match parent {
+            Some(parent) => Proof::Session(Method::PasswordChange, Box::new(parent)),
+            None => Proof::Password(Method::PasswordChange, Answer::default()),
+        };
+        let new = NewSession::browser(id, &headers, client, proof);
         // The change has been made. Without a new session, the user only has to sign in again.
-        let session = side_step(create_session(&api, NewSignIn::browser(id, &headers))).await;
+        let session = side_step(gate::create(&api, new)).await;
         cookie = session.ok().map(|(secret, _)| secret);
     }
     let mut response = Json(describe(&api, &access)).into_response();
@@ -381,6 +338,7 @@ async fn password_command(
     password: String,
     invitation: Option<BlobHash>,
 ) -> Result<Command, Error> {
+    gate::check_passwords(api)?;
     check_length(&password)?;
     let password = api.passwords.hash(password).await?;
     let set = UserCommand::SetPassword(SetPassword {
@@ -463,7 +421,11 @@ pub(crate) async fn invitation_page(
 
 fn invitation(api: &Api, user: &User, code: &str, message: &str) -> Html<String> {
     let sso_hidden = if api.oidc.is_some() { "" } else { "hidden" };
-    let page = include_str!("invitation.html");
+    let page = if gate::policy(api).disable_passwords {
+        include_str!("invitation-sso.html")
+    } else {
+        include_str!("invitation.html")
+    };
     let page = page
         .replace("{message}", message)
         .replace("{company}", sso_hidden)
@@ -504,13 +466,14 @@ impl PasswordForm {
 pub(crate) async fn choose_password(
     State(api): State<Api>,
     headers: HeaderMap,
+    client: ClientAddress,
     Form(chosen): Form<PasswordForm>,
 ) -> Response {
     let Some(user) = invited(&api, &chosen.code) else {
         return gone();
     };
     let code = chosen.code.clone();
-    match choose(&api, &headers, &user, chosen).await {
+    match choose(&api, &headers, client, &user, chosen).await {
         Ok(response) => response,
         Err(error) => {
             let page = invitation(&api, &user, &code, &alert(&api, &error));
@@ -522,18 +485,30 @@ pub(crate) async fn choose_password(
 async fn choose(
     api: &Api,
     headers: &HeaderMap,
+    client: ClientAddress,
     user: &User,
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
     chosen.check()?;
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
-    let set = password_command(api, user.id, chosen.password, invitation).await?;
+    let set = password_command(api, user.id, chosen.password.clone(), invitation).await?;
     api.catalog.propose(as_user(api, user.id), set).await?;
-    let (secret, _) = create_session(api, NewSignIn::browser(user.id, headers)).await?;
-    let mut response = Redirect::to("/").into_response();
-    set_cookie(&mut response, is_tls(headers), &secret);
-    Ok(response)
+
+    let state = FormState {
+        name: user.name.clone(),
+        password: chosen.password,
+        next: "/".to_owned(),
+    };
+    let attempt = Attempt {
+        api,
+        headers,
+        client,
+        state,
+    };
+    attempt
+        .finish(user.id, Method::Invitation, Answer::default())
+        .await
 }
 
 fn invited(api: &Api, code: &str) -> Option<User> {

@@ -15,6 +15,7 @@ use serde::Deserialize;
 
 use super::{InvitationQuery, PasswordForm, alert, choose_password, invitation_page, new_secret};
 use crate::access::authenticate::SETUP;
+use crate::access::sign_in_log::ClientAddress;
 use crate::error::Error;
 use crate::html::{self, escaped};
 use crate::state::Api;
@@ -52,6 +53,7 @@ pub(crate) async fn page(State(api): State<Api>, Query(link): Query<InvitationQu
 pub(crate) async fn submit(
     State(api): State<Api>,
     headers: HeaderMap,
+    client: ClientAddress,
     Form(entered): Form<SetupForm>,
 ) -> Response {
     if !api.catalog.read(Catalog::has_users) {
@@ -69,7 +71,7 @@ pub(crate) async fn submit(
             return (error.status(), page).into_response();
         }
     }
-    choose_password(State(api), headers, Form(entered.password)).await
+    choose_password(State(api), headers, client, Form(entered.password)).await
 }
 
 /// Creates the administrator, with the link as their invitation.

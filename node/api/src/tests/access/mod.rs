@@ -4,5 +4,6 @@ pub(crate) mod audit_log;
 pub(crate) mod safety;
 pub(crate) mod sso;
 pub(crate) mod sso_callback;
+mod totp;
 pub(crate) mod users;
 pub(crate) mod walk;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use catalog::access::users::{Identity, SignIn, SsoSignIn, UserCommand};
+use catalog::access::users::{
+    Identity, Invitation, Invite, SignIn, SsoSignIn, Totp, TotpCommand, UserCommand,
+};
 use node_auth::oidc::{Account, Flow, Groups, Provider};
 use node_base::config::{Oidc, PublicUrl};
 use protocol::api_token::Secret;
@@ -12,6 +14,7 @@ use protocol::time::{Span, Timestamp};
 use super::users::{secret, user};
 use crate::Pages;
 use crate::access::permissions::Access;
+use crate::access::sign_in_log::ClientAddress;
 use crate::access::sso::enter;
 use crate::tests::*;
 
@@ -183,7 +186,16 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
         let access = Access(Arc::new(permissions));
         let headers = HeaderMap::new();
         let account = account(subject);
-        let entered = enter(&node.api, &provider, &access, &flow, account, &headers).await;
+        let entered = enter(
+            &node.api,
+            &provider,
+            &access,
+            &flow,
+            account,
+            &headers,
+            ClientAddress::default(),
+        )
+        .await;
         entered
             .map(|_| ())
             .map_err(|error| error.detail().to_owned())
@@ -203,6 +215,38 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
 }
 
 /// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
+#[tokio::test]
+async fn a_reset_link_cannot_connect_an_account_with_a_second_factor() {
+    let node = node_with_sso(None).await;
+    let provider = node.api.oidc.clone().unwrap();
+    let (user, link) = (user("editor"), secret("editor"));
+    let invitation = Invitation {
+        hash: link.hash(),
+        valid_until: Timestamp::from_millis(3_600_000),
+    };
+    node.users(UserCommand::Invite(Invite { user, invitation }))
+        .await;
+    let totp = Totp::default();
+    node.users(UserCommand::Totp(TotpCommand::Enrol { user, totp }))
+        .await;
+
+    let flow = Flow {
+        invitation: Some(link.to_string()),
+        ..Flow::begin("/".to_owned()).unwrap()
+    };
+    let entered = enter(
+        &node.api,
+        &provider,
+        &Access::default(),
+        &flow,
+        account("ana"),
+        &HeaderMap::new(),
+        ClientAddress::default(),
+    )
+    .await;
+    assert!(entered.is_err_and(|error| error.detail().contains("two-factor")));
+}
+
 #[tokio::test]
 async fn a_cli_token_ends_with_its_sso_session() {
     let node = node_with_sso(None).await;

@@ -3,7 +3,7 @@
 use catalog::access::api_token::{AccessCommand, Scope};
 use catalog::access::users::{
     ChangeProject, ChangeUser, CreateProject, Group, Invite, Member, MoveVideos, SetMember,
-    SetPassword, SignIn, SsoSignIn, UserCommand,
+    SetPassword, SignIn, SsoSignIn, TotpCommand, UseCode, UserCommand,
 };
 use catalog::notify::NotifyCommand;
 use catalog::notify::alert::AlertCommand;
@@ -135,6 +135,19 @@ impl Generator<'_> {
                     None
                 },
             }),
+            UserCommand::Totp(command) => {
+                let enrolled = self.catalog.users().filter(|it| it.totp.is_some());
+                let enrolled = self.rng.pick(enrolled).map(|it| it.id);
+                let mut command = command.clone();
+                match &mut command {
+                    TotpCommand::Enrol { user: id, .. } => *id = user,
+                    TotpCommand::Use(UseCode { user: id, .. })
+                    | TotpCommand::ReplaceRecoveryCodes { user: id, .. }
+                    | TotpCommand::Remove { user: id }
+                    | TotpCommand::Reset { user: id } => *id = enrolled?,
+                }
+                UserCommand::Totp(command)
+            }
             UserCommand::SsoSignIn(it) => UserCommand::SsoSignIn(SsoSignIn {
                 join: None,
                 is_admin: self.rng.flag(),

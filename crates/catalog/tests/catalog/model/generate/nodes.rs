@@ -112,6 +112,7 @@ impl Source {
             )
             | Command::Users(
                 UserCommand::SignIn(_)
+                | UserCommand::Totp(catalog::access::users::TotpCommand::Use(_))
                 | UserCommand::SignOut { .. }
                 | UserCommand::SsoSignOut { .. },
             )
