@@ -111,7 +111,10 @@ impl Service {
     async fn remove_expired_sessions(&self, items: &[Arc<Item>]) {
         let now = self.catalog.now();
         for item in items {
-            if matches!(&**item, Item::SignIn(it) if it.session.valid_until <= now)
+            // A sign-in with details still has to reach the audit log.
+            if let Item::SignIn(sign_in) = &**item
+                && sign_in.session.valid_until <= now
+                && sign_in.session.details.is_none()
                 && let Err(error) = self.catalog.pending().remove(item.id()).await
             {
                 warn!(%error, "cannot remove an expired session");

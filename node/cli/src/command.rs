@@ -123,7 +123,7 @@ pub(crate) enum Command {
     #[command(alias = "token", after_help = examples!("tokens create --api --name ingest", "tokens create --pool night"))]
     Tokens(access::token::Args),
     /// Show the audit log (Activity in the web UI).
-    #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10"))]
+    #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10", "audit --verify"))]
     Audit(access::audit_log::Args),
     /// Manage webhooks.
     #[command(alias = "webhook", after_help = examples!("webhooks create https://hooks.example/reelmesh"))]

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use catalog::access::sign_in_log::Method;
 use catalog::render::job::Work;
 use catalog::usage::Usage;
 use metrics::{
@@ -64,6 +65,7 @@ pub const RAFT_IS_LEADER: &str = "reelmesh_raft_is_leader";
 pub const RAFT_TERM: &str = "reelmesh_raft_term";
 pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
 pub const READY: &str = "reelmesh_ready";
+pub const SIGN_IN_FAILURES: &str = "reelmesh_sign_in_failures_total";
 pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
 pub const SITE_TRAFFIC: &str = "reelmesh_site_link_bytes_per_second";
 pub const STORED: &str = "reelmesh_stored_bytes";
@@ -119,6 +121,11 @@ fn attempts(work: Work, end: AttemptEnd) -> Counter {
         AttemptEnd::Stopped => "stopped",
     };
     counter!(JOB_ATTEMPTS, "kind" => kind, "outcome" => outcome)
+}
+
+/// Counts a sign-in that this node refused.
+pub fn sign_in_failed(method: Method) {
+    counter!(SIGN_IN_FAILURES, "method" => method.name()).increment(1);
 }
 
 /// Records that a scheduled backup failed.
@@ -309,6 +316,10 @@ fn describe() {
         Unit::Bytes,
         "Data that this node has yet to transfer over its site's link, by direction and kind."
     );
+    describe_counter!(
+        SIGN_IN_FAILURES,
+        "Sign-ins that this node refused, by method."
+    );
     describe_gauge!(POOL_JOBS_QUEUED, "Queued jobs that the pool can render.");
     describe_gauge!(POOL_WORKERS, "Running workers in the pool.");
     describe_gauge!(
@@ -402,6 +413,9 @@ fn describe() {
     gauge!(BACKUP_TIME).set(0);
     // Initialise the counters to zero: `rate` and `increase` miss the first event of a series that
     // starts at 1.
+    for method in Method::ALL {
+        counter!(SIGN_IN_FAILURES, "method" => method.name()).absolute(0);
+    }
     for source in ["piece", "cache", "rendered", "failed"] {
         counter!(ON_DEMAND_SEGMENTS, "source" => source).absolute(0);
     }

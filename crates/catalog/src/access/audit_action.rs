@@ -131,6 +131,7 @@ actions! {
     UserSso "person.directory" 1 Admins "recorded the first single sign-on of {}",
     UserInvite "person.invite" 1 Admins "created an invitation or password reset link for {}",
     UserPassword "person.password" 3 Admins "set the password of {}",
+    UserRecover "person.recover" 5 Admins "created a recovery link for {}",
     UserRemove "person.remove" 1 Admins "removed {}",
     PolicyApply "policy.apply" 4 Managers "applied the storage policy {}",
     PolicyChange "policy.change" 4 Owners "changed the storage policy {}",
@@ -158,6 +159,7 @@ actions! {
     SealedPoolRemove "sealed.pool_remove" 3 Managers "removed the pool {}, which could render this restricted project",
     SealedPoolRevoke "sealed.pool_revoke" 3 Managers "revoked a token of the pool {}, which can render this restricted project",
     SealedPoolToken "sealed.pool_token" 3 Managers "created a token for the pool {}, which can render this restricted project",
+    SealedRecover "sealed.recover" 5 Managers "created a recovery link for {}, who has access to this restricted project",
     SealedToken "sealed.token" 3 Managers "changed the API token {}, which has access to this restricted project",
     SearchDelete "search.delete" 1 Managers "deleted the saved search {}",
     SearchSave "search.save" 1 Managers "saved the search {}",
@@ -168,6 +170,7 @@ actions! {
     ShareCreate "share.create" 1 Managers "created the review link {}",
     ShareDelete "share.delete" 1 Managers "deleted the review link {}",
     ShareEnd "share.end" 1 Managers "disabled the review link {}",
+    SignIn "session.create" 5 Admins "signed in",
     SoundLeave "sound.leave" 1 Managers "removed the synced audio from {}",
     SoundUse "sound.use" 1 Managers "chose the synced audio for {}",
     SpeechModel "speech.model" 4 Admins "changed the speech model",
@@ -236,7 +239,11 @@ impl Action {
     /// Whether the subject is a user. From format level 3, such a subject is stored as an id, so
     /// that removing the user also removes the name.
     fn is_about_user(self) -> bool {
-        self.name().starts_with("person.") || matches!(self, Self::SealedInvite | Self::SealedUser)
+        self.name().starts_with("person.")
+            || matches!(
+                self,
+                Self::SealedInvite | Self::SealedRecover | Self::SealedUser
+            )
     }
 }
 

@@ -4,7 +4,9 @@
 //! each has a seal, which is a hash of the entry and the previous seal. This makes a missing or
 //! altered entry detectable.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use protocol::Record;
@@ -14,15 +16,18 @@ use protocol::time::Timestamp;
 use super::audit_action::Action;
 use super::authorize::Authorization;
 use super::caller::Principal;
+use super::sign_in_log::SignInDetails;
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of entries. The leader archives the oldest ones to the origin before this limit
-/// is reached.
+/// Maximum number of sign-ins, and of other entries. The leader archives the oldest entries to the
+/// origin before this limit is reached.
 const ENTRIES_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
 /// Maximum length of an entry's subject in bytes.
 const SUBJECT_MAX_BYTES: usize = 300;
+/// The seal that precedes entry 1.
+pub(super) const FIRST_SEAL: BlobHash = BlobHash::from_bytes([0; 32]);
 
 /// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -43,6 +48,37 @@ pub struct Entry {
     /// cluster-wide entries are stored with the default project's id.
     #[since(3)]
     pub is_of_project: bool,
+    #[since(5)]
+    pub sign_in: Option<Box<SignInDetails>>,
+}
+
+/// The entries by number.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct AuditTable {
+    entries: BTreeMap<u64, Arc<Entry>>,
+    /// Derived: how many of the entries are sign-ins.
+    sign_ins: usize,
+}
+
+impl Deref for AuditTable {
+    type Target = BTreeMap<u64, Arc<Entry>>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.entries
+    }
+}
+
+impl AuditTable {
+    pub(crate) fn insert(&mut self, entry: Entry) {
+        self.sign_ins += usize::from(entry.sign_in.is_some());
+        self.entries.insert(entry.number, Arc::new(entry));
+    }
+
+    fn remove_oldest(&mut self) {
+        if let Some((_, entry)) = self.entries.pop_first() {
+            self.sign_ins -= usize::from(entry.sign_in.is_some());
+        }
+    }
 }
 
 /// A command that affects only the audit log: it records a sensitive read, or trims archived
@@ -81,8 +117,9 @@ impl Entry {
             self.project.to_string(),
             video,
         ];
+        let sign_in = self.sign_in.as_deref().map(SignInDetails::sealed_fields);
         let mut text = String::new();
-        for field in fields {
+        for field in fields.iter().chain(sign_in.iter().flatten()) {
             // Writing to a string cannot fail.
             let _ = writeln!(text, "{}:{field}", field.len());
         }
@@ -107,22 +144,6 @@ impl Catalog {
     pub fn audit_entries_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
         let entries = self.audit_log.range(..number.unwrap_or(u64::MAX)).rev();
         entries.map(|(_, entry)| entry)
-    }
-
-    /// The numbers of the entries at which the hash chain is broken.
-    pub fn broken_seals(&self) -> Vec<u64> {
-        let mut broken = Vec::new();
-        let mut previous: Option<&Arc<Entry>> = None;
-        for entry in self.audit_log.values() {
-            if let Some(previous) = previous
-                && (entry.number != previous.number + 1
-                    || entry.seal != entry.sealed(&previous.seal))
-            {
-                broken.push(entry.number);
-            }
-            previous = Some(entry);
-        }
-        broken
     }
 
     pub(crate) fn write_audit_log(
@@ -154,27 +175,36 @@ impl Catalog {
         project: ProjectId,
         action: Action,
     ) {
-        let last = self.audit_log.last_key_value();
-        let (number, previous) = last
-            .map_or((1, BlobHash::from_bytes([0; 32])), |(last, entry)| {
-                (last + 1, entry.seal)
-            });
-
-        let mut entry = Entry {
-            number,
+        let entry = Entry {
+            number: 0,
             at: context.at,
             who,
             action: action.name().to_owned(),
             subject: authorization.subject.clone(),
             project,
             video: authorization.video,
-            seal: previous,
+            seal: FIRST_SEAL,
             is_of_project: authorization.is_of_project && self.level.has_detailed_audit_log(),
+            sign_in: None,
         };
-        entry.seal = entry.sealed(&previous);
-        self.audit_log.insert(number, Arc::new(entry));
-        while self.audit_log.len() > ENTRIES_MAX {
-            self.audit_log.pop_first();
+        self.append_entry(context, entry);
+    }
+
+    /// Gives `entry` its number and seal, and stores it.
+    pub(super) fn append_entry(&mut self, context: &mut Context, mut entry: Entry) {
+        // Any user can sign in repeatedly, which must never evict an entry. Until the origin is
+        // back, further sign-ins are only in the nodes' own logs.
+        if entry.sign_in.is_some() && self.audit_log.sign_ins >= ENTRIES_MAX {
+            return;
+        }
+
+        let last = self.audit_log.values().next_back();
+        entry.number = last.map_or(1, |last| last.number + 1);
+        entry.seal = entry.sealed(&last.map_or(FIRST_SEAL, |last| last.seal));
+        self.audit_log.insert(entry);
+
+        while self.audit_log.len() > ENTRIES_MAX + self.audit_log.sign_ins {
+            self.audit_log.remove_oldest();
         }
         context.wake(Effect::AuditLogChanged);
     }
@@ -190,15 +220,53 @@ impl Catalog {
                     .audit_log
                     .last_key_value()
                     .map_or(0, |(newest, _)| *newest);
-                let kept = self
-                    .audit_log
-                    .split_off(&last.saturating_add(1).min(newest));
-                if std::mem::replace(&mut *self.audit_log, kept).is_empty() {
+                let first_kept = last.saturating_add(1).min(newest);
+                let archived = self.audit_log.range(..first_kept).count();
+                if archived == 0 {
                     return Ok(Reply::Already);
+                }
+                for _ in 0..archived {
+                    self.audit_log.remove_oldest();
                 }
             }
             AuditCommand::Backup | AuditCommand::Keys => {}
         }
         Ok(Reply::Done)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::format_level::FormatLevel;
+
+    use super::*;
+    use crate::access::caller::Actor;
+    use crate::{Command, Stamp};
+
+    #[test]
+    fn sign_ins_never_evict_other_entries() {
+        let mut catalog = Catalog::at_level(FormatLevel::NEWEST);
+        let stamp = Stamp::new(1, Timestamp::default());
+        let context = &mut Context::new(stamp.at, stamp, None);
+        let by = Actor {
+            who: Principal::CLUSTER,
+            project: ProjectId::LIBRARY,
+        };
+
+        for _ in 0..ENTRIES_MAX {
+            let command = Command::AuditCommand(AuditCommand::Keys);
+            catalog.apply_by(stamp, Some(by), command).reply.unwrap();
+            for _ in 0..3 {
+                catalog.log_sign_in_of(context, by.who, Box::default());
+            }
+        }
+        assert!(catalog.audit_log.contains_key(&1));
+        assert_eq!(catalog.audit_log_len(), 2 * ENTRIES_MAX);
+
+        let archived = AuditCommand::Archived { last: 4 };
+        catalog.apply_audit_command(archived).unwrap();
+        assert_eq!(catalog.audit_log.sign_ins, ENTRIES_MAX - 3);
+        let loaded = Catalog::from_records(catalog.records());
+        assert_eq!(loaded.audit_log, catalog.audit_log);
     }
 }

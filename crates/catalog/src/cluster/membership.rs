@@ -378,6 +378,7 @@ impl Catalog {
         self.check_levels(levels)?;
         check_address(&address)?;
         self.check_name(&name, None)?;
+        self.check_joining_worker(&name, role)?;
         self.check_room_for_node()?;
         // Records of removed nodes are kept, so node ids are never reused.
         let last = self.nodes.range(..NodeId::FIRST_POOL_WORKER).next_back();

@@ -171,6 +171,7 @@ impl Catalog {
                 )));
             }
             Some(known) => {
+                self.check_worker_rename(known, &node.name)?;
                 node.role = known.role;
                 node.joined_by_secret = known.joined_by_secret;
                 node.draining = known.draining;

@@ -10,7 +10,7 @@ use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 
 use super::membership::{NodeSpec, Token};
-use super::node::Role;
+use super::node::{Node, Role};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -110,6 +110,47 @@ impl Catalog {
         }
     }
 
+    /// Refuses a worker that joins under the name of a listed voter or learner, because the next
+    /// `apply` would promote it.
+    pub(super) fn check_joining_worker(&self, name: &str, role: Role) -> Result<(), Rejection> {
+        let name = bounded(name);
+        let is_reserved =
+            self.is_listed(&name, Role::Voter) || self.is_listed(&name, Role::Learner);
+        if is_reserved && self.guards_name_of(role) {
+            return Err(Rejection::Denied(format!(
+                "the name {name} is listed for a voter or learner, but the join token is for a worker; use another name, or a token for the listed role"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Lets a worker take only a name that is listed for a worker. Any other name could be listed
+    /// for a voter, now or later.
+    pub(super) fn check_worker_rename(&self, known: &Node, name: &str) -> Result<(), Rejection> {
+        let name = bounded(name);
+        if name != known.name
+            && self.guards_name_of(known.role)
+            && !self.is_listed(&name, Role::Worker)
+        {
+            return Err(Rejection::Denied(format!(
+                "the worker {} can't change its name to {name}; list that name as a worker in cluster.toml, and run `reelmesh apply` first",
+                known.name
+            )));
+        }
+        Ok(())
+    }
+
+    /// Until the cluster has users, a worker that joined with a token can manage it anyway.
+    fn guards_name_of(&self, role: Role) -> bool {
+        role == Role::Worker && self.has_users() && self.level().guards_worker_names()
+    }
+
+    fn is_listed(&self, name: &str, role: Role) -> bool {
+        self.tokens
+            .get(&token_hash(name, role))
+            .is_some_and(is_unused_name)
+    }
+
     pub(super) fn open_names(
         &mut self,
         context: &Context,
@@ -159,14 +200,21 @@ const fn is_unused_name(token: &Token) -> bool {
     token.name.is_some() && token.used_by.is_none()
 }
 
+/// The name as a node's record stores it.
+fn bounded(name: &str) -> String {
+    let mut name = name.to_owned();
+    limits::cut(&mut name, protocol::cluster::NAME_MAX_BYTES);
+    name
+}
+
 #[cfg(test)]
 mod tests {
     use protocol::format_level::{FormatLevel, FormatLevels};
     use protocol::id::NodeId;
 
     use super::*;
+    use crate::access::users::{CreateUser, UserCommand};
     use crate::cluster::membership::{AdmitNode, ClusterCommand, CreateToken};
-    use crate::cluster::node::Node;
     use crate::{Command, Request, Stamp};
 
     const HOUR_MS: i64 = 3_600_000;
@@ -273,6 +321,42 @@ mod tests {
             })),
         };
         assert!(!world.catalog.can_propose(NodeId(2), &request));
+    }
+
+    #[test]
+    fn a_worker_with_a_token_takes_only_a_workers_name() {
+        let mut world = World::new();
+        let stamp = Stamp::new(1, world.now);
+        let admin = Command::Users(UserCommand::CreateUser(CreateUser {
+            name: "anna".to_owned(),
+            is_admin: true,
+            ..Default::default()
+        }));
+        world.catalog.apply(stamp, admin).reply.unwrap();
+        world.open(&[("b", Role::Voter), ("w2", Role::Worker)], &[]);
+        assert!(
+            world
+                .catalog
+                .check_joining_worker("b", Role::Worker)
+                .is_err()
+        );
+
+        let token = BlobHash::of(b"token");
+        world.apply(ClusterCommand::CreateToken(CreateToken {
+            token,
+            role: Role::Worker,
+            expires_at: Timestamp::from_millis(HOUR_MS),
+        }));
+        world.admit("w", token);
+
+        for (name, is_accepted) in [("w", true), ("b", false), ("unlisted", false), ("w2", true)] {
+            let node = Box::new(Node {
+                name: name.to_owned(),
+                ..Node::admitted(NodeId(2), Role::Worker, world.now)
+            });
+            let outcome = world.catalog.apply(stamp, Command::AnnounceNode { node });
+            assert_eq!(outcome.reply.is_ok(), is_accepted, "{name}");
+        }
     }
 
     #[test]

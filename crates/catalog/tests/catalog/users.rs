@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope, SetScope};
+use catalog::access::audit_chain::{Break, Verifier};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
@@ -58,6 +59,15 @@ pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
 
 pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> UserCommand {
     commands::set_member(project(of), user(number), level.into())
+}
+
+fn chain_breaks(catalog: &Catalog) -> Vec<Break> {
+    let oldest = catalog.audit_entries_after(0).next();
+    let mut verifier = Verifier::new(oldest.map_or(1, |entry| entry.number), None);
+    for entry in catalog.audit_entries_after(0) {
+        verifier.check(entry);
+    }
+    verifier.finish().breaks
 }
 
 impl World {
@@ -344,7 +354,7 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
             (who(3), "video.rename", "1.mov → new.mov"),
         ]
     );
-    assert!(world.catalog.broken_seals().is_empty());
+    assert!(chain_breaks(&world.catalog).is_empty());
     let last = world
         .catalog
         .audit_entries_before(None)
@@ -354,7 +364,10 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
     let records = world.catalog.records().filter(|record| {
         !matches!(record, catalog::snapshot::Record::AuditEntry(entry) if entry.number == last - 1)
     });
-    assert_eq!(Catalog::from_records(records).broken_seals(), [last]);
+    assert_eq!(
+        chain_breaks(&Catalog::from_records(records)),
+        [Break::Altered(last)]
+    );
 }
 
 #[test]
@@ -743,7 +756,7 @@ fn archiving_audit_log_entries_keeps_the_hash_chain_intact() {
     );
     world.by(3, rename(1, "last.mov")).expect("renamed");
     assert_eq!(newest(&world), last + 1);
-    assert!(world.catalog.broken_seals().is_empty());
+    assert!(chain_breaks(&world.catalog).is_empty());
 }
 
 /// Builds a random change to one of a few users and projects.

@@ -14,6 +14,7 @@ use protocol::id::{ProjectId, VideoId};
 use serde::Deserialize;
 
 use super::permissions::Access;
+use super::sign_in_log;
 use crate::error::{Blocked, Error};
 use crate::library::video;
 use crate::server::extract::{Json, Query};
@@ -77,6 +78,8 @@ pub(crate) struct ListQuery {
     /// Only changes to this video.
     #[param(value_type = Option<String>)]
     video: Option<VideoId>,
+    /// `true` lists only sign-ins, and `false` leaves them out. Only administrators can see them.
+    sign_ins: Option<bool>,
     /// Only entries after this number, oldest first. Use this to tail the audit log.
     after: Option<u64>,
     /// Page size, 1 to 200; the default is 50.
@@ -103,6 +106,7 @@ pub(crate) async fn list(
     let ListQuery {
         project,
         video,
+        sign_ins,
         after,
         limit,
         cursor,
@@ -116,6 +120,7 @@ pub(crate) async fn list(
         permissions: access.0,
         project,
         video,
+        sign_ins,
     };
     let start = match after {
         Some(after) => Start::After(cursor.unwrap_or(after)),
@@ -168,9 +173,14 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
 fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
     let who = name_of(catalog, &entry.who);
     let subject = catalog.subject_of(entry).to_owned();
-    let text = match Action::named(&entry.action) {
-        Some(action) => action.sentence(&who, &subject),
-        None => format!("{who} {} {subject}", entry.action),
+    let sign_in = entry
+        .sign_in
+        .as_deref()
+        .map(|details| sign_in_log::shown(catalog, details));
+    let text = match (&sign_in, Action::named(&entry.action)) {
+        (Some(sign_in), _) => sign_in_log::sentence(&who, sign_in),
+        (None, Some(action)) => action.sentence(&who, &subject),
+        (None, None) => format!("{who} {} {subject}", entry.action),
     };
     AuditEntry {
         number: entry.number,
@@ -182,5 +192,6 @@ fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
         project: entry.project,
         video: entry.video,
         seal: entry.seal.to_string(),
+        sign_in,
     }
 }

@@ -1,12 +1,13 @@
 //! Signs users in and out at a disconnected node, for the period in `auth.offline_sign_in`.
 //!
-//! The session is a pending item until the majority is back.
+//! The session is a pending item until the majority is back. An ended session keeps its item, which
+//! still has to reach the audit log.
 
 use catalog::access::users::{SignIn, SsoSignIn};
 use catalog::upload::offline::{self, Item, ItemId};
 use coordinator::offline::Error as PendingError;
 use protocol::id::{BlobHash, UserId};
-use protocol::time::Span;
+use protocol::time::{Span, Timestamp};
 
 use crate::cluster::connection;
 use crate::error::{Error, sentence};
@@ -15,6 +16,9 @@ use crate::state::Api;
 /// Maximum number of pending sessions of one user on one node. Beyond it, the oldest ends, so that
 /// sessions can't use up the room for pending uploads.
 const SESSIONS_MAX: usize = 20;
+/// The same limit, including ended sessions. Beyond it, a sign-in is refused, because it couldn't be
+/// logged.
+const SIGN_INS_MAX: usize = 500;
 
 /// How much longer users can sign in without a majority; `None` if they can't, or don't need to.
 pub(super) fn time_left(api: &Api) -> Option<Span> {
@@ -62,9 +66,18 @@ pub(super) async fn store(api: &Api, session: SignIn) -> Result<(), Error> {
     let pending = api.catalog.pending();
     let mut sessions = pending.own_items();
     sessions.retain(|item| matches!(&**item, Item::SignIn(it) if it.session.user == user));
+    if sessions.len() >= SIGN_INS_MAX {
+        let detail = format!(
+            "You have signed in {SIGN_INS_MAX} times at this disconnected node, which is the limit. Use an existing session or another node, or wait until the connection is back."
+        );
+        return Err(Error::unavailable("disconnected", detail));
+    }
+
+    let now = api.catalog.now();
+    sessions.retain(|item| matches!(&**item, Item::SignIn(it) if now < it.session.valid_until));
     sessions.sort_by_key(|item| std::cmp::Reverse(item.order()));
     for old in sessions.iter().skip(SESSIONS_MAX - 1) {
-        pending.remove(old.id()).await.map_err(failed)?;
+        revoke(api, old).await?;
     }
     // The CLI chooses its own secret, so its session may exist already.
     let stored = pending.update(item.id(), |known| known.is_none().then_some(item));
@@ -80,7 +93,7 @@ pub(super) async fn end(api: &Api, credential: BlobHash) -> Result<bool, Error> 
     let replica = api.catalog.without_local_view();
     let is_imported = replica.read(|catalog| catalog.has_imported(&item));
     if pending.is_own(id) {
-        pending.remove(id).await.map_err(failed)?;
+        revoke(api, &item).await?;
         return Ok(!is_imported && api.catalog.is_disconnected());
     }
     if is_imported || api.catalog.is_disconnected() {
@@ -89,6 +102,21 @@ pub(super) async fn end(api: &Api, credential: BlobHash) -> Result<bool, Error> 
     // A command would succeed now, and the other node would import the session afterwards.
     let detail = "This session can't be revoked yet, because it was created while the site was disconnected and is waiting to sync. Revoke it in your account settings in a moment.";
     Err(Error::unavailable("disconnected", detail))
+}
+
+/// Revokes one of this node's pending sessions.
+async fn revoke(api: &Api, item: &Item) -> Result<(), Error> {
+    let pending = api.catalog.pending();
+    let revoked = match item {
+        Item::SignIn(sign_in) if sign_in.session.details.is_some() => {
+            let mut expired = sign_in.clone();
+            expired.session.valid_until = Timestamp::default();
+            let stored = pending.update(item.id(), |known| known.map(|_| Item::SignIn(expired)));
+            stored.await.map(drop)
+        }
+        _ => pending.remove(item.id()).await,
+    };
+    revoked.map_err(failed)
 }
 
 /// The user of a single sign-on, if signing in needs no change to their account.
@@ -111,7 +139,7 @@ pub(super) fn sso_user(api: &Api, command: &SsoSignIn) -> Result<UserId, Error> 
     })
 }
 
-fn failed(error: PendingError) -> Error {
+pub(super) fn failed(error: PendingError) -> Error {
     match error {
         PendingError::Io(source) => Error::internal("save the session", &source),
         error => Error::unavailable("disconnected", sentence(&error)),

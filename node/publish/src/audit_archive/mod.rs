@@ -3,12 +3,14 @@
 //! Each file has one JSON line per entry.
 
 pub mod page;
+pub mod verify;
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::{Caller, Principal};
+use catalog::access::sign_in_log::SignInDetails;
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
@@ -51,6 +53,17 @@ struct Line {
     seal: BlobHash,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_of_project: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sign_in: Option<SignInLine>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct SignInLine {
+    method: String,
+    address: Option<String>,
+    forwarded_for: Option<String>,
+    node: NodeId,
+    offline_at: Option<Timestamp>,
 }
 
 impl From<&Entry> for Line {
@@ -72,6 +85,13 @@ impl From<&Entry> for Line {
             video: entry.video,
             seal: entry.seal,
             is_of_project: entry.is_of_project,
+            sign_in: entry.sign_in.as_ref().map(|details| SignInLine {
+                method: details.method.clone(),
+                address: details.address.clone(),
+                forwarded_for: details.forwarded_for.clone(),
+                node: details.node,
+                offline_at: details.offline_at,
+            }),
         }
     }
 }
@@ -93,6 +113,15 @@ impl From<Line> for Entry {
             video: line.video,
             seal: line.seal,
             is_of_project: line.is_of_project,
+            sign_in: line.sign_in.map(|stored| {
+                Box::new(SignInDetails {
+                    method: stored.method,
+                    address: stored.address,
+                    forwarded_for: stored.forwarded_for,
+                    node: stored.node,
+                    offline_at: stored.offline_at,
+                })
+            }),
         }
     }
 }
@@ -324,6 +353,7 @@ async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use catalog::access::audit_chain::Break;
     use catalog::access::caller::Actor;
     use catalog::access::users::{CreateUser, UserCommand};
     use protocol::id::UserId;
@@ -376,6 +406,26 @@ mod tests {
             all.windows(2)
                 .all(|pair| pair[1].seal == pair[1].sealed(&pair[0].seal))
         );
+    }
+
+    #[tokio::test]
+    async fn verification_finds_altered_and_deleted_files() {
+        let (catalog, origin) = (with_entries(13).await, Origin::in_memory());
+        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        let report = verify::run(&catalog, &origin, None).await.unwrap();
+        assert_eq!((report.entries, report.breaks.len()), (13, 0));
+
+        let files = files(&origin).await.unwrap();
+        let bytes = origin.get(&files[0].key, FILE_MAX_BYTES).await.unwrap();
+        let text = String::from_utf8_lossy(&bytes).replacen("person.create", "person.change", 1);
+        for file in &files {
+            origin.delete(&file.key).await.unwrap();
+        }
+        origin.put(&files[0].key, Bytes::from(text)).await.unwrap();
+
+        let report = verify::run(&catalog, &origin, None).await.unwrap();
+        let missing = Break::Missing { first: 5, last: 8 };
+        assert_eq!(report.breaks, [Break::Altered(1), missing]);
     }
 
     #[tokio::test(start_paused = true)]

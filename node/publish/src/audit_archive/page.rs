@@ -18,11 +18,18 @@ pub struct Filter {
     pub permissions: Arc<Permissions>,
     pub project: Option<ProjectId>,
     pub video: Option<VideoId>,
+    /// Selects only sign-ins, or only the other entries.
+    pub sign_ins: Option<bool>,
 }
 
 impl Filter {
     fn matches(&self, catalog: &Catalog, entry: &Entry) -> bool {
-        let is_about = self.project.is_none_or(|project| project == entry.project)
+        // A sign-in is stored with the default project's id, but belongs to no project.
+        let is_sign_in = entry.sign_in.is_some();
+        let is_about = self
+            .project
+            .is_none_or(|project| project == entry.project && !is_sign_in)
+            && self.sign_ins.is_none_or(|sign_ins| sign_ins == is_sign_in)
             && self.video.is_none_or(|video| Some(video) == entry.video);
         is_about && catalog.can_see_entry(&self.permissions, entry)
     }
@@ -35,7 +42,11 @@ impl Filter {
             .filter(|entry| self.matches(catalog, entry))
             .count();
         let newest = catalog.audit_entries_after(0).next_back();
-        match newest.filter(|_| self.permissions.is_admin && matching == catalog.audit_log_len()) {
+        match newest.filter(|_| {
+            self.permissions.is_admin
+                && self.sign_ins.is_none()
+                && matching == catalog.audit_log_len()
+        }) {
             Some(newest) => newest.number,
             None => matching as u64,
         }

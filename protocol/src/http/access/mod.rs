@@ -1,5 +1,6 @@
 //! Pure: authentication, users, projects, permissions and the audit log.
 
 pub mod api_token;
+pub mod audit;
 pub mod branding;
 pub mod users;

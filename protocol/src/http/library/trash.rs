@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::http::access::audit::AuditSignIn;
 use crate::id::{ClipId, MarkerId, ProjectId, VideoId};
 use crate::time::Timestamp;
 
@@ -95,4 +96,7 @@ pub struct AuditEntry {
     /// Hash of this entry and the previous entry's `seal`. A missing or altered entry breaks the
     /// hash chain.
     pub seal: String,
+    /// Present if the entry records a sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sign_in: Option<AuditSignIn>,
 }

@@ -213,6 +213,13 @@ impl Catalog {
             return false;
         }
         self.add_session(context, sign_in);
+
+        // The sign-in happened, even if its session is no longer valid.
+        let mut details = sign_in.session.details.clone();
+        if let Some(details) = &mut details {
+            details.offline_at = Some(sign_in.at);
+        }
+        self.log_sign_in(context, sign_in.session.user, details);
         true
     }
 
@@ -221,7 +228,10 @@ impl Catalog {
         let session = &sign_in.session;
         let password = self.user(session.user).map(SignIn::password_of);
         if password == Some(sign_in.password) && context.at < session.valid_until {
-            drop(self.change_users(context, UserCommand::SignIn(session.clone())));
+            // Only the import writes the audit log entry.
+            let mut session = session.clone();
+            session.details = None;
+            drop(self.change_users(context, UserCommand::SignIn(session)));
         }
     }
 }

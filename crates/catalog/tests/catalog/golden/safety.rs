@@ -99,6 +99,7 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         video: None,
         seal: blob(2),
         is_of_project: true,
+        sign_in: None,
     };
     [
         (

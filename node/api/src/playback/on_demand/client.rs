@@ -7,7 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use catalog::render::on_demand::Viewer;
 
-use crate::server::local_client::Peer;
+use crate::access::sign_in_log::ClientAddress;
 use crate::state::Api;
 
 /// Extractor for the addresses of a request.
@@ -23,13 +23,8 @@ impl<S: Sync> FromRequestParts<S> for Client {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
-        let peer = match parts.extensions.get::<Peer>() {
-            Some(Peer::Network(address)) => Some(address.ip().to_canonical()),
-            Some(Peer::Socket) | None => None,
-        };
-        let list = parts.headers.get_all("x-forwarded-for").iter().next_back();
-        let last = list.and_then(|list| list.to_str().ok()?.rsplit(',').next());
-        let forwarded = last.and_then(|address| address.trim().parse().ok());
+        let ClientAddress { peer, forwarded } =
+            ClientAddress::of(&parts.headers, &parts.extensions);
         Ok(Self { peer, forwarded })
     }
 }

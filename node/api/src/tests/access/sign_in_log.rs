@@ -1,0 +1,138 @@
+//! Tests of sign-ins in the audit log, and of recovery links.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use node_publish::audit_archive;
+use protocol::api_token::Secret;
+use protocol::http::Page;
+use protocol::http::access::audit::AuditVerification;
+use protocol::http::access::users::Invitation;
+use protocol::http::library::trash::AuditEntry;
+use protocol::time::Span;
+
+use super::users::{secret, user};
+use crate::server::local_client::Peer;
+use crate::tests::*;
+
+/// Submits a form through a proxy.
+async fn submit(node: &Node, path: &str, form: &str) -> Answer {
+    let request = Request::post(path)
+        .header("host", "localhost:8080")
+        .header("content-type", "application/x-www-form-urlencoded")
+        .header("x-forwarded-for", "forged, 192.0.2.7")
+        .extension(Peer::Network("192.0.2.1:5000".parse().unwrap()));
+    node.send(request.body(Body::from(form.to_owned())).unwrap())
+        .await
+}
+
+async fn recover(node: &Node, role: &str) -> Answer {
+    let request = Request::post(format!("/api/v1/people/{}/recovery", user(role)))
+        .header("host", "localhost:8080")
+        .extension(Peer::Socket);
+    node.send(request.body(Body::empty()).unwrap()).await
+}
+
+async fn texts(node: &Node, role: &str, query: &str) -> Vec<String> {
+    let path = format!("/api/v1/trail?{query}");
+    let page: Page<AuditEntry> = node.by(role, "GET", &path, "").await.json();
+    page.items.into_iter().map(|entry| entry.text).collect()
+}
+
+#[tokio::test]
+async fn sign_ins_are_shown_only_to_administrators_and_survive_archiving() {
+    let (node, _) = Node::studio().await;
+    submit(
+        &node,
+        "/api/v1/sign-in",
+        &format!("token={}", secret("manager")),
+    )
+    .await;
+    let form = format!("key={}", Secret::from_bytes([77; 32]).hash());
+    node.by("editor", "POST", "/terminal", &form).await;
+    audit_archive::tidy(&node.catalog, node.api.edge.origin(), None, (1, 1))
+        .await
+        .unwrap();
+
+    assert_eq!(
+        texts(&node, "admin", "sign_ins=true").await,
+        [
+            "editor signed in to the CLI through a browser from the local socket",
+            "manager signed in with a token from 192.0.2.1 (forwarded for 192.0.2.7)",
+        ]
+    );
+    assert!(texts(&node, "admin", "sign_ins=false").await.is_empty());
+    assert!(texts(&node, "manager", "sign_ins=true").await.is_empty());
+
+    let path = "/api/v1/trail/verification";
+    let result: AuditVerification = node.by("admin", "GET", path, "").await.json();
+    assert_eq!((result.is_intact, result.entries), (true, 2));
+    node.by("manager", "GET", path, "")
+        .await
+        .check_problem(403, "forbidden");
+}
+
+#[tokio::test]
+async fn failed_sign_ins_are_counted_and_write_nothing() {
+    let (node, _) = Node::studio().await;
+    let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+    let _guard = metrics::set_default_local_recorder(&recorder);
+    let written = *node.catalog.changes().borrow();
+
+    for (method, path, form) in [
+        ("password", "/api/v1/sign-in", "name=unknown&password=wrong"),
+        ("token", "/api/v1/sign-in", "token=wrong"),
+        ("recovery_link", "/api/v1/sign-in/recovery", "code=wrong"),
+    ] {
+        assert!(submit(&node, path, form).await.status.is_client_error());
+        let line = format!("reelmesh_sign_in_failures_total{{method=\"{method}\"}} 1");
+        assert!(recorder.handle().render().contains(&line), "{line}");
+    }
+    assert_eq!(*node.catalog.changes().borrow(), written);
+}
+
+#[tokio::test]
+async fn a_recovery_link_signs_in_once_while_passwords_are_off() {
+    let (node, _) = Node::studio().await;
+    let path = format!("/api/v1/people/{}/recovery", user("admin"));
+    assert_eq!(
+        node.by("admin", "POST", &path, "").await.status,
+        StatusCode::FORBIDDEN
+    );
+    recover(&node, "editor")
+        .await
+        .check_problem(409, "wrong_state");
+
+    let mut settings = node.catalog.read(|catalog| catalog.settings().clone());
+    settings.sign_in.disable_passwords = true;
+    node.catalog
+        .propose(Caller::Node, Command::SetSettings { settings })
+        .await
+        .unwrap();
+    let locked_out = node.by("admin", "GET", "/api/v1/me", "").await;
+    assert_eq!(locked_out.status, StatusCode::UNAUTHORIZED);
+
+    let link: Invitation = recover(&node, "admin").await.json();
+    assert_eq!(node.get(&link.path).await.status, StatusCode::OK);
+    let (path, form) = link.path.split_once('?').unwrap();
+    let code: Secret = form.strip_prefix("code=").unwrap().parse().unwrap();
+    let later = node.catalog.now() + Span::from_secs(15 * 60);
+    assert!(
+        node.catalog
+            .read(|catalog| catalog.user_by_recovery_link(code.hash(), later).is_none())
+    );
+
+    let signed_in = submit(&node, path, form).await;
+    assert_eq!(submit(&node, path, form).await.status, StatusCode::GONE);
+
+    let (cookie, _) = signed_in.header("set-cookie").split_once(';').unwrap();
+    let page: Page<AuditEntry> = node
+        .get_with("/api/v1/trail", &[("cookie", cookie)])
+        .await
+        .json();
+    let actions: Vec<&str> = page
+        .items
+        .iter()
+        .map(|entry| entry.action.as_str())
+        .collect();
+    assert_eq!(actions, ["session.create", "person.recover"]);
+}
