@@ -366,7 +366,10 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
     });
     assert_eq!(
         chain_breaks(&Catalog::from_records(records)),
-        [Break::Altered(last)]
+        [Break::Missing {
+            first: last - 1,
+            last: last - 1
+        }]
     );
 }
 
