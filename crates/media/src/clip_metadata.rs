@@ -1,12 +1,15 @@
 //! Reads which clips continue each other from the metadata files of P2 and XDCAM cards.
 
 use protocol::upload::span::{ClipMetadata, LINKS_MAX};
-use roxmltree::{Document, Node};
+use roxmltree::Node;
+
+use crate::interchange::read::xml::Checked;
 
 /// Parses a P2 clip file, a Sony clip file or a Sony take. Any other content gives no links.
 pub fn parse(bytes: &[u8]) -> ClipMetadata {
     let text = String::from_utf8_lossy(bytes);
-    let Ok(document) = Document::parse(text.trim_end_matches('\0')) else {
+    let checked = Checked::new(text.trim_end_matches('\0'));
+    let Ok(Ok(document)) = checked.as_ref().map(Checked::parse) else {
         return ClipMetadata::default();
     };
     let root = document.root_element();

@@ -17,6 +17,12 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 /// Ctrl-Z, which ends a DOS text file, and NUL, with which old tools fill the last block.
 const PADDING: [char; 2] = ['\u{1a}', '\0'];
 
+/// Maximum length of a line in the formats that are read line by line.
+const LINE_MAX_BYTES: usize = 256 << 10;
+
+/// Amount of text from which a code page is detected, because detection is slow.
+const SAMPLE_BYTES: usize = 512 << 10;
+
 /// How to handle input that is not valid Unicode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Legacy {
@@ -32,17 +38,26 @@ impl Legacy {
     /// Detects the code page of natural-language text. `language` is a lower-case BCP 47 tag, which
     /// helps if the text is short.
     pub fn detect(bytes: &[u8], language: Option<&str>) -> Self {
+        if str::from_utf8(bytes).is_ok() {
+            return Self::Refused;
+        }
+
         let (mut valid, mut invalid) = (0, 0);
         for chunk in bytes.utf8_chunks() {
             valid += chunk.valid().chars().filter(|c| !c.is_ascii()).count();
             invalid += usize::from(!chunk.invalid().is_empty());
         }
         // A code page would garble all of a UTF-8 file that has only a few corrupt bytes.
-        if invalid == 0 || valid > 4 * invalid {
+        if valid > 4 * invalid {
             return Self::Refused;
         }
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-        detector.feed(bytes, true);
+        let start = Encoding::ascii_valid_up_to(bytes);
+        let end = bytes.len().min(start + SAMPLE_BYTES);
+        detector.feed(
+            &bytes[start.saturating_sub(SAMPLE_BYTES)..end],
+            end == bytes.len(),
+        );
         let domain = language.and_then(country_domain).map(str::as_bytes);
         Self::As(detector.guess(domain, Utf8Detection::Deny))
     }
@@ -93,6 +108,12 @@ pub enum Error {
     Unknown(String),
     #[error("it contains NUL bytes, so it is not a text file")]
     Binary,
+    #[error("it has more than {0} bytes of text as UTF-8; split it")]
+    TooLarge(usize),
+    #[error("it has more than {0} lines")]
+    TooManyLines(usize),
+    #[error("line {0} has more than {LINE_MAX_BYTES} bytes")]
+    LongLine(usize),
 }
 
 /// Decodes UTF-8, UTF-16 and UTF-32, with or without a byte-order mark. `legacy` decides how other
@@ -136,6 +157,27 @@ pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
         Some(encoding) => unicode(encoding, bytes),
         None => Err(Error::Unknown(String::from_utf8_lossy(label).into_owned())),
     }
+}
+
+/// Limits the size of decoded text.
+pub(crate) const fn check_size(text: &str, max_bytes: usize) -> Result<(), Error> {
+    if text.len() > max_bytes {
+        return Err(Error::TooLarge(max_bytes));
+    }
+    Ok(())
+}
+
+/// Limits the number and the length of lines.
+pub(crate) fn check_lines(text: &str, lines_max: usize) -> Result<(), Error> {
+    for (line, number) in text.lines().zip(1..) {
+        if number > lines_max {
+            return Err(Error::TooManyLines(lines_max));
+        }
+        if line.len() > LINE_MAX_BYTES {
+            return Err(Error::LongLine(number));
+        }
+    }
+    Ok(())
 }
 
 /// Decodes text whose first bytes show its encoding; `None` if they don't.
@@ -191,7 +233,12 @@ fn not_utf8(bytes: &[u8], valid: usize) -> Error {
 fn checked(text: Cow<'_, str>) -> Result<Cow<'_, str>, Error> {
     let text = match text {
         Cow::Borrowed(text) => Cow::Borrowed(content(text)),
-        Cow::Owned(text) => Cow::Owned(content(&text).to_owned()),
+        Cow::Owned(mut text) => {
+            let start = text.len() - text.trim_start_matches('\u{feff}').len();
+            text.truncate(start + content(&text).len());
+            text.replace_range(..start, "");
+            Cow::Owned(text)
+        }
     };
     if text.contains('\0') {
         return Err(Error::Binary);
@@ -214,11 +261,21 @@ fn content(text: &str) -> &str {
 
 /// Replaces CRLF and CR with LF.
 fn with_one_line_end(text: Cow<'_, str>) -> Cow<'_, str> {
-    if text.contains('\r') {
-        Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n"))
-    } else {
-        text
+    if !text.contains('\r') {
+        return text;
     }
+
+    let mut bytes = text.into_owned().into_bytes();
+    let mut previous = 0;
+    bytes.retain_mut(|byte| {
+        let is_second_half = previous == b'\r' && *byte == b'\n';
+        previous = *byte;
+        if *byte == b'\r' {
+            *byte = b'\n';
+        }
+        !is_second_half
+    });
+    Cow::Owned(String::from_utf8(bytes).expect("only ASCII characters have changed"))
 }
 
 /// The encoding in an XML declaration.
@@ -321,6 +378,18 @@ mod tests {
         check(b"name = \"cut o\0\0\0\0", Error::Binary);
         check(b"\xef\xbb\xbf\xff", Error::NotUtf8(1));
         assert_eq!(decode(b"", Legacy::Refused).as_deref(), Ok(""));
+    }
+
+    #[test]
+    fn limits_on_lines_are_exact() {
+        assert_eq!(check_lines("a\n\n", 2), Ok(()));
+        assert_eq!(check_lines("a\n\nb", 2), Err(Error::TooManyLines(2)));
+        let line = "a".repeat(LINE_MAX_BYTES);
+        assert_eq!(check_lines(&line, 2), Ok(()));
+        assert_eq!(
+            check_lines(&format!("\n{line}a"), 2),
+            Err(Error::LongLine(2))
+        );
     }
 
     proptest! {

@@ -1,7 +1,8 @@
 //! Pure: reads an ALE or a CSV as named columns of text.
 
-use super::read::rows::{self, TITLES_MAX, filled};
-use super::read::{self, Error};
+use super::read::limit::{self, LINES_MAX};
+use super::read::rows::{self, Quotes, Splitter, TITLES_MAX, can_be_header, filled};
+use super::read::{self, Error, Limit};
 use crate::text::{self, Legacy};
 
 /// The contents of an ALE or a CSV.
@@ -29,7 +30,8 @@ impl Table {
     /// accepts.
     ///
     /// # Errors
-    /// The input is not text, or is empty. [`Error::Unknown`] means that it has no header.
+    /// The input is not text, is empty or exceeds a limit. [`Error::Unknown`] means that it has no
+    /// header.
     pub fn parse(bytes: &[u8], is_heading: impl Fn(&str) -> bool) -> Result<Self, Error> {
         if let Some((what, instead)) = read::other(bytes) {
             return Err(Error::Other { what, instead });
@@ -38,15 +40,19 @@ impl Table {
             Err(text::Error::NotUtf8(_)) => Legacy::detect(bytes, None),
             _ => Legacy::Refused,
         };
-        let text = text::decode(bytes, legacy)?;
-        let ale = read::ale::sections(&text, &is_heading);
-        let rows = ale.map_or_else(|| csv_rows(&text), |ale| ale.rows);
-        let rows = rows.into_iter().filter(|(cells, _)| filled(cells) > 0);
+        let text = limit::decode(bytes, legacy)?;
+        text::check_lines(&text, LINES_MAX)?;
+        let ale = read::ale::sections(&text, &is_heading)?;
+        let rows = ale
+            .map_or_else(|| csv_rows(&text), |ale| Ok(ale.rows))?
+            .into_iter();
         let mut rows: Vec<Row> = rows.map(|(cells, number)| Row { number, cells }).collect();
         let top = || rows.iter().take(TITLES_MAX).map(|row| &row.cells);
         let width = top().map(|cells| filled(cells)).max().ok_or(Error::Empty)?;
         let header = top().position(|cells| {
-            2 * filled(cells) > width && cells.iter().any(|cell| is_heading(cell.trim()))
+            2 * filled(cells) > width
+                && can_be_header(cells)
+                && cells.iter().any(|cell| is_heading(cell.trim()))
         });
         let header = header.ok_or(Error::Unknown)?;
         let columns = rows[header].cells.iter();
@@ -74,9 +80,9 @@ impl Row {
     }
 }
 
-fn csv_rows(text: &str) -> Vec<(Vec<String>, usize)> {
+fn csv_rows(text: &str) -> Result<Vec<(Vec<String>, usize)>, Limit> {
     let (separator, text) = rows::separated(text);
-    rows::split(text, separator).into_iter().zip(1..).collect()
+    Splitter::new(separator, Quotes::Enclosing).numbered(text)
 }
 
 #[cfg(test)]

@@ -22,6 +22,12 @@ const TEXT_MAX: usize = 4096;
 /// Maximum nesting depth of elements.
 const DEPTH_MAX: usize = 32;
 
+/// Maximum number of elements.
+const ELEMENTS_MAX: usize = 4_000_000;
+
+/// Maximum number of hashes in an entry.
+const HASHES_MAX: usize = 32;
+
 /// Elements of a file entry that are not hashes. All others are treated as hashes, so that an
 /// unknown algorithm is reported.
 const NON_HASH_ELEMENTS: [&str; 9] = [
@@ -51,6 +57,8 @@ pub enum Error {
         "it lists more than {FILES_MAX} files, or has a path or hash longer than {TEXT_MAX} bytes"
     )]
     Limit,
+    #[error("it has more than {0} {1}")]
+    TooMany(usize, &'static str),
 }
 
 /// Parses a checksum file into its entries, including those without a supported hash.
@@ -124,6 +132,7 @@ fn files(text: &str) -> Result<HashList, Error> {
 #[derive(Debug, Default)]
 struct Parser {
     seen_root: bool,
+    elements: usize,
     /// Local names of the open elements.
     open: Vec<String>,
     text: String,
@@ -142,9 +151,11 @@ impl Parser {
             }
             self.seen_root = true;
         }
-        if self.open.len() >= DEPTH_MAX || name.len() > TEXT_MAX {
-            return Err(Error::Limit);
-        }
+        self.elements += 1;
+        check(self.elements, ELEMENTS_MAX, "elements")?;
+        check(self.open.len() + 1, DEPTH_MAX, "levels of nested elements")?;
+        check(start.len(), TEXT_MAX, "bytes in one tag")?;
+
         // Hashes of folders do not belong to a file.
         if name == "hash" && !self.is_inside("directoryhash") {
             self.file = Some(MhlEntry::default());
@@ -228,12 +239,23 @@ impl Parser {
                 None => file.unsupported.push(name),
             },
         }
-        Ok(())
+        check(
+            file.hashes.len() + file.unsupported.len(),
+            HASHES_MAX,
+            "hashes for one file",
+        )
     }
 
     fn is_inside(&self, name: &str) -> bool {
         self.open.iter().any(|open| open == name)
     }
+}
+
+const fn check(count: usize, most: usize, what: &'static str) -> Result<(), Error> {
+    if count > most {
+        return Err(Error::TooMany(most, what));
+    }
+    Ok(())
 }
 
 /// Converts a hash to its canonical notation; `None` if the algorithm is unsupported or the value
@@ -249,10 +271,9 @@ fn hash(name: &str, text: &str) -> Option<(Algorithm, String)> {
         _ if !is_hexadecimal => return None,
         Notation::Usual => text.to_ascii_lowercase(),
         Notation::Reversed => {
+            let text = text.to_ascii_lowercase();
             let bytes = (0..text.len()).step_by(2).rev();
-            bytes
-                .map(|at| text[at..at + 2].to_ascii_lowercase())
-                .collect()
+            bytes.map(|at| &text[at..at + 2]).collect()
         }
     };
     (!hash.is_empty()).then_some((algorithm, hash))
@@ -378,7 +399,12 @@ mod tests {
         let long = format!("<hashlist><hash><file>{long}</file></hash></hashlist>");
         assert_eq!(parse(&long), Err(Error::Limit));
         let deep = "<hashlist>".repeat(DEPTH_MAX + 1);
-        assert_eq!(parse(&deep), Err(Error::Limit));
+        assert!(matches!(parse(&deep), Err(Error::TooMany(DEPTH_MAX, _))));
+        let hashes = format!("<hashlist><hash>{}", "<a/>".repeat(HASHES_MAX + 1));
+        assert_eq!(
+            parse(hashes),
+            Err(Error::TooMany(HASHES_MAX, "hashes for one file"))
+        );
         assert_eq!(parse("<hashlist/>"), Ok(Vec::new()));
     }
 }

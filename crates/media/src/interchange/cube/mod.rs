@@ -43,6 +43,9 @@ const GRID_SIZE_MAX: usize = 129;
 /// Longest curve that Resolve reads, in points.
 const CURVE_SIZE_MAX: usize = 300_000;
 
+/// Maximum number of lines: enough for the largest LUT with a blank line after each row.
+const LINES_MAX: usize = 5_000_000;
+
 /// Parses a LUT into a grid of at most `size_max` points per axis. `name` is used if the file has
 /// no title.
 ///
@@ -64,6 +67,7 @@ pub fn parse_with_range(bytes: &[u8], name: &str, size_max: u8) -> Result<(Lut, 
     // A wrongly guessed encoding is harmless, because only titles and comments contain non-ASCII
     // characters.
     let text = text::decode(bytes, Legacy::Windows1252)?;
+    text::check_lines(&text, LINES_MAX)?;
     let (title, table) = read(&text)?;
     let name = clean_name(title.as_deref().unwrap_or(name));
     let domain = table.curves.as_ref().map(|curves| curves.domain);
@@ -96,6 +100,11 @@ struct Head {
 }
 
 impl Head {
+    /// The number of data rows that the sizes call for.
+    fn rows(&self) -> usize {
+        self.curve_size.unwrap_or(0) + self.grid_size.map_or(0, |size| size.pow(3))
+    }
+
     /// Reads a line that begins with a keyword.
     fn read(&mut self, line: &str, number: usize) -> Result<(), Error> {
         let (word, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
@@ -144,6 +153,7 @@ impl Head {
 fn read(text: &str) -> Result<(Option<String>, Table), Error> {
     let mut head = Head::default();
     let mut rows: Vec<Colour> = Vec::new();
+    let mut found = 0;
     for (line, number) in text.lines().zip(1..) {
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
@@ -157,17 +167,19 @@ fn read(text: &str) -> Result<(Option<String>, Table), Error> {
         if head.curve_size.is_none() && head.grid_size.is_none() {
             return Err(Error::NoSize);
         }
-        let row = line.split('#').next().unwrap_or_default();
-        rows.push(colour(row).ok_or(Error::Numbers(number))?);
+        found += 1;
+        // The first surplus row is parsed too, because it may be a misplaced keyword.
+        if rows.len() <= head.rows() {
+            let row = line.split('#').next().unwrap_or_default();
+            rows.push(colour(row).ok_or(Error::Numbers(number))?);
+        }
     }
     let curve_rows = head.curve_size.unwrap_or(0);
-    let expected = match head.grid_size {
-        Some(size) => curve_rows + size.pow(3),
-        None if curve_rows > 0 => curve_rows,
-        None => return Err(Error::NoSize),
-    };
-    if rows.len() != expected {
-        let found = rows.len();
+    let expected = head.rows();
+    if expected == 0 {
+        return Err(Error::NoSize);
+    }
+    if found != expected {
         return Err(Error::Rows { expected, found });
     }
     if !(head.curve_domain.is_valid() && head.grid_domain.is_valid()) {
@@ -198,10 +210,10 @@ fn colour(text: &str) -> Option<Colour> {
 
 /// Parses a finite number. Accepts a decimal comma, which some tools write depending on the locale.
 fn number(word: &str) -> Option<f32> {
-    let number: f32 = match word.split_once(',') {
-        None => word.parse().ok()?,
-        Some((whole, part)) => format!("{whole}.{part}").parse().ok()?,
-    };
+    let number = word
+        .parse::<f32>()
+        .or_else(|_| word.replace(',', ".").parse())
+        .ok()?;
     number.is_finite().then_some(number)
 }
 

@@ -1,11 +1,16 @@
 //! Pure: reads Avid Log Exchange (ALE) files, which are tables of clips and timecodes.
 
+use std::collections::BTreeMap;
+
 use protocol::id::VideoId;
 
 use super::columns::{Role, column};
 use super::range::{Point, Points, Range, fields};
-use super::rows::{self, Row, SEPARATORS, TITLES_MAX, filled, heading, is_total};
-use super::{Cut, Error, Kind, List, grades, parts, table};
+use super::rows::{
+    self, FILLED_MAX, HEADING_MAX_BYTES, Quotes, Row, SEPARATORS, Splitter, TITLES_MAX, heading,
+    is_total,
+};
+use super::{Budget, Cut, Error, Kind, Limit, List, grades, parts, table};
 use crate::interchange::ale::NATIVE;
 
 /// Names that different applications give to the file name column.
@@ -29,7 +34,7 @@ pub(super) fn is_one(text: &str) -> bool {
 
 /// The non-empty cells of a line, without the quotation marks that spreadsheets add.
 fn cells(line: &str) -> impl Iterator<Item = &str> {
-    let cells = line.split(SEPARATORS);
+    let cells = line.trim_matches(SEPARATORS).split(SEPARATORS);
     let cells = cells.map(|cell| cell.trim().trim_matches('"'));
     cells.filter(|cell| !cell.is_empty())
 }
@@ -58,29 +63,49 @@ pub(crate) struct Sections {
 
 /// Splits an ALE. Its column names are the first line below `Column` with a cell that `is_heading`
 /// accepts. `None` if there is no such line, or if `text` is not an ALE.
-pub(crate) fn sections(text: &str, is_heading: impl Fn(&str) -> bool) -> Option<Sections> {
-    let lines: Vec<&str> = text.lines().collect();
-    let column = lines.iter().position(|line| is(line, "column"))?;
-    let mut below = lines.iter().enumerate().skip(column + 1).take(TITLES_MAX);
-    let (header, names) = below.find(|(_, line)| cells(line).any(&is_heading))?;
+pub(crate) fn sections(
+    text: &str,
+    is_heading: impl Fn(&str) -> bool,
+) -> Result<Option<Sections>, Limit> {
+    let mut lines = text.lines().zip(1_usize..);
+    let Some((_, column)) = lines.find(|(line, _)| is(line, "column")) else {
+        return Ok(None);
+    };
+    let header = lines.by_ref().take(TITLES_MAX).find(|(line, _)| {
+        cells(line)
+            .take(FILLED_MAX)
+            .any(|cell| cell.len() <= HEADING_MAX_BYTES && is_heading(cell))
+    });
+    let Some(header) = header else {
+        return Ok(None);
+    };
+
     // A spreadsheet may have replaced the tabs when it saved the file.
     let separator = SEPARATORS
         .into_iter()
-        .max_by_key(|mark| names.matches(*mark).count())?;
+        .max_by_key(|mark| header.0.matches(*mark).count());
+    let mut splitter = Splitter::new(separator.unwrap_or('\t'), Quotes::Enclosing);
+    let mut rows = Vec::new();
+    let mut has_data_line = false;
     // Split line by line, so that a stray quotation mark can't join two clips.
-    let split = |line: &&str| rows::split(line, separator).pop().unwrap_or_default();
-    let rows = lines[header..].iter().map(split).zip(header + 1..);
-    let mut rows: Vec<(Row, usize)> = rows.filter(|(row, _)| filled(row) > 0).collect();
-    if rows
-        .get(1)
-        .is_some_and(|(_, number)| is(lines[number - 1], "data"))
-    {
-        rows.remove(1);
-    } else if !is_one(text) {
-        return None;
+    for (mut line, number) in std::iter::once(header).chain(lines) {
+        if rows.len() == 1 && !has_data_line && is(line, "data") {
+            has_data_line = true;
+        } else if let Some(row) = splitter.next_row(&mut line)? {
+            rows.push((row, number));
+        }
     }
-    let settings = lines[..column].iter().flat_map(split).collect();
-    Some(Sections { settings, rows })
+    if !has_data_line && !is_one(text) {
+        return Ok(None);
+    }
+
+    let mut settings = Vec::new();
+    for mut line in text.lines().take(column - 1) {
+        let cells = splitter.next_row(&mut line)?.into_iter().flatten();
+        settings.extend(cells.filter(|cell| (1..=HEADING_MAX_BYTES).contains(&cell.len())));
+        Limit::check(settings.len(), FILLED_MAX, "values in its heading")?;
+    }
+    Ok(Some(Sections { settings, rows }))
 }
 
 /// Whether a column identifies a clip's media, so that a custom field must not have its name.
@@ -118,26 +143,33 @@ fn native(listed: &Points, [start, end, rate]: [Option<String>; 3]) -> Option<Po
     })
 }
 
-pub(super) fn read(text: &str) -> Result<List, Error> {
+pub(super) fn read(text: &str, budget: &mut Budget) -> Result<List, Error> {
     let no_columns = || Error::Column("\"Name\" or \"Start\" below a \"Column\" line");
     let mut list = List::new(Kind::Ale);
-    let Sections { settings, rows } = sections(text, is_heading).ok_or_else(no_columns)?;
+    let Sections { settings, rows } = sections(text, is_heading)?.ok_or_else(no_columns)?;
     let mut rows = rows.into_iter().map(|(row, _)| row);
     let rate = rows::position(&settings, "fps").map(|index| index + 1);
     let per_second = rows::cell(&settings, rate).and_then(table::rate);
     let head = rows.next().ok_or_else(no_columns)?;
     let date = head.iter().position(|name| is_date(name));
-    let head: Row = head.iter().map(|name| heading(name)).collect();
+    let mut columns: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    for (index, name) in head.iter().enumerate() {
+        columns.entry(heading(name)).or_default().push(index);
+    }
+
+    let mut totals = 0;
     let rows = rows.filter(|row| {
         let is_total = is_total(row) && !row.iter().any(|cell| fields(cell).is_some());
-        list.left_out.rows += usize::from(is_total);
+        totals += usize::from(is_total);
         !is_total
     });
     let cuts = rows.filter_map(|row| {
         let cell = |name: &str| {
-            let name = heading(name);
-            let mut columns = (0..head.len()).filter(|index| head[*index] == name);
-            let cell = columns.find_map(|index| rows::cell(&row, index));
+            let cell = columns
+                .get(&heading(name))?
+                .iter()
+                .take_while(|index| **index < row.len())
+                .find_map(|index| rows::cell(&row, *index));
             cell.map(str::to_owned)
         };
         let mut files = Vec::new();
@@ -175,6 +207,9 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
             ..Cut::default()
         })
     });
-    list.cuts = cuts.collect();
+    for cut in cuts {
+        list.push(cut, budget)?;
+    }
+    list.left_out.rows = totals;
     Ok(list)
 }

@@ -1,9 +1,12 @@
 //! Pure: identifies table columns by their headings, in several languages.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
 use protocol::name::fold_for_search;
 
 use super::cells::Unit;
-use super::rows::heading;
+use super::rows::{HEADING_MAX_BYTES, heading};
 
 /// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,15 +138,29 @@ const WORDS: &[(Word, &str)] = &[
     ),
 ];
 
+type Spellings = Vec<(Word, &'static str)>;
+
+/// The [`WORDS`] by their first letter, longest first.
+static BY_INITIAL: LazyLock<BTreeMap<char, Spellings>> = LazyLock::new(|| {
+    let mut index: BTreeMap<char, Spellings> = BTreeMap::new();
+    for (word, texts) in WORDS {
+        for text in texts.split(' ') {
+            let initial = text.chars().next().expect("no word is empty");
+            index.entry(initial).or_default().push((*word, text));
+        }
+    }
+    for words in index.values_mut() {
+        words.sort_by_key(|(_, text)| std::cmp::Reverse(text.len()));
+    }
+    index
+});
+
 /// Headings of the recording date. A plain `Date` could also be the date of the list.
 const DATES: &str = "shootdate shootingdate shotdate dateshot recordingdate daterecorded drehdatum aufnahmedatum datedetournage fechaderodaje 撮影日 拍摄日期";
 
 /// Identifies the column with the heading `head`; `None` if it is not recognised.
 pub(super) fn column(head: &str) -> Option<Column> {
-    /// Longer cells are free text, not headings.
-    const HEAD_MAX: usize = 80;
-
-    if head.len() > HEAD_MAX {
+    if head.is_empty() || head.len() > HEADING_MAX_BYTES {
         return None;
     }
     let whole = heading(head);
@@ -168,7 +185,7 @@ pub(super) fn column(head: &str) -> Option<Column> {
     }
     let mut words = Vec::new();
     for token in tokens(head) {
-        split(&token, &mut words).then_some(())?;
+        split(&token, &mut words, &mut BTreeSet::new()).then_some(())?;
     }
     let has = |word| words.contains(&word);
     if words.is_empty() || has(Word::Timeline) {
@@ -233,19 +250,20 @@ fn tokens(head: &str) -> Vec<String> {
 }
 
 /// Splits a token, which can be a compound such as `Dateiname`, into known words. Returns whether
-/// the whole token was recognised.
-fn split(token: &str, words: &mut Vec<Word>) -> bool {
-    if token.is_empty() {
+/// the whole token was recognised. `failed` has the lengths of the endings that can't be split;
+/// without it, the search would take exponential time.
+fn split(token: &str, words: &mut Vec<Word>, failed: &mut BTreeSet<usize>) -> bool {
+    let Some(initial) = token.chars().next() else {
         return true;
+    };
+    if failed.contains(&token.len()) {
+        return false;
     }
-    let known = WORDS.iter().flat_map(|(word, texts)| {
-        let texts = texts.split(' ').map(move |text| (*word, text));
-        texts.filter(|(_, text)| token.starts_with(text))
-    });
-    let mut known: Vec<(Word, &str)> = known.collect();
-    known.sort_by_key(|(_, text)| std::cmp::Reverse(text.len()));
-    for (word, text) in known {
-        let rest = &token[text.len()..];
+
+    for &(word, text) in BY_INITIAL.get(&initial).into_iter().flatten() {
+        let Some(rest) = token.strip_prefix(text) else {
+            continue;
+        };
         // A single ASCII letter cannot start a compound.
         let is_part = text.chars().count() > 1 || !text.is_ascii();
         if !rest.is_empty() && !is_part {
@@ -253,11 +271,12 @@ fn split(token: &str, words: &mut Vec<Word>) -> bool {
         }
         let count = words.len();
         words.push(word);
-        if split(rest, words) {
+        if split(rest, words, failed) {
             return true;
         }
         words.truncate(count);
     }
+    failed.insert(token.len());
     false
 }
 

@@ -4,10 +4,16 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use super::limit::VISIT_BYTES;
 use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
 use super::rows::quoted;
-use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, grades, parts, table};
+use super::{
+    Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, colour, grades, parts, table,
+};
+
+/// Maximum number of event lines. An event can have one for each track.
+const EVENT_LINES_MAX: usize = 50_000;
 
 /// Reel names that mean black or colour bars.
 const BLACK_REELS: [&str; 4] = ["BARS", "BL", "BLACK", "BLK"];
@@ -60,15 +66,20 @@ fn is_like_event(line: &str) -> bool {
         && words.filter(|word| fields(word).is_some()).count() > 1
 }
 
-pub(super) fn read(text: &str) -> List {
+pub(super) fn read(text: &str, budget: &mut Budget) -> Result<List, Error> {
     let mut list = List::new(Kind::Edl);
     let mut edits: Vec<Edit> = Vec::new();
     let mut reels: BTreeMap<String, String> = BTreeMap::new();
     // The comments of an unreadable event must not be attached to the event before it.
     let mut is_readable = true;
+    let mut event_lines = 0;
+    // The comments move into the events later, and must not be counted twice.
+    let mut comments = Budget::default();
     for line in lines(text) {
         let line = line.as_ref();
         if let Some(event) = Event::parse(line) {
+            event_lines += 1;
+            Limit::check(event_lines, EVENT_LINES_MAX, "event lines")?;
             is_readable = true;
             match edits.last_mut().filter(|edit| edit.continues_with(&event)) {
                 Some(edit) => edit.events.push(event),
@@ -82,11 +93,12 @@ pub(super) fn read(text: &str) -> List {
             .and_then(|rest| rest.split_once(" REPLACED BY:"))
         {
             reels.insert(short.trim().to_owned(), full.trim().to_owned());
+            Limit::check(reels.len(), EVENT_LINES_MAX, "reels")?;
         } else if is_like_event(line) {
             is_readable = false;
             list.left_out.unreadable += 1;
         } else if let Some(edit) = edits.last_mut().filter(|_| is_readable) {
-            edit.read_comment(line);
+            edit.read_comment(line, &mut comments)?;
         }
     }
     let per_second = infer_rate(edits.iter().flat_map(|edit| &edit.events));
@@ -95,11 +107,13 @@ pub(super) fn read(text: &str) -> List {
             list.left_out.markers += 1;
             continue;
         }
-        for event in edit.into_events() {
-            list.cuts.extend(event.into_cut(&reels, per_second));
+        for event in edit.into_events(budget)? {
+            if let Some(cut) = event.into_cut(&reels, per_second) {
+                list.push(cut, budget)?;
+            }
         }
     }
-    list
+    Ok(list)
 }
 
 /// The text after the prefix `key`, ignoring case and the kind of each space.
@@ -142,6 +156,9 @@ impl Event {
     /// Parses an event line: `001  REEL  V  C  [length]`, followed by four timecodes. The reel can
     /// contain spaces or be empty.
     fn parse(line: &str) -> Option<Self> {
+        // This rules out most other lines without splitting them.
+        fields(line.split_whitespace().next_back()?)?;
+
         let words: Vec<&str> = line.split_whitespace().collect();
         let (head, timecodes) = words.split_at_checked(words.len().checked_sub(4)?)?;
         let is_timecode = |word: &&str| word.len() >= 8 && fields(word).is_some();
@@ -241,9 +258,10 @@ fn is_reel(reel: &str) -> bool {
 
 /// Whether `word` is an edit type: `C` (cut), `D` (dissolve), `K` (key) or a wipe such as `W001`.
 fn is_edit(word: &str) -> bool {
-    let word = word.to_ascii_uppercase();
-    let wipe = word.strip_prefix('W');
-    matches!(word.as_str(), "C" | "D" | "K" | "KB" | "KO")
+    let wipe = word.strip_prefix(['W', 'w']);
+    ["C", "D", "K", "KB", "KO"]
+        .iter()
+        .any(|kind| word.eq_ignore_ascii_case(kind))
         || wipe.is_some_and(|code| !code.is_empty() && code.bytes().all(|b| b.is_ascii_digit()))
 }
 
@@ -285,12 +303,13 @@ impl Edit {
             })
     }
 
-    fn read_comment(&mut self, line: &str) {
+    fn read_comment(&mut self, line: &str, budget: &mut Budget) -> Result<(), Limit> {
         if line.contains("|M:") {
             self.is_marker = true;
-            return;
+            return Ok(());
         }
         if let Some(speed) = SpeedChange::parse(line) {
+            budget.add_visits(self.events.len() * (1 + line.len() / VISIT_BYTES))?;
             let is_meant = |event: &Event| event.reel.eq_ignore_ascii_case(&speed.reel);
             let begins = |event: &Event| event.timecodes[0] == speed.start;
             let events = &self.events;
@@ -300,7 +319,7 @@ impl Edit {
                 .or_else(|| events.iter().rposition(is_meant))
                 .unwrap_or(0);
             self.events[index].speed = Some(speed.tenths);
-            return;
+            return Ok(());
         }
         let text = line.trim_start_matches('*').trim();
         if let Some(name) = after(text, "FROM CLIP NAME:") {
@@ -323,6 +342,7 @@ impl Edit {
         } else if let Some(value) = after(text, "ASC_SAT") {
             self.grades[usize::from(self.is_incoming)][1] = Some(value);
         } else if let Some(marker) = after(text, "LOC:") {
+            budget.add_record([&marker])?;
             let event = self.last();
             event.markers.extend(locator(&marker, &event.timecodes[2]));
         } else {
@@ -336,15 +356,19 @@ impl Edit {
             let incoming = ["TO CLIP:", "TO FILE:"];
             let file = keys.into_iter().find_map(|key| after(text, key));
             if let Some(file) = file {
+                budget.add_text(&file)?;
                 self.files[usize::from(self.is_incoming)].push(file);
             } else if let Some(file) = incoming.into_iter().find_map(|key| after(text, key)) {
+                budget.add_text(&file)?;
                 self.files[1].push(file);
             } else if let Some(rest) = after(text, "REEL ")
                 && let Some((_, file)) = rest.split_once(" IS CLIP ")
             {
+                budget.add_text(file)?;
                 self.files[usize::from(self.is_incoming)].push(file.trim().to_owned());
             }
         }
+        Ok(())
     }
 
     fn last(&mut self) -> &mut Event {
@@ -352,7 +376,15 @@ impl Edit {
     }
 
     /// Returns the events with their clip and file names attached.
-    fn into_events(self) -> Vec<Event> {
+    fn into_events(self, budget: &mut Budget) -> Result<Vec<Event>, Limit> {
+        // Each further event of the edit gets a copy of the comments.
+        for _ in 1..self.events.len() {
+            let names = self.names.iter().chain(self.grades.iter().flatten());
+            for text in names.flatten().chain(self.files.iter().flatten()) {
+                budget.add_text(text)?;
+            }
+        }
+
         let is_transition = self.events.iter().any(|event| event.is_transition);
         let [from, mut to] = self.names;
         let has_incoming_name = to.is_some();
@@ -389,7 +421,7 @@ impl Edit {
             let given = given.filter(|_| is_given).cloned();
             event.subclip = event.subclip.take().or(given);
         }
-        events
+        Ok(events)
     }
 }
 
@@ -402,6 +434,9 @@ struct SpeedChange {
 
 impl SpeedChange {
     fn parse(line: &str) -> Option<Self> {
+        if !line.starts_with(['M', 'm']) {
+            return None;
+        }
         let words: Vec<&str> = line.split_whitespace().collect();
         let ["M2" | "m2", reel @ .., speed, start] = words.as_slice() else {
             return None;

@@ -6,8 +6,12 @@ use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
+use super::markers::MARKERS_MAX;
 use super::range::converted;
-use super::{CUTS_MAX, ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, parts};
+use super::xml::LEVELS_MAX;
+use super::{
+    Budget, CUTS_MAX, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Range, parts,
+};
 
 /// Premiere's ticks per second.
 const TICKS: u128 = 254_016_000_000;
@@ -31,7 +35,10 @@ pub(super) struct File {
 }
 
 /// The media files of a document, by id.
-pub(super) fn files<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, File> {
+pub(super) fn files<'a>(
+    document: &'a Document<'_>,
+    budget: &mut Budget,
+) -> Result<BTreeMap<&'a str, File>, Limit> {
     let files = document
         .descendants()
         .filter(|node| node.has_tag_name("file"));
@@ -57,21 +64,28 @@ pub(super) fn files<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, File> {
         };
         Some((id, file))
     });
-    files.collect()
+    files
+        .map(|(id, file)| {
+            budget.add_record(file.names.iter().chain(&file.folders).chain(&file.reel))?;
+            Ok((id, file))
+        })
+        .collect()
 }
 
 /// The clips of all sequences, or those of the bins if there is no sequence.
-pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
+pub(super) fn read(document: &Document<'_>, budget: &mut Budget) -> Result<List, Error> {
     let is_sequence = |node: &Node<'_, '_>| node.has_tag_name("sequence");
     let sequences = document.descendants().filter(is_sequence);
     let defined = sequences.clone().filter(Node::has_children);
+    let files = files(document, budget)?;
     let mut reader = Reader {
-        files: files(document),
+        files,
         sequences: defined
             .filter_map(|node| Some((node.attribute("id")?, node)))
             .collect(),
         list: List::new(Kind::Fcp7xml),
         items: 0,
+        budget,
     };
     let is_inner = |node: &Node<'_, '_>| {
         let mut around = node.ancestors().skip(1);
@@ -104,6 +118,7 @@ struct Reader<'a, 'input> {
     sequences: BTreeMap<&'a str, Node<'a, 'input>>,
     list: List,
     items: usize,
+    budget: &'a mut Budget,
 }
 
 impl<'a, 'input> Reader<'a, 'input> {
@@ -113,6 +128,8 @@ impl<'a, 'input> Reader<'a, 'input> {
         window: Option<Window>,
         depth: usize,
     ) -> Result<(), Error> {
+        // The items are four levels below the sequence.
+        self.budget.visit(sequence, 4)?;
         let media = child(sequence, "media");
         for kind in media.into_iter().flat_map(|media| media.children()) {
             let is_audio = kind.has_tag_name("audio");
@@ -138,9 +155,12 @@ impl<'a, 'input> Reader<'a, 'input> {
         is_audio: bool,
     ) -> Result<i64, Error> {
         self.items += 1;
-        if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX || depth > DEPTH_MAX {
+        if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX {
             return Err(Error::TooMany);
         }
+        Limit::check(depth, DEPTH_MAX, "levels of nested clips")?;
+        self.budget.visit(item, 2)?;
+
         match item.tag_name().name() {
             "clipitem" => {}
             "generatoritem" => {
@@ -177,17 +197,20 @@ impl<'a, 'input> Reader<'a, 'input> {
             self.sequence(defined.unwrap_or(inner), Some(used), depth + 1)?;
             return Ok(end);
         }
+        self.budget.visit(item, LEVELS_MAX)?;
         let file = child(item, "file").or_else(|| {
             // A multicam clip has no file of its own, so take the first file among its angles.
             let mut inner = child(item, "multiclip")?.descendants();
             inner.find(|node| node.has_tag_name("file"))
         });
         let file = file.and_then(|file| file.attribute("id"));
-        match file.map(|id| self.files.get(id).cloned().unwrap_or_default()) {
+        let unknown = File::default();
+        match file.map(|id| self.files.get(id).unwrap_or(&unknown)) {
             Some(file) => {
                 let is_stretched = end - start == last - first;
-                let cut = cut(item, file, used, is_stretched, is_audio);
-                self.list.cuts.extend(cut);
+                if let Some(cut) = cut(item, file, used, is_stretched, is_audio) {
+                    self.list.push(cut, self.budget)?;
+                }
             }
             None => self.list.left_out.titles += 1,
         }
@@ -200,7 +223,7 @@ const MAX: i64 = i64::MAX / 64;
 
 fn cut(
     item: Node<'_, '_>,
-    file: File,
+    file: &File,
     used: Window,
     is_stretched: bool,
     is_audio: bool,
@@ -232,7 +255,7 @@ fn cut(
         })
     });
     let name = text(item, "name").map(str::to_owned);
-    let mut names = file.names;
+    let mut names = file.names.clone();
     names.extend(name.clone());
     let (start, end) = retimed(item, used, is_stretched, rate, file.frames);
     let frame = |frame: i64| u64::try_from(frame).unwrap_or(0);
@@ -240,12 +263,12 @@ fn cut(
     Some(Cut {
         name,
         files: names,
-        folders: file.folders,
-        reel: file.reel,
+        folders: file.folders.clone(),
+        reel: file.reel.clone(),
         range: placed(frame(start), frame(end)),
         media_frames: file.frames.map(here),
         media_timecode: file.timecode.map(here),
-        markers: markers.collect(),
+        markers: markers.take(MARKERS_MAX + 1).collect(),
         media_rate: file.rate,
         is_audio,
         ..Cut::default()

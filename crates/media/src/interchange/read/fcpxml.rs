@@ -1,14 +1,17 @@
 //! Pure: reads FCPXML, as Final Cut Pro and Resolve write it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::conform::{Formats, Speed};
+use super::markers::MARKERS_MAX;
+use super::xml::LEVELS_MAX;
 use super::{
-    CUTS_MAX, ClipMarker, Cut, Duplicates, Error, Kind, List, MarkerPosition, Range, parts,
+    Budget, CUTS_MAX, ClipMarker, Cut, Duplicates, Error, Kind, Limit, List, MarkerPosition, Range,
+    parts,
 };
 use crate::interchange::fcpxml::DESCRIPTION;
 
@@ -38,11 +41,18 @@ pub(super) struct Asset {
 }
 
 /// The media files of a document, by id.
-pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset> {
+pub(super) fn assets<'a>(
+    document: &'a Document<'_>,
+    budget: &mut Budget,
+) -> Result<BTreeMap<&'a str, Asset>, Limit> {
     let formats = Formats::of(document);
     let assets = document
         .descendants()
         .filter(|node| node.has_tag_name("asset"));
+    for asset in assets.clone() {
+        budget.visit(asset, LEVELS_MAX)?;
+    }
+
     let assets = assets.filter_map(|node| {
         let inner = |name| {
             node.descendants()
@@ -67,34 +77,46 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
         };
         Some((node.attribute("id")?, asset))
     });
-    assets.collect()
+    assets
+        .map(|(id, asset)| {
+            budget.add_record(asset.names.iter().chain(&asset.folders).chain(&asset.reel))?;
+            Ok((id, asset))
+        })
+        .collect()
 }
 
 /// Reads the clips of all projects, or the clips in the event browser if there is no project.
-pub(super) fn read(document: &Document<'_>, duplicates: Duplicates) -> Result<List, Error> {
+pub(super) fn read(
+    document: &Document<'_>,
+    duplicates: Duplicates,
+    budget: &mut Budget,
+) -> Result<List, Error> {
     let media = document
         .descendants()
         .filter(|node| node.has_tag_name("media"));
+    let assets = assets(document, budget)?;
     let mut reader = Reader {
-        assets: assets(document),
+        assets: &assets,
         formats: Formats::of(document),
         media: media
             .filter_map(|node| Some((node.attribute("id")?, node)))
             .collect(),
         list: List::new(Kind::Fcpxml),
         items: 0,
+        budget,
     };
     let is = |name: &'static str| move |node: &Node<'_, '_>| node.has_tag_name(name);
-    let projects: Vec<_> = document.descendants().filter(is("project")).collect();
-    for project in &projects {
-        let title = attribute(*project, "name");
+    let mut has_project = false;
+    for project in document.descendants().filter(is("project")) {
+        has_project = true;
+        let title = attribute(project, "name");
         reader.list.title = reader.list.title.take().or(title);
         for sequence in project.children().filter(is("sequence")) {
             reader.children(sequence, ALWAYS, 0)?;
         }
     }
     // The clips in the event browser would repeat those on the timeline.
-    if duplicates == Duplicates::Keep && !projects.is_empty() {
+    if duplicates == Duplicates::Keep && has_project {
         return Ok(reader.list);
     }
     let events = document.descendants().filter(|node| {
@@ -119,7 +141,7 @@ pub(super) fn read(document: &Document<'_>, duplicates: Duplicates) -> Result<Li
         // A whole-video clip next to the subclips exists only to carry markers.
         cut.is_marker = is_whole && !cut.markers.is_empty();
         // A library lists all of its media next to the project; skip those unused clips.
-        (projects.is_empty() || !is_whole || cut.is_marker).then_some(cut)
+        (!has_project || !is_whole || cut.is_marker).then_some(cut)
     });
     reader.list.cuts.extend(of_events);
     Ok(reader.list)
@@ -131,11 +153,12 @@ type Window = (i64, i64);
 const ALWAYS: Window = (i64::MIN / 4, i64::MAX / 4);
 
 struct Reader<'a, 'input> {
-    assets: BTreeMap<&'a str, Asset>,
+    assets: &'a BTreeMap<&'a str, Asset>,
     formats: Formats<'a>,
     media: BTreeMap<&'a str, Node<'a, 'input>>,
     list: List,
     items: usize,
+    budget: &'a mut Budget,
 }
 
 impl<'a, 'input> Reader<'a, 'input> {
@@ -147,6 +170,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         window: Window,
         depth: usize,
     ) -> Result<(), Error> {
+        self.budget.add_visits(1 + node.children().count())?;
         for child in node.children().filter(Node::is_element) {
             self.item(child, None, window, depth)?;
         }
@@ -162,9 +186,12 @@ impl<'a, 'input> Reader<'a, 'input> {
         depth: usize,
     ) -> Result<(), Error> {
         self.items += 1;
-        if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX || depth > DEPTH_MAX {
+        if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX {
             return Err(Error::TooMany);
         }
+        Limit::check(depth, DEPTH_MAX, "levels of nested clips")?;
+        self.budget.visit(node, 1)?;
+
         let own = |name| time(node, name).map(signed);
         let offset = offset.or_else(|| own("offset")).unwrap_or(0);
         let name = node.tag_name().name();
@@ -187,13 +214,17 @@ impl<'a, 'input> Reader<'a, 'input> {
             | "gap" | "title" => {}
             _ => return Ok(()),
         }
-        let asset = referred.and_then(|id| self.assets.get(id)).cloned();
+        let assets = self.assets;
+        let asset = referred.and_then(|id| assets.get(id));
         let media = referred.and_then(|id| self.media.get(id)).copied();
+        if let Some(media) = media {
+            self.budget.visit(media, 2)?;
+        }
         let inner = media.and_then(|media| {
             let mut children = media.children();
             children.find(|node| node.has_tag_name("sequence") || node.has_tag_name("multicam"))
         });
-        let usual = match (&asset, inner) {
+        let usual = match (asset, inner) {
             (Some(asset), _) => signed(asset.start),
             (_, Some(inner)) => time(inner, "tcStart").map_or(0, signed),
             _ => 0,
@@ -204,7 +235,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         let speed = Speed::of(node, &self.formats);
         let length = own("duration")
             .map(|length| speed.in_media(length))
-            .or_else(|| asset.as_ref().map(|asset| signed(asset.duration)))
+            .or_else(|| asset.map(|asset| signed(asset.duration)))
             .or_else(|| time(inner?, "duration").map(signed));
         // Convert the window to the item's local time.
         let around = (window.0 - offset, window.1 - offset);
@@ -222,7 +253,10 @@ impl<'a, 'input> Reader<'a, 'input> {
                         self.item(child, None, used, depth + 1)?;
                     }
                 }
-                (_, Some(asset), _) => self.list.cuts.push(cut(node, &asset, used)),
+                (_, Some(asset), _) => {
+                    let cut = cut(node, asset, used, self.budget)?;
+                    self.list.push(cut, self.budget)?;
+                }
                 ("ref-clip", None, Some(sequence)) => self.children(sequence, used, depth + 1)?,
                 ("mc-clip", None, Some(multicam)) => {
                     for angle in angles(node, multicam) {
@@ -268,7 +302,7 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
         });
         sources
             .filter_map(|source| source.attribute("angleID"))
-            .collect::<Vec<_>>()
+            .collect::<BTreeSet<_>>()
     };
     let mut ids = enabled(["all", "video"]);
     if ids.is_empty() {
@@ -285,7 +319,7 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
 }
 
 /// Builds the event for the range `used`, which is in the clip's local time.
-fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
+fn cut(node: Node<'_, '_>, asset: &Asset, used: Window, budget: &mut Budget) -> Result<Cut, Limit> {
     let placed = |start: i64, end: i64| Range::Frames {
         frames: FrameRange {
             start: u64::try_from(start).unwrap_or(0),
@@ -301,6 +335,9 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     let above = above.filter(|above| above.has_tag_name("clip"));
     let around = above.filter(|_| !node.has_tag_name("asset-clip"));
     let clip = around.unwrap_or(node);
+    budget.visit(clip, 2)?;
+    budget.visit(node, 2)?;
+
     let shift = around.map_or(0, |_| {
         let own = |name| time(node, name).map_or(0, signed);
         own("start") - own("offset")
@@ -316,7 +353,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
             position: MarkerPosition::In(placed(start, end)),
         })
     });
-    let markers: Vec<ClipMarker> = markers.collect();
+    let markers: Vec<ClipMarker> = markers.take(MARKERS_MAX + 1).collect();
     let note = clip.children().find(|node| node.has_tag_name("note"));
     let note = note
         .and_then(|note| note.text())
@@ -329,7 +366,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     let name = attribute(clip, "name");
     let (start, end) = retimed(node, asset, used);
     let is_heard = node.has_tag_name("audio") || node.attribute("srcEnable") == Some("audio");
-    Cut {
+    Ok(Cut {
         files: asset.names.iter().cloned().chain(name.clone()).collect(),
         folders: asset.folders.clone(),
         // In Resolve's variant the clip is named after its file, and the `note` element holds the
@@ -342,7 +379,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
         is_audio: is_heard || asset.is_audio,
         markers,
         ..Cut::default()
-    }
+    })
 }
 
 /// The source range that a clip uses, allowing for any speed change.
@@ -365,7 +402,7 @@ fn retimed(clip: Node<'_, '_>, asset: &Asset, used: Window) -> Window {
     let is_relative = used.0 > last.0 || (first.0 < begin && used.0 >= begin);
     let origin = if is_relative { begin } else { 0 };
     let at = |time: i64| {
-        let time = (time - origin).clamp(first.0, last.0);
+        let time = (time - origin).clamp(first.0, last.0.max(first.0));
         let mut pairs = points.windows(2);
         let pair = pairs.find(|pair| time <= pair[1].0).unwrap_or(&points[..1]);
         let [(from, value), (to, other)] = [pair[0], pair[pair.len() - 1]];

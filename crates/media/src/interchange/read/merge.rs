@@ -2,15 +2,20 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 
 use super::names::{is_audio, is_generated};
-use super::{CUTS_MAX, ClipMarker, Cut, Duplicates, Error, List, Range};
+use super::{Budget, CUTS_MAX, Cut, Duplicates, Error, List, Range};
 
 /// Deduplicates the events, and drops those from audio files and generators.
 ///
 /// Most formats have separate items for the video and audio of one event, and the audio can start
 /// earlier or end later.
-pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Error> {
+pub(super) fn merged(
+    mut list: List,
+    duplicates: Duplicates,
+    budget: &mut Budget,
+) -> Result<List, Error> {
     let count = list.cuts.len();
     list.cuts
         .retain(|cut| !cut.files.first().is_some_and(|file| is_audio(file)));
@@ -24,6 +29,8 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
     let is_video = |cut: &Cut| !cut.is_audio && !cut.is_marker;
     let mut indices: BTreeMap<_, usize> = BTreeMap::new();
     let mut each: Vec<Cut> = Vec::new();
+    // The markers of the events that others have been merged into.
+    let mut markers: BTreeMap<usize, BTreeSet<[u8; 32]>> = BTreeMap::new();
     for mut cut in list.cuts {
         let mut known = BTreeSet::new();
         cut.files.retain(|name| known.insert(name.clone()));
@@ -31,6 +38,7 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
         match indices.entry((names(&cut), range)) {
             Entry::Vacant(entry) => {
                 entry.insert(each.len());
+                budget.match_cut(&cut)?;
                 each.push(cut);
             }
             Entry::Occupied(entry)
@@ -38,6 +46,7 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
                     && is_video(&cut)
                     && is_video(&each[*entry.get()]) =>
             {
+                budget.match_cut(&cut)?;
                 each.push(cut);
             }
             Entry::Occupied(entry) => {
@@ -48,27 +57,59 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
                     known.is_marker = false;
                     known.name.clone_from(&cut.name);
                 }
-                let new = cut.markers.into_iter();
-                let new: Vec<ClipMarker> = new.filter(|new| !known.markers.contains(new)).collect();
-                known.markers.extend(new);
+                let seen = markers
+                    .entry(*entry.get())
+                    .or_insert_with(|| known.markers.iter().map(fingerprint).collect());
+                cut.markers.retain(|new| !seen.contains(&fingerprint(new)));
+                seen.extend(cut.markers.iter().map(fingerprint));
+                known.markers.append(&mut cut.markers);
             }
         }
         if each.len() > CUTS_MAX {
             return Err(Error::TooMany);
         }
     }
-    let mut frames: BTreeMap<File, Vec<Range>> = BTreeMap::new();
+    let mut frames: BTreeMap<File, Vec<Extent>> = BTreeMap::new();
     for cut in each.iter().filter(|cut| is_video(cut)) {
         let ranges = frames.entry(file(cut)).or_default();
-        ranges.push(cut.range.clone());
+        ranges.push(Extent::of(&cut.range));
     }
     each.retain(|cut| {
         let frames = frames.get(&file(cut)).filter(|_| cut.is_audio);
         let mut frames = frames.into_iter().flatten();
-        !frames.any(|frame| cut.range.is_mostly_in(frame))
+        let own = Extent::of(&cut.range);
+        !frames.any(|frame| own.is_mostly_in(frame))
     });
     list.cuts = each;
     Ok(list)
+}
+
+fn fingerprint(value: &impl Debug) -> [u8; 32] {
+    blake3::hash(format!("{value:?}").as_bytes()).into()
+}
+
+/// A range that is parsed once, because it is compared with all others of its file.
+#[derive(Debug, PartialEq, Eq)]
+enum Extent {
+    Ticks((u64, u64)),
+    Other([u8; 32]),
+}
+
+impl Extent {
+    fn of(range: &Range) -> Self {
+        range
+            .ticks()
+            .map_or_else(|| Self::Other(fingerprint(range)), Self::Ticks)
+    }
+
+    /// Whether at least half of this range is in `other`.
+    fn is_mostly_in(&self, other: &Self) -> bool {
+        let (&Self::Ticks((start, end)), &Self::Ticks((from, to))) = (self, other) else {
+            return self == other;
+        };
+        let common = end.min(to).saturating_sub(start.max(from));
+        common > 0 && common.saturating_mul(2) >= end.saturating_sub(start)
+    }
 }
 
 /// Reel, file name, video id, recording date and episode.

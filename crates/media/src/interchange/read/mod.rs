@@ -10,6 +10,8 @@ mod fcp7xml;
 mod fcpxml;
 pub mod fields;
 pub mod grades;
+mod json;
+pub(super) mod limit;
 pub mod markers;
 mod matching;
 mod merge;
@@ -19,8 +21,10 @@ mod place;
 mod range;
 pub(super) mod rows;
 mod table;
+pub(crate) mod xml;
 
 pub use conflict::{Conflict, Origin, PartStart};
+pub use limit::Limit;
 pub use matching::{Candidate, Library, Match, Offer, Reason};
 pub use names::{NameFilter, stem};
 pub use place::Place;
@@ -31,12 +35,20 @@ use protocol::grade::{self, Cdl};
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
-use roxmltree::{Document, ParsingOptions};
+use roxmltree::Document;
 
+use self::limit::{Budget, LINES_MAX};
+use self::xml::with_xml;
 use crate::text::{self, Legacy};
 
 /// Maximum number of events in a list.
 pub const CUTS_MAX: usize = 10_000;
+
+/// Larger files that aren't Unicode are parsed in their detected encoding, not in every possible one.
+const ALL_ENCODINGS_MAX_BYTES: usize = 2 << 20;
+
+/// Number of folders at the end of a path that are compared.
+const FOLDERS_MAX: usize = 64;
 
 /// A parsed EDL, timeline or table: its events, and counts of the skipped items.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -156,6 +168,8 @@ pub enum Error {
     Xml(String),
     #[error("the file has more than {CUTS_MAX} events")]
     TooMany,
+    #[error(transparent)]
+    Limit(#[from] Limit),
 }
 
 /// Parses an EDL, timeline or table. The result can have no events.
@@ -163,7 +177,12 @@ pub enum Error {
 /// # Errors
 /// The input is not text, or not in a supported format.
 pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
-    parse_as(bytes.as_ref(), Legacy::Windows1252, Duplicates::Merge)
+    parse_as(
+        bytes.as_ref(),
+        Legacy::Windows1252,
+        Duplicates::Merge,
+        &mut Budget::default(),
+    )
 }
 
 /// Parses a list once for each encoding that it could have. The results differ only in their names,
@@ -172,16 +191,32 @@ pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
 /// # Errors
 /// The same as for [`parse`].
 pub fn parse_each(bytes: &[u8], duplicates: Duplicates) -> Result<Vec<List>, Error> {
-    let usual = parse_as(bytes, Legacy::Windows1252, duplicates)?;
-    let mut lists = vec![usual];
-    if text::decode(bytes, Legacy::Refused).is_err() {
-        let others = text::LEGACY_ENCODINGS.into_iter();
-        let others =
-            others.filter_map(|encoding| parse_as(bytes, Legacy::As(encoding), duplicates).ok());
-        for list in others {
-            if !lists.contains(&list) {
-                lists.push(list);
-            }
+    let mut budget = Budget::default();
+    let mut read = |legacy| parse_as(bytes, legacy, duplicates, &mut budget);
+    let mut lists = vec![read(Legacy::Windows1252)?];
+    if text::decode(bytes, Legacy::Refused).is_ok() {
+        return Ok(lists);
+    }
+
+    // The encodings share the budget, so the most likely one goes first.
+    let detected = match Legacy::detect(bytes, None) {
+        Legacy::As(encoding) if encoding == encoding_rs::GBK => encoding_rs::GB18030,
+        Legacy::As(encoding) => encoding,
+        Legacy::Refused | Legacy::Windows1252 => encoding_rs::UTF_8,
+    };
+    let mut likely = text::LEGACY_ENCODINGS
+        .contains(&detected)
+        .then(|| read(Legacy::As(detected)));
+    for encoding in text::LEGACY_ENCODINGS {
+        let result = if encoding == detected {
+            likely.take()
+        } else {
+            (bytes.len() <= ALL_ENCODINGS_MAX_BYTES).then(|| read(Legacy::As(encoding)))
+        };
+        if let Some(Ok(list)) = result
+            && !lists.contains(&list)
+        {
+            lists.push(list);
         }
     }
     Ok(lists)
@@ -196,30 +231,43 @@ pub enum Duplicates {
     Keep,
 }
 
-fn parse_as(bytes: &[u8], legacy: Legacy, duplicates: Duplicates) -> Result<List, Error> {
+fn parse_as(
+    bytes: &[u8],
+    legacy: Legacy,
+    duplicates: Duplicates,
+    budget: &mut Budget,
+) -> Result<List, Error> {
     if let Some((what, instead)) = other(bytes) {
         return Err(Error::Other { what, instead });
     }
-    let text = text::decode(bytes, legacy)?;
-    let text = text.trim_start_matches(|c: char| c.is_whitespace() && c != '\t');
-    let start = text.trim_start();
-    let list = if start.is_empty() {
-        return Err(Error::Empty);
-    } else if start.starts_with('{') {
-        otio::read(start)?
-    } else if start.starts_with('<') {
-        with_xml(bytes, start, |document| of_xml(document, duplicates))??
-    } else if ale::is_one(text) {
-        ale::read(text)?
-    } else if edl::has_events(text) {
-        edl::read(text)
-    } else {
-        match table::read(text) {
-            Err(Error::Unknown) if edl::has_header(text) => edl::read(text),
-            list => list?,
-        }
+    let text = limit::decode(bytes, legacy)?;
+    let first = text.trim_start().chars().next().ok_or(Error::Empty)?;
+    let list = match first {
+        '{' => otio::read(text, budget)?,
+        '<' => with_xml(bytes, text, |document| of_xml(document, duplicates, budget))??,
+        _ => of_lines(&text, budget)?,
     };
-    merge::merged(list, duplicates)
+    Limit::check(
+        list.title.as_ref().map_or(0, String::len),
+        limit::VALUE_MAX_BYTES,
+        "bytes in its title",
+    )?;
+    merge::merged(list, duplicates, budget)
+}
+
+fn of_lines(text: &str, budget: &mut Budget) -> Result<List, Error> {
+    text::check_lines(text, LINES_MAX)?;
+    let text = text.trim_start_matches(|c: char| c.is_whitespace() && c != '\t');
+    if ale::is_one(text) {
+        ale::read(text, budget)
+    } else if edl::has_events(text) {
+        edl::read(text, budget)
+    } else {
+        match table::read(text, budget) {
+            Err(Error::Unknown) if edl::has_header(text) => edl::read(text, budget),
+            list => list,
+        }
+    }
 }
 
 /// Detects unsupported formats that users often try to import. Returns a description and advice.
@@ -241,68 +289,43 @@ pub(super) fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
     })
 }
 
-/// Repairs XML from applications that do not escape names: removes illegal characters and escapes
-/// bare `&`.
-fn repaired(text: &str) -> String {
-    let is_refused = |c: char| c.is_control() && !c.is_whitespace();
-    let text = text.replace(is_refused, "").replace('\u{b}', "");
-    let mut parts = text.split('&');
-    let mut repaired = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let name = part.split_once(';').map_or("", |(name, _)| name);
-        let is_name = |c: char| c.is_ascii_alphanumeric() || c == '#';
-        let is_entity = (1..=8).contains(&name.len()) && name.chars().all(is_name);
-        repaired.push_str(if is_entity { "&" } else { "&amp;" });
-        repaired.push_str(part);
-    }
-    repaired
-}
-
-/// Parses an XML document from an NLE.
-fn xml(text: &str) -> Result<Document<'_>, Error> {
-    let options = ParsingOptions {
-        // Allow a DTD, because NLEs write a DOCTYPE declaration, although it contains no
-        // definitions.
-        allow_dtd: true,
-        ..ParsingOptions::default()
-    };
-    let document = Document::parse_with_options(text, options);
-    document.map_err(|error| Error::Xml(error.to_string()))
-}
-
-/// Parses the XML in `bytes`, repairing it if necessary, and passes it to `read`. `decoded` is used
-/// if the file was re-saved in a different encoding than it declares.
-fn with_xml<T>(bytes: &[u8], decoded: &str, read: impl Fn(&Document<'_>) -> T) -> Result<T, Error> {
-    let declared = text::decode_xml(bytes);
-    let text = declared.as_deref().unwrap_or(decoded).trim_start();
-    match xml(text) {
-        Ok(document) => Ok(read(&document)),
-        Err(error) => Ok(read(&xml(&repaired(text)).map_err(|_| error)?)),
-    }
-}
-
-fn of_xml(document: &Document<'_>, duplicates: Duplicates) -> Result<List, Error> {
+fn of_xml(
+    document: &Document<'_>,
+    duplicates: Duplicates,
+    budget: &mut Budget,
+) -> Result<List, Error> {
     match document.root_element().tag_name().name() {
-        "fcpxml" => fcpxml::read(document, duplicates),
-        "xmeml" => fcp7xml::read(document),
+        "fcpxml" => fcpxml::read(document, duplicates, budget),
+        "xmeml" => fcp7xml::read(document, budget),
         _ => Err(Error::Unknown),
     }
 }
 
 /// The file name at the end of a path or URL, and the folders before it.
 fn parts(path: &str) -> (Option<String>, Vec<String>) {
+    // Only the end of an overlong path is used.
+    let start = path.len().saturating_sub(limit::VALUE_MAX_BYTES);
+    let path = &path[path.floor_char_boundary(start)..];
+
     // `%04d` is the frame number of an image sequence, not an encoded control character.
-    let path = (1..=9).fold(path.to_owned(), |path, width| {
-        path.replace(&format!("%0{width}d"), &"#".repeat(width))
-    });
+    let mut pieces = path.split('%');
+    let mut path = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        if let [b'0', width @ b'1'..=b'9', b'd', ..] = piece.as_bytes() {
+            path.extend(std::iter::repeat_n('#', usize::from(width - b'0')));
+            path.push_str(&piece[3..]);
+        } else {
+            path.extend(["%", piece]);
+        }
+    }
+
     let path = percent_decode_str(&path).decode_utf8_lossy();
-    let mut parts: Vec<String> = path
-        .split(['/', '\\'])
-        .map(|part| part.trim().to_owned())
-        .collect();
-    let name = parts.pop().filter(|name| !name.is_empty());
-    parts.retain(|part| !part.is_empty());
-    (name, parts)
+    let mut parts = path.rsplit(['/', '\\']).map(str::trim);
+    let name = parts.next().filter(|name| !name.is_empty());
+    let folders = parts.filter(|part| !part.is_empty()).take(FOLDERS_MAX);
+    let mut folders: Vec<String> = folders.map(str::to_owned).collect();
+    folders.reverse();
+    (name.map(str::to_owned), folders)
 }
 
 impl Kind {
@@ -326,6 +349,12 @@ impl List {
             cuts: Vec::new(),
             left_out: LeftOut::default(),
         }
+    }
+
+    fn push(&mut self, cut: Cut, budget: &mut Budget) -> Result<(), Limit> {
+        budget.add_cut(&cut)?;
+        self.cuts.push(cut);
+        Ok(())
     }
 
     /// Warnings about the skipped items, as full sentences.

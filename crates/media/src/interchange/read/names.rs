@@ -198,7 +198,10 @@ pub(super) fn is_audio(name: &str) -> bool {
 }
 
 pub(super) fn is_generated(name: &str) -> bool {
-    !is_file(name) && GENERATED.contains(&key(name).as_str())
+    /// Longer names needn't be normalised to rule them out.
+    const GENERATED_MAX_BYTES: usize = 128;
+
+    name.len() <= GENERATED_MAX_BYTES && !is_file(name) && GENERATED.contains(&key(name).as_str())
 }
 
 /// Removes the file extension, such as `.mov` from `A001.mov`. The `.2` of `take 1.2` is not an
@@ -209,8 +212,10 @@ fn without_extension(name: &str) -> &str {
             && text.bytes().all(|byte| byte.is_ascii_alphanumeric())
             && text.bytes().any(|byte| byte.is_ascii_alphabetic())
     };
-    match name.rsplit_once('.') {
-        Some((stem, extension)) if !stem.is_empty() && is_extension(extension) => stem,
+    // `key` calls this repeatedly, so it must not search the whole name.
+    let length = name.bytes().rev().take(6).position(|byte| byte == b'.');
+    match length.map(|length| name.len() - length - 1) {
+        Some(dot @ 1..) if is_extension(&name[dot + 1..]) => &name[..dot],
         _ => name,
     }
 }
@@ -281,7 +286,7 @@ fn without_appended(name: &str) -> &str {
     if let Some((before, _)) = name
         .strip_suffix(')')
         .and_then(|name| name.rsplit_once('('))
-        && !before.trim().is_empty()
+        && !before.trim_end().is_empty()
     {
         return before.trim_end();
     }

@@ -1,55 +1,71 @@
 //! Pure: reads `OpenTimelineIO` timelines.
 
-use protocol::media::{FrameRange, FrameRate};
-use serde_json::Value;
+use std::borrow::Cow;
 
+use protocol::media::{FrameRange, FrameRate};
+
+use super::json::Value;
+use super::markers::MARKERS_MAX;
 use super::names;
 use super::range::converted;
-use super::{ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, colour, parts};
+use super::{
+    Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Range, colour, parts,
+};
 
 /// Reads the clips of all tracks, including nested ones.
-pub(super) fn read(text: &str) -> Result<List, Error> {
-    let parsed = serde_json::from_str(text);
-    // Python writes `NaN` and `Infinity`, which are not valid JSON.
-    let parsed = parsed.or_else(|_| serde_json::from_str(&without_infinity(text)));
-    let value: Value = parsed.map_err(|error| Error::Json(error.to_string()))?;
+pub(super) fn read(text: Cow<'_, str>, budget: &mut Budget) -> Result<List, Error> {
+    let text = without_infinity(text);
+    let value = Value::parse(text.trim_start())?;
     if value["OTIO_SCHEMA"].as_str().is_none() {
         return Err(Error::Unknown);
     }
     let mut list = List::new(Kind::Otio);
     list.title = self::text(&value["name"]);
     // The recursion is bounded, because `serde_json` limits the nesting depth.
-    walk(&value, None, false, &mut list);
+    walk(&value, None, false, &mut list, budget)?;
     Ok(list)
 }
 
-/// Replaces `NaN` and `Infinity` with `null` outside strings.
-fn without_infinity(text: &str) -> String {
+/// Replaces `NaN` and `Infinity` with `null` outside strings. Python writes them, although they are
+/// not valid JSON.
+fn without_infinity(text: Cow<'_, str>) -> Cow<'_, str> {
     const NUMBERS: [&str; 6] = ["-Infinity", "Infinity", "-Inf", "Inf", "-NaN", "NaN"];
 
-    let mut parts = Vec::new();
-    let (mut rest, mut is_text) = (text, false);
-    while let Some(at) = rest.find('"') {
-        let (part, after) = rest.split_at(at + 1);
-        let slashes = part[..at].len() - part[..at].trim_end_matches('\\').len();
-        parts.push((part, is_text));
-        // A quote after an odd number of backslashes does not end a string.
-        is_text = !is_text || slashes % 2 == 1;
-        rest = after;
+    let mut replaced = String::new();
+    let (mut copied, mut at, mut is_text) = (0_usize, 0_usize, false);
+    while let Some(byte) = text.as_bytes().get(at) {
+        match byte {
+            b'"' => is_text = !is_text,
+            b'\\' => at += 1,
+            b'-' | b'I' | b'N' if !is_text && at >= copied => {
+                if let Some(number) = NUMBERS.iter().find(|it| text[at..].starts_with(**it)) {
+                    replaced.extend([&text[copied..at], "null"]);
+                    copied = at + number.len();
+                }
+            }
+            _ => {}
+        }
+        at += 1;
     }
-    parts.push((rest, is_text));
-    let parts = parts.into_iter().map(|(part, is_text)| {
-        let numbers = NUMBERS.iter().filter(|_| !is_text);
-        numbers.fold(part.to_owned(), |part, number| part.replace(number, "null"))
-    });
-    parts.collect()
+
+    if copied == 0 {
+        return text;
+    }
+    replaced.push_str(&text[copied..]);
+    Cow::Owned(replaced)
 }
 
 /// A part of an item, in frames.
 type Used = (FrameRange, FrameRate);
 
 /// Reads the part of an item within `window`, and returns a range with the item's duration.
-fn walk(item: &Value, window: Option<Used>, is_audio: bool, list: &mut List) -> Option<Used> {
+fn walk(
+    item: &Value<'_>,
+    window: Option<Used>,
+    is_audio: bool,
+    list: &mut List,
+    budget: &mut Budget,
+) -> Result<Option<Used>, Limit> {
     let schema = item["OTIO_SCHEMA"].as_str().unwrap_or_default();
     let (kind, _) = schema.split_once('.').unwrap_or((schema, ""));
     let own = range(&item["source_range"]);
@@ -57,14 +73,14 @@ fn walk(item: &Value, window: Option<Used>, is_audio: bool, list: &mut List) -> 
     match kind {
         "Clip" => {
             let length = own.or_else(|| range(&media(item)["available_range"]));
-            if is_enabled {
-                cut(item, window, is_audio, list);
-            } else {
+            if !is_enabled {
                 list.left_out.disabled += 1;
+            } else if let Some(cut) = cut(item, window, is_audio, list) {
+                list.push(cut, budget)?;
             }
-            return length;
+            return Ok(length);
         }
-        "Gap" | "Filler" | "Transition" => return own,
+        "Gap" | "Filler" | "Transition" => return Ok(own),
         _ => {}
     }
     // The item's own range, clipped to the window.
@@ -90,7 +106,7 @@ fn walk(item: &Value, window: Option<Used>, is_audio: bool, list: &mut List) -> 
         let length = if seen.is_some_and(|(frames, _)| frames.is_empty()) {
             range(&child["source_range"])
         } else {
-            walk(child, seen, is_audio, list)
+            walk(child, seen, is_audio, list, budget)?
         };
         let is_transition = child["OTIO_SCHEMA"].as_str();
         let is_transition = is_transition.is_some_and(|schema| schema.starts_with("Transition"));
@@ -108,7 +124,7 @@ fn walk(item: &Value, window: Option<Used>, is_audio: bool, list: &mut List) -> 
         longest = longest.filter(|(longest, _)| longest.end >= whole.end);
         longest = longest.or(Some((whole, rate)));
     }
-    own.or(longest)
+    Ok(own.or(longest))
 }
 
 /// Converts `window`, which is relative to the start of `own`, to the time of `own` and clips it.
@@ -120,7 +136,7 @@ fn within((own, rate): Used, (window, from): Used) -> Used {
 }
 
 /// The media that a clip uses.
-fn media(clip: &Value) -> &Value {
+fn media<'a>(clip: &'a Value<'a>) -> &'a Value<'a> {
     let key = clip["active_media_reference_key"]
         .as_str()
         .unwrap_or("DEFAULT_MEDIA");
@@ -130,18 +146,18 @@ fn media(clip: &Value) -> &Value {
     }
 }
 
-fn text(value: &Value) -> Option<String> {
+fn text(value: &Value<'_>) -> Option<String> {
     let text = value.as_str()?.trim();
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
+fn cut(clip: &Value<'_>, window: Option<Used>, is_audio: bool, list: &mut List) -> Option<Cut> {
     let media = media(clip);
     // Titles and colour mattes have no file.
     let schema = media["OTIO_SCHEMA"].as_str().unwrap_or_default();
     if schema.starts_with("Generator") {
         list.left_out.titles += 1;
-        return;
+        return None;
     }
     let available = range(&media["available_range"]);
     let Some(used) = range(&clip["source_range"]).or(available) else {
@@ -151,11 +167,11 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
         } else {
             list.left_out.titles += 1;
         }
-        return;
+        return None;
     };
     let seen = window.map_or(used, |window| within(used, window));
     if seen.0.is_empty() {
-        return;
+        return None;
     }
     let available = available.map(|(frames, rate)| FrameRange {
         start: converted(frames.start, rate, used.1),
@@ -207,10 +223,10 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
         })
     });
     let metadata = [&clip["metadata"], &media["metadata"]].into_iter();
-    let mut metadata = metadata.filter_map(Value::as_object).flatten();
+    let mut metadata = metadata.flat_map(Value::members);
     let reel = metadata
         .find_map(|(key, of)| text(&of["reel"]).or_else(|| text(of).filter(|_| key == "reel")));
-    list.cuts.push(Cut {
+    Some(Cut {
         files: files.chain(images).chain(name.clone()).collect(),
         folders,
         name,
@@ -218,14 +234,14 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
         video_id: text(&clip["metadata"]["reelmesh"]["video_id"]),
         range: placed(retimed(clip, seen.0)),
         media_frames: available.map(FrameRange::len),
-        markers: markers.collect(),
+        markers: markers.take(MARKERS_MAX + 1).collect(),
         is_audio,
         ..Cut::default()
-    });
+    })
 }
 
 /// File names from the EDL comments of a timeline that was converted from an EDL.
-fn comments(clip: &Value) -> impl Iterator<Item = String> {
+fn comments(clip: &Value<'_>) -> impl Iterator<Item = String> {
     let comments = clip["metadata"]["cmx_3600"]["comments"].as_array();
     let comments = comments.into_iter().flatten().filter_map(Value::as_str);
     comments.filter_map(|comment| {
@@ -236,7 +252,7 @@ fn comments(clip: &Value) -> impl Iterator<Item = String> {
 }
 
 /// The source frames that a clip uses, allowing for any speed change.
-fn retimed(clip: &Value, frames: FrameRange) -> FrameRange {
+fn retimed(clip: &Value<'_>, frames: FrameRange) -> FrameRange {
     let effects = clip["effects"].as_array().into_iter().flatten();
     let mut effects = effects.filter_map(|effect| {
         let schema = effect["OTIO_SCHEMA"].as_str()?;
@@ -267,13 +283,13 @@ fn retimed(clip: &Value, frames: FrameRange) -> FrameRange {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "checked to fit")]
-fn thousandths(value: &Value) -> Option<i64> {
+fn thousandths(value: &Value<'_>) -> Option<i64> {
     let number = (value.as_f64()? * 1000.0).round();
     (-1e9..1e9).contains(&number).then_some(number as i64)
 }
 
 /// A time range as frames, at the rate of its start.
-fn range(value: &Value) -> Option<(FrameRange, FrameRate)> {
+fn range(value: &Value<'_>) -> Option<(FrameRange, FrameRate)> {
     let rate = rate(value["start_time"]["rate"].as_f64()?)?;
     let start = whole(&value["start_time"]["value"])?;
     let duration = &value["duration"];
@@ -294,7 +310,7 @@ fn range(value: &Value) -> Option<(FrameRange, FrameRate)> {
     clippy::cast_sign_loss,
     reason = "checked to fit"
 )]
-fn whole(value: &Value) -> Option<u64> {
+fn whole(value: &Value<'_>) -> Option<u64> {
     let number = value.as_f64()?.round();
     (0.0..1e15).contains(&number).then_some(number as u64)
 }

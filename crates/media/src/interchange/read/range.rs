@@ -166,19 +166,9 @@ impl Range {
         }
     }
 
-    /// Whether at least half of this range overlaps `other`. Both must refer to the same file in
-    /// the same list.
-    pub(super) fn is_mostly_in(&self, other: &Self) -> bool {
-        let (Some((start, end)), Some((from, to))) = (self.ticks(), other.ticks()) else {
-            return self == other;
-        };
-        let common = end.min(to).saturating_sub(start.max(from));
-        common > 0 && 2 * common >= end.saturating_sub(start)
-    }
-
     /// Returns the in and out points as numbers, which can be compared only with others from the
     /// same imported file.
-    fn ticks(&self) -> Option<(u64, u64)> {
+    pub(super) fn ticks(&self) -> Option<(u64, u64)> {
         let of = |point: &Option<Point>| match point {
             Some(Point::Timecode(text)) => {
                 let [hours, minutes, seconds, frames] = fields(text)?.numbers;

@@ -1,6 +1,32 @@
 //! Pure: splits a table into rows and cells, even if a spreadsheet has re-saved it.
 
+use std::borrow::Cow;
+
 use protocol::name::fold_for_search;
+
+use super::limit::{Limit, VALUE_MAX_BYTES};
+
+/// Maximum number of rows that aren't empty.
+const ROWS_MAX: usize = 50_000;
+pub(super) const TOO_MANY_ROWS: Limit = Limit {
+    most: ROWS_MAX,
+    what: "rows",
+};
+
+/// Maximum number of columns up to the last value of a row, as in Excel.
+const COLUMNS_MAX: usize = 16_384;
+
+/// Maximum number of cells in a row that aren't empty.
+pub(super) const FILLED_MAX: usize = 1000;
+
+/// Maximum number of cells, without the empty ones at the end of each row.
+const CELLS_MAX: usize = 2_000_000;
+
+/// Longer cells are free text, not headings.
+pub(super) const HEADING_MAX_BYTES: usize = 80;
+
+/// Longer rows are not headers.
+const HEADER_MAX_BYTES: usize = 32 << 10;
 
 /// Number of lines inspected to detect the separator.
 const SAMPLE_LINES: usize = 20;
@@ -16,38 +42,124 @@ const TOTALS: &str = "total totals subtotal grandtotal sum summe gesamt gesamter
 
 pub(crate) type Row = Vec<String>;
 
-/// The non-empty rows of a table that is separated by commas, semicolons, tabs or bars.
-pub(super) fn rows(text: &str) -> Vec<Row> {
-    let (separator, text) = separated(text);
-    let mut rows = split(text, separator);
-    rows.retain(|row| filled(row) > 0);
-    rows
+/// The meaning of quotation marks in a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Quotes {
+    /// They enclose cells (RFC 4180). Those that don't enclose a whole cell are literal, because
+    /// NLEs don't escape them.
+    Enclosing,
+    Literal,
 }
 
-/// Splits a table with quoted cells (RFC 4180). Quotation marks that don't enclose a whole cell are
-/// literal, because NLEs don't escape them.
-pub(crate) fn split(mut text: &str, separator: char) -> Vec<Row> {
-    let (mut rows, mut row) = (Vec::new(), Row::new());
-    let ends = [separator, '\n'];
-    while !text.is_empty() {
-        let quoted = quoted(text).filter(|(_, rest)| rest.is_empty() || rest.starts_with(ends));
-        let (cell, rest) = quoted.unwrap_or_else(|| {
-            let (cell, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
-            (cell.to_owned(), rest)
-        });
-        row.push(cell);
-        text = rest.strip_prefix(ends).unwrap_or(rest);
-        if !rest.starts_with(separator) || text.is_empty() {
-            rows.push(std::mem::take(&mut row));
+/// Splits the rows of one table, and stops at its limits.
+#[derive(Debug)]
+pub(crate) struct Splitter {
+    separator: char,
+    quotes: Quotes,
+    rows: usize,
+    cells: usize,
+}
+
+impl Splitter {
+    pub(crate) const fn new(separator: char, quotes: Quotes) -> Self {
+        Self {
+            separator,
+            quotes,
+            rows: 0,
+            cells: 0,
         }
     }
-    rows
+
+    /// The rows that aren't empty, each with its number in a spreadsheet.
+    pub(crate) fn numbered(mut self, mut text: &str) -> Result<Vec<(Row, usize)>, Limit> {
+        let mut rows = Vec::new();
+        let mut number = 0;
+        while !text.is_empty() {
+            number += 1;
+            rows.extend(self.next_row(&mut text)?.map(|row| (row, number)));
+        }
+        Ok(rows)
+    }
+
+    /// The rows that aren't empty.
+    pub(super) fn split(self, text: &str) -> Result<Vec<Row>, Limit> {
+        Ok(self
+            .numbered(text)?
+            .into_iter()
+            .map(|(row, _)| row)
+            .collect())
+    }
+
+    /// Takes one row from the start of `text`; `None` if it is empty. Spreadsheets export any
+    /// number of empty rows and columns, so those cost no memory.
+    pub(super) fn next_row(&mut self, text: &mut &str) -> Result<Option<Row>, Limit> {
+        let mut row = Row::new();
+        let (mut width, mut filled) = (0, 0);
+        loop {
+            let start = text.trim_start_matches(self.separator);
+            width += (text.len() - start.len()) / self.separator.len_utf8();
+            let (cell, rest) = self.next_cell(start);
+            if !cell.trim().is_empty() {
+                filled += 1;
+                Limit::check(filled, FILLED_MAX, "columns with values in one row")?;
+                Limit::check(width + 1, COLUMNS_MAX, "columns")?;
+                Limit::check(cell.len(), VALUE_MAX_BYTES, "bytes in one cell")?;
+                row.resize(width, String::new());
+                row.push(cell.into_owned());
+            }
+
+            width += usize::from(!start.is_empty());
+            *text = rest.strip_prefix([self.separator, '\n']).unwrap_or(rest);
+            if !rest.starts_with(self.separator) {
+                break;
+            }
+        }
+        if row.is_empty() {
+            return Ok(None);
+        }
+
+        self.rows += 1;
+        self.cells += row.len();
+        if self.rows > ROWS_MAX {
+            return Err(TOO_MANY_ROWS);
+        }
+        Limit::check(self.cells, CELLS_MAX, "cells")?;
+
+        // A header keeps its unnamed columns. In other rows, a second cell shows that the line
+        // isn't free text.
+        let kept = if self.rows <= TITLES_MAX {
+            FILLED_MAX
+        } else {
+            2
+        };
+        row.resize(row.len().max(width.min(kept)), String::new());
+        row.shrink_to_fit();
+        Ok(Some(row))
+    }
+
+    /// The cell at the start of `text`, and the text after it.
+    fn next_cell<'a>(&self, text: &'a str) -> (Cow<'a, str>, &'a str) {
+        let ends = [self.separator, '\n'];
+        if self.quotes == Quotes::Enclosing
+            && let Some((cell, rest)) = quoted(text)
+            && (rest.is_empty() || rest.starts_with(ends))
+        {
+            return (Cow::Owned(cell), rest);
+        }
+        let (cell, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
+        (Cow::Borrowed(cell), rest)
+    }
 }
 
-/// Splits a tab-separated table in which all quotation marks are literal.
-pub(super) fn split_at_tabs(text: &str) -> Vec<Row> {
-    let row = |line: &str| line.split('\t').map(str::to_owned).collect();
-    text.lines().map(row).collect()
+/// The non-empty rows of a table that is separated by commas, semicolons, tabs or bars.
+pub(super) fn rows(text: &str) -> Result<Vec<Row>, Limit> {
+    let (separator, text) = separated(text);
+    Splitter::new(separator, Quotes::Enclosing).split(text)
+}
+
+/// Whether a row is short enough for a header. Recognising headings is slow.
+pub(crate) fn can_be_header(row: &[String]) -> bool {
+    row.iter().map(String::len).sum::<usize>() <= HEADER_MAX_BYTES
 }
 
 /// The quoted cell at the start of `text`, and the text after it.
@@ -94,7 +206,10 @@ pub(super) fn is_total(row: &[String]) -> bool {
     let (Some(label), None) = (texts.next(), texts.next()) else {
         return false;
     };
-    let label = heading(label);
+    if label.trim().len() > HEADING_MAX_BYTES {
+        return false;
+    }
+    let label = heading(label.trim());
     TOTALS.split(' ').any(|total| total == label)
 }
 
@@ -110,6 +225,7 @@ pub(crate) fn separated(text: &str) -> (char, &str) {
     let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
     if let Some(given) = first.trim().strip_prefix("sep=")
         && let Some(separator) = given.chars().next()
+        && separator != '"'
     {
         return (separator, rest);
     }

@@ -2,6 +2,7 @@
 //!
 //! Columns can be in any order. The header can follow a title or be missing.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use protocol::media::FrameRate;
@@ -11,8 +12,8 @@ use super::cells::{Unit, point};
 use super::columns::{Column, Role, column};
 use super::names::is_file;
 use super::range::{Point, Points, Range};
-use super::rows::{self, Row, TITLES_MAX, filled, is_total, position, rows};
-use super::{ClipMarker, Cut, Error, Kind, List, MarkerPosition, colour, parts};
+use super::rows::{self, Row, TITLES_MAX, can_be_header, filled, heading, is_total, rows};
+use super::{Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, colour, parts};
 
 const IN: &str = "the in point, such as \"In\" or \"Start\"";
 const OUT: &str = "the out point, such as \"Out\", \"End\" or \"Duration\"";
@@ -21,9 +22,12 @@ const FRAME_LISTS: [&str; 3] = ["framerange", "framelist", "cutrange"];
 /// Normalised headings of a column with the names of shots.
 pub(super) const SHOTS: [&str; 4] = ["shot", "shotname", "shotcode", "shotid"];
 
+/// Number of columns with the same role that are read.
+const ALTERNATIVES_MAX: usize = 16;
+
 /// Reads the events of a table.
-pub(super) fn read(text: &str) -> Result<List, Error> {
-    let rows = rows(text);
+pub(super) fn read(text: &str, budget: &mut Budget) -> Result<List, Error> {
+    let rows = rows(text)?;
     let mut list = List::new(Kind::Table);
     let mut heads = rows.iter().take(TITLES_MAX).map(|row| Head::of(row));
     if let Some((index, head)) = heads.by_ref().enumerate().find(|(_, head)| head.is_one()) {
@@ -31,12 +35,12 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
         let title = title.and_then(|row| rows::cell(row, 0));
         let title = title.filter(|title| title.starts_with(char::is_alphanumeric));
         list.title = title.map(str::to_owned);
-        head.read(&rows[index + 1..], &mut list);
+        head.read(&rows[index + 1..], &mut list, budget)?;
     } else {
         let head = Head::guessed(&rows);
         check_no_header(&rows, head.as_ref())?;
         let head = head.ok_or(Error::Unknown)?;
-        head.read(&rows, &mut list);
+        head.read(&rows, &mut list, budget)?;
     }
     with_unit(&mut list.cuts);
     Ok(list)
@@ -70,6 +74,7 @@ fn is_point(cell: &str) -> bool {
 /// The roles of a table's columns.
 #[derive(Debug, Default)]
 struct Head {
+    /// The best columns come first.
     roles: Vec<(usize, Column)>,
     /// Columns that only our own `csv` has, by name.
     own: BTreeMap<&'static str, usize>,
@@ -84,27 +89,47 @@ struct Head {
 
 impl Head {
     fn of(row: &[String]) -> Self {
+        if !can_be_header(row) {
+            return Self::default();
+        }
+
+        let headings: Vec<String> = row.iter().map(|cell| heading(cell)).collect();
+        let position = |name: &str| headings.iter().position(|it| it == name);
         let own = ["kind", "marker", "colour", "author", "videoid"].into_iter();
         let own = own.chain(["inframenumber", "outframenumber"]);
-        let own = own.filter_map(|name| Some((name, position(row, name)?)));
+        let own = own.filter_map(|name| Some((name, position(name)?)));
         let own: BTreeMap<_, _> = own.collect();
         // `Out Frame` is our `out_frame` only if another column shows that the table is an export.
         let has = |name: &str| row.iter().any(|it| it.trim().eq_ignore_ascii_case(name));
         let is_export = has("counting") || own.contains_key("inframenumber");
         let is_own_notation = is_export || has("in_frame") || has("out_frame");
         // In an export, this is the video's description and not the event's name.
-        let description = position(row, "description").filter(|_| is_export);
+        let description = position("description").filter(|_| is_export);
         let roles = row.iter().enumerate();
         let roles = roles.filter(|(index, _)| description != Some(*index));
         let roles = roles.filter(|(index, _)| own.get("videoid") != Some(index));
+        let mut ranked: Vec<(usize, Column)> = roles
+            .filter_map(|(index, head)| Some((index, column(head)?)))
+            .collect();
+        ranked.sort_by_key(|(_, column)| Reverse(column.rank));
+        let mut roles: Vec<(usize, Column)> = Vec::new();
+        for (index, column) in ranked {
+            if roles
+                .iter()
+                .filter(|(_, it)| it.role == column.role)
+                .count()
+                < ALTERNATIVES_MAX
+            {
+                roles.push((index, column));
+            }
+        }
+
         Self {
-            roles: roles
-                .filter_map(|(index, head)| Some((index, column(head)?)))
-                .collect(),
+            roles,
             own,
-            frame_list: FRAME_LISTS.iter().find_map(|name| position(row, name)),
-            episode: position(row, "episode"),
-            shot: SHOTS.iter().find_map(|name| position(row, name)),
+            frame_list: FRAME_LISTS.into_iter().find_map(position),
+            episode: position("episode"),
+            shot: SHOTS.into_iter().find_map(position),
             is_own_notation,
             is_guessed: false,
         }
@@ -123,17 +148,20 @@ impl Head {
     /// Guesses the columns of a table without a header: two for the points, and optionally a label
     /// and a file.
     fn guessed(rows: &[Row]) -> Option<Self> {
-        let width = rows.iter().map(Vec::len).max()?;
+        let mut widest_first: Vec<&Row> = rows.iter().collect();
+        widest_first.sort_by_key(|row| Reverse(row.len()));
+        let width = widest_first.first()?.len();
         // A column passes a test if three quarters of its non-empty cells do, because the table may
         // have a title row.
         let all = |column: usize, passes: &dyn Fn(&str) -> bool| {
-            let cells = rows.iter().filter_map(|row| row.get(column));
+            let cells = widest_first.iter().map_while(|row| row.get(column));
             let cells: Vec<_> = cells.filter(|cell| !cell.trim().is_empty()).collect();
             let passing = cells.iter().filter(|cell| passes(cell)).count();
             passing > 0 && 4 * passing >= 3 * cells.len()
         };
         let mut points: Vec<usize> = (0..width)
             .filter(|column| all(*column, &is_point))
+            .take(3)
             .collect();
         // A first column that counts 1, 2, 3 holds row numbers.
         let numbers = rows.iter().filter_map(|row| rows::cell(row, 0));
@@ -174,12 +202,11 @@ impl Head {
     fn all(&self, role: Role) -> Vec<(usize, Column)> {
         let mut found = self.roles.clone();
         found.retain(|(_, column)| column.role == role);
-        found.sort_by_key(|(_, column)| std::cmp::Reverse(column.rank));
         found
     }
 
     fn best(&self, role: Role) -> Option<(usize, Unit)> {
-        let (index, column) = self.all(role).into_iter().next()?;
+        let (index, column) = *self.roles.iter().find(|(_, it)| it.role == role)?;
         Some((index, column.unit))
     }
 
@@ -188,20 +215,33 @@ impl Head {
     }
 
     /// Whether a row holds totals or units, or repeats the header.
-    fn is_annotation(&self, row: &[String]) -> bool {
+    fn is_annotation(&self, row: &[String], budget: &mut Budget) -> Result<bool, Limit> {
         let has_digits = row.iter().any(|cell| cell.contains(char::is_numeric));
         let has = |role| rows::cell(row, self.index(role)).is_some();
         let is_units = has(Role::In) && !has(Role::File) && !has(Role::Reel);
         // Without a header, `Total` could be the label of an event.
-        (!self.is_guessed && is_total(row))
-            || (!has_digits && row.len() > 1 && (is_units || Self::of(row).is_one()))
+        if !self.is_guessed && is_total(row) {
+            return Ok(true);
+        }
+        if has_digits || row.len() < 2 {
+            return Ok(false);
+        }
+        if is_units {
+            return Ok(true);
+        }
+
+        // Recognising a heading takes as long as matching a name.
+        for cell in row.iter().filter(|cell| !cell.is_empty()) {
+            budget.match_name(cell)?;
+        }
+        Ok(Self::of(row).is_one())
     }
 
-    fn read(&self, rows: &[Row], list: &mut List) {
+    fn read(&self, rows: &[Row], list: &mut List, budget: &mut Budget) -> Result<(), Limit> {
         // Users often write a file name only on the first of its rows.
         let mut above: Option<Cut> = None;
         for row in rows {
-            if self.is_annotation(row) {
+            if self.is_annotation(row, budget)? {
                 list.left_out.rows += 1;
                 continue;
             }
@@ -224,13 +264,21 @@ impl Head {
                 above = Some(cut.clone());
             }
             match self.listed_ranges(row) {
-                Some(ranges) => list.cuts.extend(ranges.into_iter().map(|range| Cut {
-                    range,
-                    ..cut.clone()
-                })),
-                None => list.cuts.push(cut),
+                Some(ranges) => {
+                    for range in ranges {
+                        list.push(
+                            Cut {
+                                range,
+                                ..cut.clone()
+                            },
+                            budget,
+                        )?;
+                    }
+                }
+                None => list.push(cut, budget)?,
             }
         }
+        Ok(())
     }
 
     fn frame_list_in<'a>(&self, row: &'a [String]) -> Option<&'a str> {

@@ -8,10 +8,10 @@ use protocol::name::folded;
 
 use super::super::columns::{Role, column};
 use super::super::names::{shot_names, stem};
-use super::super::parts;
 use super::super::place::{self, Place};
-use super::super::rows::heading;
+use super::super::rows::{HEADING_MAX_BYTES, heading};
 use super::super::table::SHOTS;
+use super::super::{Budget, Limit, parts};
 use crate::interchange::sequence;
 use crate::interchange::table::{Row, Table};
 
@@ -42,6 +42,9 @@ pub(super) enum Key {
 
 impl Key {
     pub(super) fn of(text: &str) -> Option<Self> {
+        if text.len() > HEADING_MAX_BYTES {
+            return None;
+        }
         Some(match heading(text).as_str() {
             "videoid" | "id" => Self::Id,
             "path" | "filepath" | "sourcefilepath" | "sourcepath" | "unc" | "pathtoframes"
@@ -116,6 +119,20 @@ impl Matcher {
             columns: table.columns.clone(),
             places,
         }
+    }
+
+    /// Counts the names that [`Self::find`] compares for `row`.
+    pub(super) fn count_names(&self, row: &Row, budget: &mut Budget) -> Result<(), Limit> {
+        for &(_, column) in &self.keys {
+            if let Some(name) = row.cell(column) {
+                // The heading is normalised again for each row.
+                if !self.columns[column].is_ascii() {
+                    budget.match_name(&self.columns[column])?;
+                }
+                budget.match_name(name)?;
+            }
+        }
+        Ok(())
     }
 
     /// The text by which `row` refers to a video, and the positions of the nearest matches, or else

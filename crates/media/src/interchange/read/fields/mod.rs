@@ -15,10 +15,15 @@ use protocol::name::fold_for_search;
 
 pub use self::matching::Video;
 use self::matching::{Key, Matcher};
+use super::rows::TOO_MANY_ROWS;
+use super::{Budget, Limit};
 use crate::interchange::table::{Row, Table};
 
 /// Maximum number of rows, and of matches in total.
 const FIELD_ROWS_MAX: usize = 10_000;
+
+/// Maximum number of values in the imported columns.
+const FIELD_VALUES_MAX: usize = 400_000;
 
 /// Maximum number of videos that are listed for an ambiguous row.
 const LISTED_MAX: usize = 10;
@@ -58,6 +63,10 @@ pub enum Error {
     FieldName(String),
     #[error("it has more than {FIELD_ROWS_MAX} rows or matches; split it")]
     TooMany,
+    #[error("it has more than {FIELD_VALUES_MAX} values; split it, or choose fewer columns")]
+    TooManyValues,
+    #[error(transparent)]
+    Limit(#[from] Limit),
 }
 
 /// Matches the rows of a file to `videos`.
@@ -68,6 +77,7 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
     let table = Table::parse(bytes, |text| Key::of(text).is_some());
     let table = table.map_err(|error| match error {
         super::Error::Unknown => Error::NoKey,
+        super::Error::Limit(TOO_MANY_ROWS) => Error::TooMany,
         error => Error::File(error),
     })?;
     if table.rows.len() > FIELD_ROWS_MAX {
@@ -89,8 +99,12 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
     // The positions in `rows` of each matched video's rows.
     let mut rows_of: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     let mut matches = 0;
-    for row in &table.rows {
-        let (name, found) = matcher.find(row);
+    let mut value_count = 0;
+    let mut budget = Budget::default();
+    // Each row is freed as the report grows.
+    for row in table.rows {
+        matcher.count_names(&row, &mut budget)?;
+        let (name, found) = matcher.find(&row);
         let (outcome, reason, found) = match found {
             Err(reason) => (Outcome::Unmatched, Some(reason.to_owned()), Vec::new()),
             Ok(mut found) if found.len() > 1 && !options.all_matches => {
@@ -109,7 +123,11 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
         if matches > FIELD_ROWS_MAX {
             return Err(Error::TooMany);
         }
-        let values = values(row, &names);
+        let values = values(&row, &names);
+        value_count += values.len();
+        if value_count > FIELD_VALUES_MAX {
+            return Err(Error::TooManyValues);
+        }
         let listed = found.iter().map(|video| listed(&videos[*video], &values));
         rows.push(FieldImportRow {
             row: row.number as u64,

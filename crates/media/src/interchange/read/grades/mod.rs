@@ -12,11 +12,14 @@ use roxmltree::{Document, Node};
 pub use super::names::shot_names;
 use super::names::{is_file, stem};
 use super::place::{self, Place};
-use super::{CUTS_MAX, Cut, Duplicates, parse_as, parts, with_xml};
+use super::{Budget, CUTS_MAX, Cut, Duplicates, Limit, limit, parse_as, parts, with_xml};
 use crate::text::{self, Legacy};
 
 /// Maximum number of names in an error message.
 const LISTED: usize = 5;
+
+/// Maximum length of the text of a `Slope` or a similar element.
+const NUMBERS_MAX_BYTES: usize = 1024;
 
 /// Why a file has no usable grade, as a clause.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -56,11 +59,12 @@ impl Grades {
             Err(text::Error::NotUtf8(_)) => Legacy::detect(bytes, None),
             _ => Legacy::Refused,
         };
-        let text = text::decode(bytes, legacy).unwrap_or_default();
+        let text = limit::decode(bytes, legacy).unwrap_or_default();
         let mut cuts = if text.trim_start().starts_with('<') {
-            with_xml(bytes, &text, corrections)??
+            with_xml(bytes, text, corrections)??
         } else {
-            match parse_as(bytes, legacy, Duplicates::Keep) {
+            drop(text);
+            match parse_as(bytes, legacy, Duplicates::Keep, &mut Budget::default()) {
                 Err(super::Error::Unknown | super::Error::Column(_)) => Vec::new(),
                 list => list?.cuts,
             }
@@ -168,10 +172,12 @@ fn corrections(document: &Document<'_>) -> Result<Vec<Cut>, super::Error> {
     let all = |name: &'static str| document.descendants().filter(move |it| is(*it, name));
     let mut by_id: BTreeMap<&str, Result<Cdl, grade::Error>> = BTreeMap::new();
     let mut cuts = Vec::new();
+    let mut budget = Budget::default();
     for node in all("ColorCorrection").chain(all("ColorCorrectionRef")) {
         if cuts.len() == CUTS_MAX {
             return Err(super::Error::TooMany);
         }
+        check_numbers(node)?;
         let id = node.attribute("id").filter(|id| !id.trim().is_empty());
         let grade = match node.attribute("ref") {
             Some(other) => by_id.get(other).cloned(),
@@ -179,18 +185,35 @@ fn corrections(document: &Document<'_>) -> Result<Vec<Cut>, super::Error> {
         };
         by_id.extend(id.zip(grade.clone()));
         let decision = node.parent().filter(|it| is(*it, "ColorDecision"));
+        budget.visit(decision.unwrap_or(node), 1)?;
         // Some scripts write the reference into the correction.
         let media = child(node, "MediaRef").or_else(|| child(decision?, "MediaRef"));
         let media = media.and_then(|it| it.attribute("ref"));
         let (file, folders) = media.map(parts).unwrap_or_default();
-        cuts.push(Cut {
+        let cut = Cut {
             files: file.into_iter().chain(id.map(str::to_owned)).collect(),
             folders,
             grade,
             ..Cut::default()
-        });
+        };
+        budget.add_cut(&cut)?;
+        budget.match_cut(&cut)?;
+        cuts.push(cut);
     }
     Ok(cuts)
+}
+
+fn check_numbers(correction: Node<'_, '_>) -> Result<(), Limit> {
+    for node in correction.children() {
+        for name in ["Slope", "Offset", "Power", "Saturation"] {
+            Limit::check(
+                value(node, name).trim().len(),
+                NUMBERS_MAX_BYTES,
+                "bytes in one value of a grade",
+            )?;
+        }
+    }
+    Ok(())
 }
 
 /// A missing node changes nothing, but a node without its values is invalid.

@@ -52,8 +52,9 @@ fn marker(row: &[String]) -> Option<Marker> {
 
 /// Adds a further line of a multi-line text. The marker's length follows the last line.
 fn continue_with(marker: &mut Marker, row: &[String]) {
-    let text = format!("{}\n{}", marker.text, cell(row, 0).unwrap_or_default());
-    text.trim_end().clone_into(&mut marker.text);
+    if let Some(line) = cell(row, 0) {
+        marker.text.extend(["\n", line]);
+    }
     if let MarkerPosition::Timecode { length, .. } = &mut marker.at
         && let Some(frames) = cell(row, 1).and_then(cells::frames)
     {

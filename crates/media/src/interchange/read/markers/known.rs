@@ -4,7 +4,7 @@
 //! comment therefore comes back with its replies, its author or other comments merged into its
 //! text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::name::folded;
 
@@ -17,7 +17,7 @@ pub struct KnownComments(BTreeMap<u64, Frame>);
 /// The comments on one frame.
 #[derive(Debug, Clone, Default)]
 struct Frame {
-    texts: Vec<String>,
+    texts: BTreeSet<String>,
     /// All comments concatenated: without authors, with all authors, and with all authors but the
     /// first.
     together: [String; 3],
@@ -43,7 +43,7 @@ impl KnownComments {
         let is_first = frame.together[0].is_empty();
         // A marker without text is exported or named as "Marker".
         if plain(&marker.text).is_empty() {
-            frame.texts.push(plain("Marker"));
+            frame.texts.insert(plain("Marker"));
         }
         for (number, together) in frame.together.iter_mut().enumerate() {
             together.push_str(&text);

@@ -16,14 +16,14 @@ pub use placement::{Missed, Placed, Video};
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
-use roxmltree::Document;
+use roxmltree::{Document, Node};
 
-use super::rows::{self, Row};
-use super::{other, with_xml};
+use super::rows::{self, Quotes, Splitter};
+use super::{Budget, LINES_MAX, Limit, limit, other, with_xml};
 use crate::text::{self, Legacy};
 
 /// Maximum number of markers in a list. The limit on a video's comments is lower.
-const MARKERS_MAX: usize = 10_000;
+pub(super) const MARKERS_MAX: usize = 10_000;
 
 /// The markers of one timeline.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -106,6 +106,8 @@ pub enum Error {
     Xml(String),
     #[error("the file has more than {MARKERS_MAX} markers")]
     TooMany,
+    #[error(transparent)]
+    Limit(#[from] Limit),
     #[error(
         "{timecode} is not a valid timecode at the video's frame rate of {rate} fps; export the markers from a timeline with that frame rate"
     )]
@@ -124,70 +126,119 @@ pub fn parse(bytes: &[u8]) -> Result<List, Error> {
     if let Some((what, _)) = other(bytes) {
         return Err(Error::Other(what));
     }
-    let text = text::decode(bytes, Legacy::Windows1252)?;
+    let text = limit::decode(bytes, Legacy::Windows1252)?;
     let list = if text.trim().is_empty() {
         return Err(Error::Empty);
     } else if text.trim_start().starts_with('<') {
-        with_xml(bytes, &text, of_xml).map_err(|error| match error {
+        with_xml(bytes, text, of_xml).map_err(|error| match error {
             super::Error::Xml(why) => Error::Xml(why),
+            super::Error::Text(error) => Error::Text(error),
+            super::Error::Limit(limit) => Error::Limit(limit),
             _ => Error::Unknown,
         })??
-    } else if text.contains("|M:") && super::edl::has_events(&text) {
-        resolve::read(&text)
-    } else if super::ale::is_one(&text) {
-        return Err(Error::Unknown);
     } else {
-        List {
-            markers: of_table(&text)?,
-            ..List::default()
-        }
+        of_lines(&text)?
     };
     match list.markers.len() {
-        0 => Err(Error::Unknown),
-        1..=MARKERS_MAX => Ok(list),
-        _ => Err(Error::TooMany),
+        0 => return Err(Error::Unknown),
+        1..=MARKERS_MAX => {}
+        _ => return Err(Error::TooMany),
+    }
+
+    let mut budget = Budget::default();
+    for marker in &list.markers {
+        // Markers are matched to the existing comments by these.
+        budget.match_name(&marker.text)?;
+        budget.match_name(&marker.author)?;
+        marker.at.count_names(&mut budget)?;
+    }
+    Ok(list)
+}
+
+impl MarkerPosition {
+    fn count_names(&self, budget: &mut Budget) -> Result<(), Limit> {
+        match self {
+            Self::Timecode { start, .. } => budget.match_name(start),
+            Self::Media { files, .. } => files.iter().try_for_each(|it| budget.match_name(it)),
+            Self::InFile(file, at) => {
+                budget.match_name(file)?;
+                at.count_names(budget)
+            }
+            Self::Timeline(_) => Ok(()),
+        }
+    }
+}
+
+fn of_lines(text: &str) -> Result<List, Error> {
+    text::check_lines(text, LINES_MAX)?;
+    if text.contains("|M:") && super::edl::has_events(text) {
+        Ok(resolve::read(text))
+    } else if super::ale::is_one(text) {
+        Err(Error::Unknown)
+    } else {
+        Ok(List {
+            markers: of_table(text)?,
+            ..List::default()
+        })
     }
 }
 
 /// Reads a table with whichever separator and quoting gives the most markers.
 fn of_table(text: &str) -> Result<Vec<Marker>, Error> {
-    let read = |rows: Vec<Row>| {
+    let read = |splitter: Splitter| -> Result<Vec<Marker>, Error> {
+        let rows = splitter.split(text)?;
         let markers = table::read(&rows).or_else(|| avid::read(&rows));
         markers.unwrap_or_else(|| table::read_without_header(&rows))
     };
     // In an NLE's own output, quotation marks are literal text even if they come in pairs. Later
     // results win a tie.
-    let literal = read(rows::split_at_tabs(text));
-    let quoted = rows::SEPARATORS.map(|separator| read(rows::split(text, separator)));
-    let results = [literal].into_iter().chain(quoted);
+    let literal = Splitter::new('\t', Quotes::Literal);
+    let quoted = rows::SEPARATORS.map(|separator| Splitter::new(separator, Quotes::Enclosing));
+    let results = [literal].into_iter().chain(quoted).map(read);
     let best = results.max_by_key(|result| match result {
         Ok(markers) => {
             let is_valid = |marker: &&Marker| match &marker.at {
                 MarkerPosition::Timecode { start, .. } => is_timecode(start),
                 _ => true,
             };
-            (markers.iter().filter(is_valid).count(), false)
+            (markers.iter().filter(is_valid).count(), 0)
         }
-        Err(_) => (0, true),
+        Err(Error::Limit(_)) => (0, 2),
+        Err(_) => (0, 1),
     });
     best.expect("there are several separators")
 }
 
 fn of_xml(document: &Document<'_>) -> Result<List, Error> {
+    let nodes = document.descendants();
+    let markers: Vec<Node<'_, '_>> = nodes
+        .filter(|node| matches!(node.tag_name().name(), "marker" | "chapter-marker"))
+        .take(MARKERS_MAX + 1)
+        .collect();
+    if markers.len() > MARKERS_MAX {
+        return Err(Error::TooMany);
+    }
+
     match document.root_element().tag_name().name() {
-        "fcpxml" => Ok(fcpxml::read(document)),
-        "xmeml" => Ok(fcp7xml::read(document)),
+        "fcpxml" => Ok(fcpxml::read(document, &markers)?),
+        "xmeml" => Ok(fcp7xml::read(document, &markers)?),
         _ => Err(Error::Unknown),
     }
 }
 
 /// Whether a cell looks like a timecode at any frame rate.
 fn is_timecode(cell: &str) -> bool {
-    let parts: Vec<&str> = cell.trim().split([':', ';', '.', ',']).collect();
-    let is_number = |part: &&str| {
-        (1..=3).contains(&part.len()) && part.bytes().all(|letter| letter.is_ascii_digit())
-    };
-    parts.len() == 4 && parts.iter().all(is_number)
+    super::range::fields(cell).is_some()
+}
+
+/// Collects markers, each of which has its own copy of its file's names.
+fn collect(
+    markers: impl Iterator<Item = Marker>,
+    budget: &mut Budget,
+) -> Result<Vec<Marker>, Limit> {
+    markers
+        .map(|marker| marker.at.count_names(budget).map(|()| marker))
+        .collect()
 }
 
 /// Merges a marker's name and text. Drops a name that just repeats the start of the text or is a

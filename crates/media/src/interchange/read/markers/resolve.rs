@@ -4,26 +4,31 @@
 //! optional and can span several lines.
 
 use super::super::{colour, edl};
-use super::{Length, List, Marker, MarkerPosition, is_timecode, joined};
+use super::{Length, List, MARKERS_MAX, Marker, MarkerPosition, is_timecode, joined};
 
 pub(super) fn read(text: &str) -> List {
     let mut list = List::default();
     let mut start = None;
-    let mut note: Vec<&str> = Vec::new();
-    let lines: Vec<_> = edl::lines(text).collect();
-    for line in lines.iter().map(AsRef::<str>::as_ref) {
+    let mut note = String::new();
+    for line in edl::lines(text) {
+        // The caller refuses such a list.
+        if list.markers.len() > MARKERS_MAX {
+            break;
+        }
+
+        let line: &str = &line;
         if let Some(counting) = line.strip_prefix("FCM:") {
             list.is_drop_frame = counting.trim() == "DROP FRAME";
         } else if let Some(record) = record_in(line) {
-            start = Some(record);
+            start = Some(record.to_owned());
             note.clear();
         } else if let Some((last, tags)) = line.split_once("|C:") {
-            note.push(last);
+            note.push_str(last);
             if let Some(start) = start.take() {
-                list.markers.extend(marker(start, &note.join("\n"), tags));
+                list.markers.extend(marker(&start, &note, tags));
             }
         } else {
-            note.push(line);
+            note.extend([line, "\n"]);
         }
     }
     list

@@ -3,11 +3,15 @@
 //! Columns are identified by their headings. If the header is missing or in an unknown language,
 //! the table is read only if its contents prove that it has Premiere's order of columns.
 
+use std::collections::BTreeMap;
+
 use protocol::media::{FrameRange, FrameRate};
 
 use super::super::columns::{Role, column};
 use super::super::range::fields;
-use super::super::rows::{Row, TITLES_MAX, cell, filled, heading, is_total, position};
+use super::super::rows::{
+    Row, TITLES_MAX, can_be_header, cell, filled, heading, is_total, position,
+};
 use super::super::{cells, colour};
 use super::{Error, Length, Marker, MarkerPosition, Span, is_timecode, joined};
 
@@ -24,7 +28,9 @@ const COLOURS: &str = "colo farbe couleur";
 /// Reads a table with a header; `None` if it has no header that is understood.
 pub(super) fn read(rows: &[Row]) -> Option<Result<Vec<Marker>, Error>> {
     let above = rows.iter().take(TITLES_MAX).enumerate();
-    let mut above = above.take_while(|(_, row)| !row.iter().any(|cell| is_timecode(cell)));
+    let mut above = above
+        .take_while(|(_, row)| !row.iter().any(|cell| is_timecode(cell)))
+        .filter(|(_, row)| can_be_header(row));
     above.find_map(|(index, header)| {
         let rows = &rows[index + 1..];
         if ["kind", "video"]
@@ -53,7 +59,7 @@ pub(super) fn read_without_header(rows: &[Row]) -> Result<Vec<Marker>, Error> {
     };
     if !rows.iter().filter(|row| has_timecode(row)).all(is_premiere) {
         let mut headings = rows[..first].iter().take(TITLES_MAX);
-        let has_start = headings.any(|header| start(header).is_some());
+        let has_start = headings.any(|header| can_be_header(header) && start(header).is_some());
         return Err(Error::Column(if has_start { TEXT } else { IN }));
     }
     let columns = Columns {
@@ -165,8 +171,11 @@ impl Columns {
 
 /// Reads our own CSV export, which gives each marker's video and frame numbers.
 fn own(header: &[String], rows: &[Row]) -> Result<Vec<Marker>, Error> {
-    let header: Row = header.iter().map(|name| heading(name)).collect();
-    let index = |name: &str| header.iter().position(|heading| heading == name);
+    let mut columns: BTreeMap<String, usize> = BTreeMap::new();
+    for (index, name) in header.iter().enumerate() {
+        columns.entry(heading(name)).or_insert(index);
+    }
+    let index = |name: &str| columns.get(name).copied();
     index("marker").ok_or(Error::Column("the marker's text, \"marker\""))?;
     index("in")
         .or_else(|| index("inframe"))

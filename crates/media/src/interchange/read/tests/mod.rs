@@ -4,6 +4,7 @@ mod conflicts;
 mod edl;
 mod exports;
 mod find;
+mod limits;
 mod spans;
 mod table;
 mod timelines;
