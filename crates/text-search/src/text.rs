@@ -13,6 +13,9 @@ use crate::token::{TOKENIZER, Tokens};
 /// The offset of every so many tokens is stored, so that an excerpt tokenises little text.
 const TOKENS_PER_CHECKPOINT: usize = 64;
 
+/// Later text of a document isn't indexed, because the writer holds several copies of it in memory.
+const INDEXED_MAX_BYTES: usize = 4 << 20;
+
 /// Characters of context before and after a match.
 const BEFORE_CHARS: usize = 40;
 const AFTER_CHARS: usize = 80;
@@ -25,13 +28,19 @@ pub struct Text {
     times: Vec<(u64, u64)>,
     /// Offsets in `content` at which the speaker changes. An unknown speaker has an empty name.
     speakers: Vec<(u64, String)>,
+    speakers_bytes: usize,
 }
 
 impl Text {
     pub fn start_cue(&mut self, speaker: Option<&str>) {
+        if self.free_bytes() == 0 {
+            return;
+        }
+
         self.content.push('\n');
         let speaker = speaker.unwrap_or_default();
         if self.speakers.last().map_or("", |(_, name)| name.as_str()) != speaker {
+            self.speakers_bytes += speaker.len();
             let offset = self.content.len() as u64;
             self.speakers.push((offset, speaker.replace('\n', " ")));
         }
@@ -39,8 +48,15 @@ impl Text {
 
     /// Appends a word or a whole cue. No space is added.
     pub fn push(&mut self, words: &str, start_ms: u64) {
-        self.times.push((self.content.len() as u64, start_ms));
-        self.content.push_str(words);
+        let words = &words[..words.floor_char_boundary(self.free_bytes())];
+        if !words.is_empty() {
+            self.times.push((self.content.len() as u64, start_ms));
+            self.content.push_str(words);
+        }
+    }
+
+    const fn free_bytes(&self) -> usize {
+        INDEXED_MAX_BYTES.saturating_sub(self.content.len() + self.speakers_bytes)
     }
 
     pub const fn size_bytes(&self) -> usize {
@@ -181,4 +197,17 @@ fn decode(bytes: &[u8]) -> impl Iterator<Item = u64> {
         *number = number.wrapping_add(delta);
         Some(*number)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_stops_at_its_limit_between_characters() {
+        let mut text = Text::default();
+        text.start_cue(None);
+        text.push(&"é".repeat(INDEXED_MAX_BYTES), 0);
+        assert_eq!(text.size_bytes(), INDEXED_MAX_BYTES - 1);
+    }
 }

@@ -3,6 +3,7 @@
 //! In scripts without spaces, each character is a token and words are found as phrases. After a
 //! change to these rules, raise the version in [`TOKENIZER`].
 
+use std::collections::HashSet;
 use std::ops::Range;
 
 use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
@@ -10,6 +11,11 @@ use unicode_normalization::char::{decompose_compatible, is_combining_mark};
 
 /// The name is part of the schema, and an index with another schema is rebuilt.
 pub(crate) const TOKENIZER: &str = "words-1";
+
+/// Maximum number and total length of the different words of a document. Further ones aren't
+/// indexed, because the writer can't flush its memory in the middle of a document.
+const VOCABULARY_MAX: usize = 100_000;
+const VOCABULARY_MAX_BYTES: usize = 4 << 20;
 
 const APOSTROPHES: [&str; 7] = ["'", "’", "‘", "ʼ", "`", "´", "＇"];
 
@@ -143,6 +149,8 @@ impl Tokenizer for Words {
             count: 0,
             previous: 0..0,
             contraction: None,
+            vocabulary: HashSet::new(),
+            vocabulary_bytes: 0,
         }
     }
 }
@@ -154,10 +162,12 @@ pub(crate) struct Stream<'a> {
     previous: Range<usize>,
     /// The two halves of a contraction that is emitted next.
     contraction: Option<[Range<usize>; 2]>,
+    vocabulary: HashSet<String>,
+    vocabulary_bytes: usize,
 }
 
-impl TokenStream for Stream<'_> {
-    fn advance(&mut self) -> bool {
+impl Stream<'_> {
+    fn read_token(&mut self) -> bool {
         let text = self.tokens.text;
         self.token.text.clear();
         if let Some(halves) = self.contraction.take() {
@@ -178,6 +188,33 @@ impl TokenStream for Stream<'_> {
         self.count += 1;
         self.previous = range;
         true
+    }
+
+    /// Adds the token to the vocabulary. Returns `false` if it doesn't fit.
+    fn admit_token(&mut self) -> bool {
+        let word = &self.token.text;
+        if self.vocabulary.contains(word) {
+            return true;
+        }
+
+        let bytes = self.vocabulary_bytes + word.len();
+        let fits = self.vocabulary.len() < VOCABULARY_MAX && bytes <= VOCABULARY_MAX_BYTES;
+        if fits {
+            self.vocabulary.insert(word.clone());
+            self.vocabulary_bytes = bytes;
+        }
+        fits
+    }
+}
+
+impl TokenStream for Stream<'_> {
+    fn advance(&mut self) -> bool {
+        while self.read_token() {
+            if self.admit_token() {
+                return true;
+            }
+        }
+        false
     }
 
     fn token(&self) -> &Token {

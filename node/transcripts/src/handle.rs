@@ -180,15 +180,20 @@ impl Handle {
         let is_file = matches!(records.source, Source::File { .. });
         let (parsed, fallback_reason) = Box::pin(self.newest_valid(&records)).await?;
         let text = blocking(move || {
-            let (mut cues, mut warnings) = (parsed.cues.clone(), Vec::new());
+            // A source that is too large for the cache needn't be copied.
+            let parsed = Arc::unwrap_or_clone(parsed);
+            let (mut cues, mut warnings) = (parsed.cues, Vec::new());
             if is_file && let Some(probe) = &records.video.probe {
                 cues = transcript::align_to_video(cues, probe);
                 warnings = transcript::warnings(&cues, &records.corrections, probe);
             }
+            if !records.corrections.is_empty() {
+                cues = transcript::correct(&cues, &records.corrections);
+            }
             let chosen = records.info.language.clone();
             Text {
-                language: chosen.or_else(|| parsed.detected_language.clone()),
-                cues: transcript::correct(&cues, &records.corrections),
+                language: chosen.or(parsed.detected_language),
+                cues,
                 warnings,
                 fallback_reason,
                 info: records.info,

@@ -24,7 +24,7 @@ use crate::Error;
 const READS_AT_ONCE: usize = 16;
 
 /// The cues of a source, before they are aligned to the video and corrected.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Parsed {
     pub(crate) cues: Vec<Cue>,
     pub(crate) detected_language: Option<String>,
@@ -76,8 +76,13 @@ impl Sources {
         let original = self.originals.open(blob, size_bytes).await;
         let original = original.map_err(unavailable)?;
         let parts = original.bytes(0..size_bytes).await.map_err(unavailable)?;
-        let parts: Vec<Bytes> = parts.try_collect().await.map_err(unavailable)?;
-        let parsed = blocking(move || transcript::parse(&parts.concat(), language.as_deref()));
+        let buffer: Vec<u8> = Vec::with_capacity(usize::try_from(size_bytes).map_err(unavailable)?);
+        let bytes = parts.try_fold(buffer, |mut bytes, part: Bytes| {
+            bytes.extend_from_slice(&part);
+            std::future::ready(Ok(bytes))
+        });
+        let bytes = bytes.await.map_err(unavailable)?;
+        let parsed = blocking(move || transcript::parse(&bytes, language.as_deref()));
         parsed.await.map_err(|error| invalid(filename, error))
     }
 

@@ -70,6 +70,7 @@ impl Part {
             (from, from_ms) = (to, to_ms);
         }
         words::remove_overlaps(&mut timed);
+        timed.shrink_to_fit();
         timed
     }
 }
@@ -97,7 +98,8 @@ pub(super) fn read(text: &str, range_ms: &Range<u64>) -> Vec<Cue> {
         start_ms: range_ms.start,
         end_ms: range_ms.end,
         words: part.words(range_ms),
-        text: part.text,
+        // Unlike the original, a copy has no spare capacity.
+        text: part.text.as_str().to_owned(),
         speaker: part.speaker,
         ..Cue::default()
     };
@@ -107,6 +109,10 @@ pub(super) fn read(text: &str, range_ms: &Range<u64>) -> Vec<Cue> {
 /// Replaces the SubStation codes for a no-break space and a line break, which converters leave in
 /// the text. A line with a Windows path stays as it is.
 pub(super) fn unescape(line: &str) -> String {
+    if !line.contains('\\') {
+        return line.to_owned();
+    }
+
     let mut words = line.split([' ', '"', '(', '>']);
     if words.any(|word| matches!(word.as_bytes(), [_, b':', b'\\', ..] | [b'\\', b'\\', ..])) {
         return line.to_owned();

@@ -23,7 +23,7 @@ mod write;
 use crate::hls::language;
 pub use correct::correct;
 pub use cut::{Edge, align_to_video, excerpt, with_cut_points};
-pub use parse::{Error, parse, parse_segments};
+pub use parse::{Error, check_file, parse, parse_segments};
 pub use recognised::from_pieces;
 pub use warnings::warnings;
 pub use write::{Format, ParseFormatError, write};

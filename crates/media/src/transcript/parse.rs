@@ -4,6 +4,7 @@
 //! belongs to the cue before it, or is an error.
 
 use std::collections::BTreeSet;
+use std::mem;
 use std::ops::Range;
 
 use protocol::transcript::Cue;
@@ -17,6 +18,21 @@ const DASHES: [char; 4] = ['-', '–', '—', '−'];
 
 /// Maximum duration of the cue that repeats a line between two rolling cues.
 const TRANSITION_MAX_MS: u64 = 50;
+
+/// Maximum number of cues in a file. Each speaker's part of a cue counts as one.
+const CUES_MAX: usize = 250_000;
+
+/// Maximum length of a cue with its markup.
+const CUE_MAX_BYTES: usize = 256 << 10;
+
+/// Maximum number of words with their own times.
+const TIMED_WORDS_MAX: usize = 300_000;
+
+const LINES_MAX: usize = 2_000_000;
+const TAGS_MAX: usize = 2_000_000;
+
+/// Maximum size of a file as UTF-8. A code page can expand to three times its size.
+const DECODED_MAX_BYTES: usize = 20 << 20;
 
 /// Why a subtitle file can't be read. Lines count from 1.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -35,6 +51,8 @@ pub enum Error {
     MissingTimes(usize),
     #[error("its format is {0}; convert it to SRT or WebVTT")]
     OtherFormat(&'static str),
+    #[error("it has more than {0} {1}; split it")]
+    TooMany(usize, &'static str),
 }
 
 /// A cue whose text still has its markup.
@@ -42,6 +60,42 @@ pub enum Error {
 struct Block<'a> {
     range_ms: Range<u64>,
     lines: Vec<&'a str>,
+}
+
+impl Block<'_> {
+    const fn is_brief(&self) -> bool {
+        self.range_ms.end - self.range_ms.start <= TRANSITION_MAX_MS
+    }
+
+    /// Whether this briefly repeats the last line of `previous`. Rolling automatic captions have
+    /// these transitions. In a file without one, a repetition is intended.
+    fn is_transition_from(&self, previous: &Self) -> bool {
+        self.is_brief()
+            && self.lines.len() == 1
+            && self.range_ms.start == previous.range_ms.end
+            && previous
+                .lines
+                .last()
+                .is_some_and(|last| markup::plain(last) == markup::plain(self.lines[0]))
+    }
+
+    /// Removes the repeated line of a rolling cue, which starts with the last line of the one
+    /// before. `previous` holds that line.
+    fn unroll(&mut self, previous: &mut Option<String>) {
+        let Some(first) = self.lines.first().copied().map(markup::plain) else {
+            return;
+        };
+        let is_repeated = previous.as_ref() == Some(&first);
+        *previous = Some(self.lines[1..].last().copied().map_or(first, markup::plain));
+        if is_repeated && (self.lines.len() > 1 || self.is_brief()) {
+            self.lines.remove(0);
+        }
+    }
+
+    fn cues(&self) -> Vec<Cue> {
+        let lines: Vec<String> = self.lines.iter().copied().map(markup::unescape).collect();
+        markup::read(&lines.join("\n"), &self.range_ms)
+    }
 }
 
 /// A line that isn't blank, without the spaces around it.
@@ -55,6 +109,17 @@ struct Line<'a> {
 
 /// Parses an SRT or WebVTT file in any encoding. `language` helps to detect a code page.
 pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
+    let mut cues = Vec::new();
+    read_file(bytes, language, &mut |cue| cues.push(cue))?;
+    Ok(merge(cues))
+}
+
+/// Fails if [`parse`] would, but doesn't keep the cues in memory.
+pub fn check_file(bytes: &[u8], language: Option<&str>) -> Result<(), Error> {
+    read_file(bytes, language, &mut drop)
+}
+
+fn read_file(bytes: &[u8], language: Option<&str>, keep: &mut dyn FnMut(Cue)) -> Result<(), Error> {
     // The disk format code follows the code page number (EBU Tech 3264).
     if matches!(bytes, [_, _, _, b'S', b'T', b'L', _, _, b'.', b'0', ..]) {
         return Err(Error::OtherFormat("EBU STL"));
@@ -62,14 +127,55 @@ pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
 
     let language = language.and_then(language::tag);
     let text = text::decode(bytes, Legacy::detect(bytes, language.as_deref()))?;
-    let mut blocks =
-        blocks(&text).map_err(|error| other_format(&text).map_or(error, Error::OtherFormat))?;
-    unroll(&mut blocks);
-    let cues = merge(read(&blocks));
-    if cues.is_empty() {
+    text::check_size(&text, DECODED_MAX_BYTES)?;
+    let is_rolling =
+        is_rolling(&text).map_err(|error| other_format(&text).map_or(error, Error::OtherFormat))?;
+
+    let (mut cues, mut words, mut last_line) = (0, 0, None);
+    for_each_block(&text, &mut |mut block| {
+        if is_rolling {
+            block.unroll(&mut last_line);
+        }
+        for cue in block.cues() {
+            cues += 1;
+            words += cue.words.len();
+            check(cues, CUES_MAX, "subtitles")?;
+            check(words, TIMED_WORDS_MAX, "words with their own times")?;
+            keep(cue);
+        }
+        Ok(())
+    })?;
+    if cues == 0 {
         return Err(Error::Empty);
     }
-    Ok(cues)
+    Ok(())
+}
+
+/// Checks the structure of a file, and returns whether it has rolling cues.
+fn is_rolling(text: &str) -> Result<bool, Error> {
+    text::check_lines(text, LINES_MAX)?;
+    check(text.matches('<').count(), TAGS_MAX, "tags")?;
+
+    let mut previous: Option<Block<'_>> = None;
+    let mut is_rolling = false;
+    for_each_block(text, &mut |block| {
+        let bytes = block.lines.iter().map(|line| line.len() + 1).sum();
+        check(bytes, CUE_MAX_BYTES, "bytes in one subtitle")?;
+        is_rolling = is_rolling
+            || previous
+                .as_ref()
+                .is_some_and(|it| block.is_transition_from(it));
+        previous = Some(block);
+        Ok(())
+    })?;
+    Ok(is_rolling)
+}
+
+const fn check(count: usize, most: usize, what: &'static str) -> Result<(), Error> {
+    if count > most {
+        return Err(Error::TooMany(most, what));
+    }
+    Ok(())
 }
 
 /// Parses the HLS segments of one track. A cue that spans several segments is returned once.
@@ -77,7 +183,10 @@ pub fn parse_segments<'a>(segments: impl IntoIterator<Item = &'a [u8]>) -> Resul
     let mut cues = Vec::new();
     for segment in segments {
         let text = text::decode(segment, Legacy::Refused)?;
-        cues.extend(read(&blocks(&text)?));
+        for_each_block(&text, &mut |block| {
+            cues.extend(block.cues());
+            Ok(())
+        })?;
     }
     Ok(merge(cues))
 }
@@ -100,54 +209,66 @@ fn other_format(text: &str) -> Option<&'static str> {
         .find_map(|(signature, name)| head.contains(signature).then_some(name))
 }
 
-fn lines(text: &str) -> Vec<Line<'_>> {
-    let (mut lines, mut is_after_blank) = (Vec::<Line<'_>>::new(), true);
-    for (index, raw) in text.lines().enumerate() {
+fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    let (mut is_after_blank, mut is_times) = (true, false);
+    text.lines().enumerate().filter_map(move |(index, raw)| {
         // Concatenated files have byte-order marks in the middle.
         let text = raw.trim_start_matches('\u{feff}').trim();
         if text.is_empty() {
             // YouTube starts the text of a cue with a line that has only a space.
-            is_after_blank |= raw.is_empty() || !lines.last().is_some_and(|it| it.is_times);
-            continue;
+            is_after_blank |= raw.is_empty() || !is_times;
+            return None;
         }
-        lines.push(Line {
+
+        is_times = looks_like_times(text);
+        Some(Line {
             number: index + 1,
             text,
-            is_after_blank,
-            is_times: looks_like_times(text),
-        });
-        is_after_blank = false;
-    }
-    lines
+            is_after_blank: mem::take(&mut is_after_blank),
+            is_times,
+        })
+    })
 }
 
-fn blocks(text: &str) -> Result<Vec<Block<'_>>, Error> {
-    let lines = lines(text);
-    let first = lines.first().map_or("", |line| line.text);
+/// Passes the blocks to `visit` one by one, so that they needn't all be in memory.
+fn for_each_block<'a>(
+    text: &'a str,
+    visit: &mut dyn FnMut(Block<'a>) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let first = lines(text).next().map_or("", |line| line.text);
     let is_vtt = first.to_ascii_uppercase().starts_with("WEBVTT");
     // The first cue shows whether cues have numbers, and whether blank lines follow them.
     let is_numbered = cue_number(first).is_some();
-    let is_double_spaced = is_numbered && lines.get(1).is_some_and(|line| line.is_after_blank);
-    let is_unpadded = has_unpadded_times(&lines);
-    let (mut blocks, mut is_comment) = (Vec::<Block<'_>>::new(), false);
-    for (index, line) in lines.iter().enumerate() {
+    let is_double_spaced =
+        is_numbered && lines(text).nth(1).is_some_and(|line| line.is_after_blank);
+    let is_unpadded = has_unpadded_times(text);
+
+    let mut current: Option<Block<'a>> = None;
+    let (mut count, mut is_comment) = (0, false);
+    let mut lines = lines(text).peekable();
+    while let Some(line) = lines.next() {
         if line.is_times {
-            blocks.push(Block {
-                range_ms: times(line, is_unpadded)?,
+            count += 1;
+            check(count, CUES_MAX, "subtitles")?;
+            let next = Block {
+                range_ms: times(&line, is_unpadded)?,
                 lines: Vec::new(),
-            });
+            };
+            if let Some(block) = current.replace(next) {
+                visit(block)?;
+            }
             is_comment = false;
             continue;
         }
         if is_vtt && line.is_after_blank {
             let keyword = line.text.split_whitespace().next().unwrap_or_default();
-            is_comment = blocks.is_empty()
+            is_comment = current.is_none()
                 || keyword.starts_with("::cue")
                 || line.text.starts_with("Region: id=")
                 || ["WEBVTT", "NOTE", "STYLE", "REGION"].contains(&keyword);
         }
         let number = cue_number(line.text);
-        let is_identifier = match lines.get(index + 1).filter(|next| next.is_times) {
+        let is_identifier = match lines.peek().filter(|next| next.is_times) {
             Some(next) if next.is_after_blank => number.is_some() && is_double_spaced,
             Some(_) if line.is_after_blank => number.is_some() || is_vtt,
             Some(_) => number.is_some() && is_numbered,
@@ -156,13 +277,13 @@ fn blocks(text: &str) -> Result<Vec<Block<'_>>, Error> {
         if is_comment || is_identifier {
             continue;
         }
-        let is_next_number = line.is_after_blank && number == Some(blocks.len() + 1);
-        match blocks.last_mut() {
+        let is_next_number = line.is_after_blank && number == Some(count + 1);
+        match &mut current {
             Some(block) if block.lines.is_empty() || !is_next_number => block.lines.push(line.text),
             _ => return Err(Error::MissingTimes(line.number)),
         }
     }
-    Ok(blocks)
+    current.map_or(Ok(()), visit)
 }
 
 fn cue_number(line: &str) -> Option<usize> {
@@ -192,9 +313,8 @@ pub(super) fn looks_like_times(line: &str) -> bool {
 
 /// Whether no field of any time has leading zeros, as in older Microsoft Teams transcripts. There,
 /// `0:0:2.90` is 2 seconds and 90 milliseconds.
-fn has_unpadded_times(lines: &[Line<'_>]) -> bool {
-    let ranges = lines
-        .iter()
+fn has_unpadded_times(text: &str) -> bool {
+    let ranges = lines(text)
         .filter(|line| line.is_times)
         .filter_map(|line| split_arrow(line.text));
     let mut has_short_field = false;
@@ -252,68 +372,65 @@ pub(super) fn time(text: &str) -> Option<u64> {
         [minutes, seconds @ 0..60] => minutes * 60 + seconds,
         _ => return None,
     };
-    Some(seconds * 1000 + number(&format!("{fraction:0<3}"))?)
-}
-
-/// Removes the repeated lines of rolling cues, in which each cue starts with the last line of the
-/// one before.
-fn unroll(blocks: &mut [Block<'_>]) {
-    let is_brief =
-        |block: &Block<'_>| block.range_ms.end - block.range_ms.start <= TRANSITION_MAX_MS;
-    let plain = |line: Option<&&str>| line.copied().map(markup::plain);
-    // YouTube's automatic captions have these transitions. Without one, a repetition is intended.
-    let is_rolling = blocks.windows(2).any(|pair| {
-        is_brief(&pair[1])
-            && pair[1].lines.len() == 1
-            && pair[1].range_ms.start == pair[0].range_ms.end
-            && plain(pair[1].lines.first()) == plain(pair[0].lines.last())
-    });
-    if !is_rolling {
-        return;
-    }
-    let mut previous = None;
-    for block in blocks.iter_mut().filter(|block| !block.lines.is_empty()) {
-        let is_repeated = plain(block.lines.first()) == previous;
-        previous = plain(block.lines.last());
-        if is_repeated && (block.lines.len() > 1 || is_brief(block)) {
-            block.lines.remove(0);
-        }
-    }
-}
-
-fn read(blocks: &[Block<'_>]) -> Vec<Cue> {
-    let cues = |block: &Block<'_>| {
-        let lines: Vec<String> = block.lines.iter().copied().map(markup::unescape).collect();
-        markup::read(&lines.join("\n"), &block.range_ms)
+    let ms = match fraction.len() {
+        0 => 0,
+        1 => number(fraction)? * 100,
+        2 => number(fraction)? * 10,
+        _ => number(fraction)?,
     };
-    blocks.iter().flat_map(cues).collect()
+    Some(seconds * 1000 + ms)
 }
 
 /// Sorts cues, and merges those with the same times, because corrections identify a cue by them.
 fn merge(mut cues: Vec<Cue>) -> Vec<Cue> {
     let times = |cue: &Cue| (cue.start_ms, cue.end_ms);
     cues.sort_by_key(times);
-    let groups = cues.chunk_by(|one, other| times(one) == times(other));
-    let merged = groups.map(|group| {
-        let (first, mut seen) = (&group[0], BTreeSet::new());
-        let has_one_speaker = group.iter().all(|cue| cue.speaker == first.speaker);
-        let lines: Vec<String> = group
-            .iter()
-            .filter(|&cue| seen.insert((&cue.speaker, &cue.text)))
-            .map(|cue| match &cue.speaker {
-                Some(name) if !has_one_speaker => format!("{name}: {}", cue.text),
-                _ => cue.text.clone(),
-            })
-            .collect();
-        if lines.len() == 1 {
-            return first.clone();
+    for group in cues.chunk_by_mut(|one, other| times(one) == times(other)) {
+        if group.len() > 1 {
+            merge_into_first(group);
         }
-        Cue {
-            text: lines.join("\n"),
-            speaker: first.speaker.clone().filter(|_| has_one_speaker),
-            words: Vec::new(),
-            ..first.clone()
+    }
+    cues.dedup_by_key(|cue| (cue.start_ms, cue.end_ms));
+    cues.shrink_to_fit();
+    cues
+}
+
+fn merge_into_first(group: &mut [Cue]) {
+    let has_one_speaker = group.iter().all(|cue| cue.speaker == group[0].speaker);
+    let mut seen = BTreeSet::new();
+    let mut text = String::new();
+    for cue in group
+        .iter()
+        .filter(|&cue| seen.insert((&cue.speaker, &cue.text)))
+    {
+        if let Some(name) = cue.speaker.as_deref().filter(|_| !has_one_speaker) {
+            text.extend([name, ": "]);
         }
-    });
-    merged.collect()
+        text.extend([cue.text.as_str(), "\n"]);
+    }
+    if seen.len() == 1 {
+        return;
+    }
+
+    text.pop();
+    let first = &mut group[0];
+    first.text = text;
+    first.words = Vec::new();
+    if !has_one_speaker {
+        first.speaker = None;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overlong_subtitle_is_refused() {
+        let line = "a".repeat(CUE_MAX_BYTES / 2);
+        let file = format!("0:01 --> 0:02\n{line}\n{line}\n");
+        let error = Error::TooMany(CUE_MAX_BYTES, "bytes in one subtitle");
+        assert_eq!(check_file(file.as_bytes(), None), Err(error.clone()));
+        assert_eq!(parse(file.as_bytes(), None), Err(error));
+    }
 }

@@ -30,6 +30,10 @@ fn outside(cues: &[Cue], probe: &Probe) -> Option<String> {
 
 /// A correction is made for a cue, so one with other times is left over from an earlier file.
 fn misaligned(cues: &[Cue], corrections: &[Correction], probe: &Probe) -> Option<String> {
+    if corrections.is_empty() {
+        return None;
+    }
+
     let times: BTreeSet<(u64, u64)> = cues.iter().map(|it| (it.start_ms, it.end_ms)).collect();
     let is_misaligned = |it: &&Correction| !times.contains(&(it.start_ms, it.end_ms));
     let found: Vec<&Correction> = corrections.iter().filter(is_misaligned).collect();
