@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../api/client";
 import type {
   AccessLevel,
+  Body,
   Group,
   GroupContent,
   HistoryEntry,
@@ -24,6 +25,29 @@ export function changeMe(change: {
   mail?: MailChoice;
 }) {
   return request<Me>("PATCH", "/me", { body: change });
+}
+
+export function createTotpSecret(name: string) {
+  return request<Body<"TotpSecret">>("POST", "/session/totp", { body: { name } });
+}
+
+/** Enrolment is a sign-in, whose session replaces all of the user's others. */
+export function enrolTotp(name: string, secret: string, credentials: Body<"Reauthentication">) {
+  return request<Body<"SignedIn">>("POST", "/session", {
+    body: { name, totp_secret: secret, ...credentials },
+  });
+}
+
+export function replaceRecoveryCodes(credentials: Body<"Reauthentication">) {
+  return request<Body<"RecoveryCodes">>("POST", "/me/totp/recovery-codes", { body: credentials });
+}
+
+export function removeTotp(credentials: Body<"Reauthentication">) {
+  return request<void>("POST", "/me/totp/remove", { body: credentials });
+}
+
+export function resetTotp(user: string) {
+  return request<void>("DELETE", `/people/${encode(user)}/totp`);
 }
 
 export function listSessions(signal?: AbortSignal) {
@@ -88,6 +112,17 @@ export function setMember(
     : request<Project>("PUT", path, { body: { level }, query: { expected } });
 }
 
-export function listHistory(cursor: string | null, signal?: AbortSignal) {
-  return request<Page<HistoryEntry>>("GET", "/trail", { query: { cursor, limit: 100 }, signal });
+export function verifyHistory(checkpoint: string | null) {
+  return request<Body<"AuditVerification">>("GET", "/trail/verification", { query: { checkpoint } });
+}
+
+/** The `sign_ins` parameter of each filter. */
+const SIGN_INS = { all: null, changes: "false", signIns: "true" } as const;
+export type HistoryFilter = keyof typeof SIGN_INS;
+
+export function listHistory(filter: HistoryFilter, cursor: string | null, signal?: AbortSignal) {
+  return request<Page<HistoryEntry>>("GET", "/trail", {
+    query: { cursor, limit: 100, sign_ins: SIGN_INS[filter] },
+    signal,
+  });
 }

@@ -1,4 +1,4 @@
-// Texts about the account, users, groups, projects and the audit log.
+// Texts about the account, users, groups and projects.
 
 import { texts } from "../i18n/language";
 import { count } from "../lib/format";
@@ -86,6 +86,7 @@ export const USERS = texts("USERS", {
   adminHint: "Administrators manage users, projects and nodes",
   link: (name: string) => `Send this link to ${name}`,
   linkHint: "The link lets them set a password. It can be used once and expires in a week.",
+  ssoLinkHint: "The link connects their SSO account. It can be used once and expires in a week.",
   mailed: (name: string) => `Invitation emailed to ${name}`,
   mailedHint: "If the email doesn’t arrive, send them this link. It can be used once and expires in a week.",
   invited: "Invitation pending",
@@ -203,12 +204,4 @@ export const SETTINGS = texts("SETTINGS", {
   lock: "Lock",
   lockedHint:
     "Originals can’t be deleted permanently before this date. You can extend the lock, but not shorten it.",
-} as const);
-
-export const ACTIVITY = texts("ACTIVITY", {
-  empty: "No activity yet",
-  emptyHint: "Changes made by signed-in users will appear here.",
-  more: "Show older activity",
-  hint: "The audit log of all changes, newest first.",
-  change: "Change",
 } as const);

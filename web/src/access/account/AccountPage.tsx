@@ -1,4 +1,4 @@
-// The user's own account: profile, password, projects and sessions.
+// The user's own account: profile, password, second factor, projects and sessions.
 
 import { useState, type FormEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
@@ -19,6 +19,7 @@ import { useMe } from "../api";
 import { Settings } from "../Settings";
 import { changeMe, endSession, listSessions } from "../settingsApi";
 import { ACCESS, ACCOUNT as A, PROJECTS } from "../strings";
+import { TwoFactor } from "./TwoFactor";
 
 const MAIL: readonly MailChoice[] = ["soon", "daily", "never"];
 
@@ -46,6 +47,7 @@ export default function Account() {
       {me?.person && (
         <>
           <Profile me={me} person={me.person} />
+          {me.totp && !me.passwords_disabled && <TwoFactor username={me.person.name} status={me.totp} />}
           <Section title={A.yourProjects}>
             <Table
               label={A.yourProjects}
@@ -117,11 +119,13 @@ function Profile({ me, person }: { me: Me; person: Person }) {
             </Select>
           </SettingRow>
         )}
-        <SettingRow title={A.passwordTitle} hint={A.passwordHint}>
-          <button className="button" type="button" onClick={() => setChangesPassword(true)}>
-            {A.password}
-          </button>
-        </SettingRow>
+        {!me.passwords_disabled && (
+          <SettingRow title={A.passwordTitle} hint={A.passwordHint}>
+            <button className="button" type="button" onClick={() => setChangesPassword(true)}>
+              {A.password}
+            </button>
+          </SettingRow>
+        )}
         {me.has_directory && (
           <SettingRow title={A.sso} hint={person.is_by_directory ? A.connected : A.connectHint}>
             {!person.is_by_directory && (

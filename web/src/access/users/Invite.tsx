@@ -91,6 +91,7 @@ export function InviteDialog({
 }
 
 export function LinkDialog({ invited, onClose }: { invited: Invited; onClose: () => void }) {
+  const linkHint = useMe().data?.passwords_disabled ? U.ssoLinkHint : U.linkHint;
   const { invitation } = invited;
   const { person, is_mailed, path } = invitation;
   const client = useQueryClient();
@@ -101,7 +102,7 @@ export function LinkDialog({ invited, onClose }: { invited: Invited; onClose: ()
   };
   return (
     <Dialog title={(is_mailed ? U.mailed : U.link)(person.name)} onClose={onClose}>
-      <p className="hint">{is_mailed ? U.mailedHint : U.linkHint}</p>
+      <p className="hint">{is_mailed ? U.mailedHint : linkHint}</p>
       <Snippet text={location.origin + withBase(path)} />
       {!is_mailed && isLoopback(location.origin) && <p className="warn">{REVIEW_LINKS.loopback}</p>}
       {membership && (

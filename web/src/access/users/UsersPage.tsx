@@ -5,12 +5,14 @@ import type { Person } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { compareNames } from "../../lib/text/compareNames";
 import { ActionMenu } from "../../ui/menus/ActionMenu";
+import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Badge, Table } from "../../ui/Table";
+import { TWO_FACTOR as T } from "../account/strings";
 import { useMe, usePeople, useProjects } from "../api";
 import { Settings } from "../Settings";
-import { changePerson, newLink, useGroups } from "../settingsApi";
+import { changePerson, newLink, resetTotp, useGroups } from "../settingsApi";
 import { ACCESS, USERS as U } from "../strings";
 import { displayName } from "./displayName";
 import { Groups } from "./Groups";
@@ -24,6 +26,7 @@ export default function Users() {
   const groups = useGroups().data?.items ?? [];
   const [inviting, setInviting] = useState(false);
   const [invited, setInvited] = useState<Invited | null>(null);
+  const [resetting, setResetting] = useState<Person | null>(null);
   const sorted = people.data?.items.toSorted((a, b) => compareNames(displayName(a), displayName(b)));
   const projectsOf = ({ id }: Person) => {
     const ids = [id, ...groups.filter(({ members }) => members.includes(id)).map((group) => group.id)];
@@ -59,10 +62,13 @@ export default function Users() {
               },
               { name: ACCESS.projects, cell: projectsOf },
               { name: ACCESS.status, cell: statusOf },
+              { name: T.column, cell: ({ has_totp }) => (has_totp ? T.on : T.off) },
               {
                 name: ACCESS.actions,
                 kind: "actions",
-                cell: (user) => <Actions user={user} onInvited={setInvited} />,
+                cell: (user) => (
+                  <Actions user={user} onInvited={setInvited} onResetTotp={() => setResetting(user)} />
+                ),
               },
             ]}
           />
@@ -71,6 +77,17 @@ export default function Users() {
       )}
       {inviting && <InviteDialog onInvited={setInvited} onClose={() => setInviting(false)} />}
       {invited && !inviting && <LinkDialog invited={invited} onClose={() => setInvited(null)} />}
+      {resetting && (
+        <FormDialog
+          title={T.reset}
+          action={T.resetAction}
+          refetch={["people"]}
+          onSubmit={() => resetTotp(resetting.id)}
+          onClose={() => setResetting(null)}
+        >
+          <p>{T.resetHint(displayName(resetting))}</p>
+        </FormDialog>
+      )}
     </Settings>
   );
 }
@@ -80,7 +97,15 @@ function statusOf({ is_disabled, is_invited }: Person) {
   return is_invited ? <Badge tone="warn">{U.invited}</Badge> : U.active;
 }
 
-function Actions({ user, onInvited }: { user: Person; onInvited: (invited: Invited) => void }) {
+interface ActionsProps {
+  user: Person;
+  onInvited: (invited: Invited) => void;
+  onResetTotp: () => void;
+}
+
+function Actions({ user, onInvited, onResetTotp }: ActionsProps) {
+  const me = useMe().data;
+  const linkName = user.is_invited || me?.passwords_disabled ? U.newLink : U.resetLink;
   const { run } = useChange("people", "me");
   const change = (part: { is_admin?: boolean; is_disabled?: boolean }) => () =>
     void run(() => changePerson(user.id, part));
@@ -95,7 +120,10 @@ function Actions({ user, onInvited }: { user: Person; onInvited: (invited: Invit
       icon="dots"
       down
       items={[
-        { key: "link", name: user.is_invited ? U.newLink : U.resetLink, run: () => void link() },
+        { key: "link", name: linkName, run: () => void link() },
+        ...(user.has_totp && user.id !== me?.person?.id
+          ? [{ key: "totp", name: T.reset, run: onResetTotp }]
+          : []),
         user.is_admin
           ? { key: "admin", name: U.removeAdmin, run: change({ is_admin: false }) }
           : { key: "admin", name: U.makeAdmin, run: change({ is_admin: true }) },

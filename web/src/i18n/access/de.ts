@@ -119,6 +119,7 @@ export default {
     link: (name) => `Senden Sie diesen Link an ${name}`,
     linkHint:
       "Über den Link legt der Benutzer ein Passwort fest. Der Link kann einmal verwendet werden und läuft nach einer Woche ab.",
+    ssoLinkHint: "Der Link verknüpft das SSO-Konto. Er gilt einmal und läuft nach einer Woche ab.",
     mailed: (name) => `Einladung per E-Mail an ${name} gesendet`,
     mailedHint:
       "Falls die E-Mail nicht ankommt, senden Sie dem Benutzer diesen Link. Er kann einmal verwendet werden und läuft nach einer Woche ab.",
@@ -236,7 +237,69 @@ export default {
     sealedNow: (project) => `${project} ist eingeschränkt.`,
     unsealedNow: (project) => `${project} ist nicht mehr eingeschränkt.`,
   },
+  TWO_FACTOR: {
+    title: "Zwei-Faktor-Authentifizierung",
+    app: "Authenticator-App",
+    enabledHint: "Aktiviert. Die Anmeldung mit Passwort erfordert zusätzlich einen Code.",
+    disabledHint:
+      "Deaktiviert. Richten Sie eine App ein, damit die Anmeldung mit Passwort einen Code erfordert.",
+    setUp: "Einrichten",
+    enrol: {
+      title: "Zwei-Faktor-Authentifizierung einrichten",
+      hint: "Scannen Sie den QR-Code mit Ihrer Authenticator-App oder geben Sie den Schlüssel darunter ein. Ihre anderen Sitzungen werden abgemeldet, auch in der CLI.",
+      action: "Aktivieren",
+    },
+    replace: {
+      title: "Wiederherstellungscodes ersetzen?",
+      hint: "Ihre bisherigen Wiederherstellungscodes werden ungültig.",
+      action: "Codes ersetzen",
+    },
+    remove: {
+      title: "Zwei-Faktor-Authentifizierung deaktivieren?",
+      hint: "Für die Anmeldung genügt dann Ihr Passwort.",
+      action: "Deaktivieren",
+    },
+    change: {
+      title: "Authenticator-App wechseln?",
+      hint: "Ihre bisherige App und Ihre Wiederherstellungscodes funktionieren dann nicht mehr. Melden Sie sich erneut mit Ihrem Passwort an, um die neue App einzurichten.",
+      action: "App wechseln",
+    },
+    qrCode: "QR-Code für Ihre Authenticator-App",
+    code: "Bestätigungscode",
+    codeHint: "Der sechsstellige Code aus Ihrer App.",
+    anyCodeHint: "Der sechsstellige Code aus Ihrer App oder ein Wiederherstellungscode.",
+    codes: "Wiederherstellungscodes",
+    codesLeft: (number) => `Unbenutzte Codes: ${number}`,
+    saveCodes: "Speichern Sie Ihre Wiederherstellungscodes",
+    saveCodesHint:
+      "Wenn Sie Ihre Authenticator-App verlieren, melden Sie sich mit einem dieser Codes an. Jeder gilt einmal, und sie werden nicht erneut angezeigt.",
+    download: "Herunterladen",
+    column: "Zwei-Faktor",
+    on: "Aktiviert",
+    off: "Deaktiviert",
+    reset: "Zwei-Faktor-Authentifizierung zurücksetzen",
+    resetHint: (name) =>
+      `${name} wird überall abgemeldet. Die Authenticator-App und die Wiederherstellungscodes funktionieren dann nicht mehr. Prüfen Sie zuerst die Identität.`,
+    resetAction: "Zurücksetzen",
+  },
   ACTIVITY: {
+    filter: "Art der Aktivität",
+    filters: {
+      all: "Alle Aktivitäten",
+      changes: "Änderungen",
+      signIns: "Anmeldungen",
+    },
+    noSignIns: "Hier erscheinen Anmeldungen.",
+    verifyLog: "Audit-Log prüfen",
+    verify: "Prüfen",
+    verifying: "Wird geprüft…",
+    checkpoint: "Früherer Prüfpunkt (optional)",
+    checkpointHint:
+      "Die Prüfung findet veränderte und fehlende Einträge. Mit einem Prüfpunkt erkennt sie auch ein bis dorthin neu geschriebenes Log.",
+    intact: (first, last) => `Die Hash-Kette ist von Eintrag ${first} bis Eintrag ${last} intakt.`,
+    broken: (number) => `Prüfung fehlgeschlagen. Gefundene Probleme: ${number}`,
+    saveCheckpoint:
+      "Speichern Sie diesen Prüfpunkt außerhalb des Clusters und geben Sie ihn beim nächsten Mal ein.",
     empty: "Noch keine Aktivität",
     emptyHint: "Hier erscheinen Änderungen durch angemeldete Benutzer.",
     more: "Ältere Aktivitäten anzeigen",
