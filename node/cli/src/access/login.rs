@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 
 use node_base::authority;
 use protocol::api_token::Secret;
-use protocol::http::access::users::{Me, SignIn, SignedIn, User};
+use protocol::http::access::users::{Me, SignIn, User};
 
+use super::totp;
 use crate::client::{Client, addresses};
 use crate::output::Part;
 use crate::{Error, Kind, Shared, environment, prompt};
@@ -22,6 +23,10 @@ pub(crate) struct Args {
     /// Username for password sign-in. The password can be piped to standard input. Omit the
     /// username to sign in through a browser.
     name: Option<String>,
+    /// Code from your authenticator app, or a recovery code. Without this option, a terminal
+    /// prompts for the code if your account needs one.
+    #[arg(long, requires = "name")]
+    code: Option<String>,
 }
 
 /// Path of the file that stores the tokens, keyed by node address.
@@ -70,7 +75,7 @@ fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let signed_in = match args.name {
-        Some(name) => by_password(shared, name).await?,
+        Some(name) => by_password(shared, name, args.code).await?,
         None => by_browser(shared).await?,
     };
     let mut tokens = read();
@@ -160,16 +165,22 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
     .hint("try again, or run `reelmesh login NAME` to sign in with a password"))
 }
 
-async fn by_password(shared: &Shared, name: String) -> Result<Credentials, Error> {
+async fn by_password(
+    shared: &Shared,
+    name: String,
+    code: Option<String>,
+) -> Result<Credentials, Error> {
     let password = prompt::password()?;
     let machine = sysinfo::System::host_name().unwrap_or_default();
     let sign_in = SignIn {
         name,
         password,
         token_name: Some(format!("reelmesh on {machine}")),
+        code,
+        totp_secret: None,
     };
     let client = Client::new(shared)?;
-    let signed_in: SignedIn = client.post_json("/session", &sign_in).await?;
+    let signed_in = totp::sign_in(&client, sign_in).await?;
     Ok(Credentials {
         user: signed_in.user,
         token: signed_in.token.unwrap_or_default(),

@@ -6,5 +6,6 @@ pub(crate) mod login;
 pub(crate) mod projects;
 pub(crate) mod token;
 mod token_lookup;
+mod totp;
 pub(crate) mod users;
 pub(crate) mod whoami;

@@ -53,6 +53,15 @@ enum Action {
         /// Username or ID.
         name: String,
     },
+    /// Remove a user's second factor, and sign them out everywhere.
+    ///
+    /// Use this if they have lost both their authenticator app and their recovery codes. If
+    /// two-factor authentication is required, they set it up again at their next sign-in.
+    #[command(after_help = examples!("users reset-totp anna@example.com"))]
+    ResetTotp {
+        /// Username or ID.
+        name: String,
+    },
     /// Grant or revoke a user's administrator role.
     #[command(after_help = examples!("users admin anna@example.com", "users admin anna@example.com no"))]
     Admin {
@@ -82,7 +91,6 @@ enum Action {
     },
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let change = async |name: &str, is_admin: Option<bool>, is_disabled: Option<bool>| {
@@ -102,28 +110,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
     match args.action.unwrap_or(Action::Ls) {
         Action::Show { name } => show(shared, &client, &name).await,
-        Action::Ls => {
-            let page: Page<User> = client.fetch("/people", &[]).await?;
-            if shared.json {
-                page.items
-                    .iter()
-                    .for_each(|one| println!("{}", crate::json!(one)));
-                return Ok(());
-            }
-            if page.items.is_empty() {
-                println!(
-                    "No users yet. To require sign-in, run `reelmesh users create NAME --admin`."
-                );
-                return Ok(());
-            }
-            let rows: Vec<[String; 3]> = page
-                .items
-                .iter()
-                .map(|one| [one.name.clone(), one.full_name.clone(), state(one)])
-                .collect();
-            table::print_released(["NAME", "FULL NAME", "STATE"], &rows);
-            Ok(())
-        }
+        Action::Ls => list(shared, &client).await,
+        Action::ResetTotp { name } => reset_totp(shared, &client, &name).await,
         Action::Create {
             name,
             full_name,
@@ -159,6 +147,50 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 }
 
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let page: Page<User> = client.fetch("/people", &[]).await?;
+    if shared.json {
+        page.items
+            .iter()
+            .for_each(|one| println!("{}", crate::json!(one)));
+        return Ok(());
+    }
+    if page.items.is_empty() {
+        println!("No users yet. To require sign-in, run `reelmesh users create NAME --admin`.");
+        return Ok(());
+    }
+
+    let rows = page.items.iter().map(|user| {
+        [
+            user.name.clone(),
+            user.full_name.clone(),
+            two_factor(user),
+            state(user),
+        ]
+    });
+    if shows_two_factor(client).await? {
+        let rows: Vec<[String; 4]> = rows.collect();
+        table::print(["NAME", "FULL NAME", "TWO-FACTOR", "STATE"], &rows);
+    } else {
+        let rows: Vec<[String; 3]> = rows
+            .map(|[name, full_name, _, state]| [name, full_name, state])
+            .collect();
+        table::print_released(["NAME", "FULL NAME", "STATE"], &rows);
+    }
+    Ok(())
+}
+
+async fn reset_totp(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let user = find_user(client, name).await?;
+    client.delete(&format!("/people/{}/totp", user.id)).await?;
+
+    print(shared, &serde_json::json!({ "reset": user.id }), || {
+        format!("Reset two-factor authentication for {}.", user.name)
+    });
+    Ok(())
+}
+
 async fn create(client: &Client, new: &NewUser) -> Result<Invitation, Error> {
     match client.post_json("/people", new).await {
         Err(error) if error.code() == "wrong_state" && !new.is_admin => {
@@ -180,16 +212,31 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     } else {
         "password"
     };
+    let second_factor = if !shared.json && shows_two_factor(client).await? {
+        two_factor(&user)
+    } else {
+        String::new()
+    };
     let fields = [
         ("name", user.name.clone()),
         ("full name", user.full_name.clone()),
         ("id", user.id.to_string()),
         ("state", state(&user)),
         ("sign-in", method.to_owned()),
+        ("two-factor", second_factor),
         ("created", table::time(user.created_at)),
     ];
     table::details(shared, &user, &fields);
     Ok(())
+}
+
+/// Piped output keeps its released fields, and only administrators learn who has a second factor.
+async fn shows_two_factor(client: &Client) -> Result<bool, Error> {
+    Ok(table::is_terminal() && client.fetch::<Me>("/me", &[]).await?.is_admin)
+}
+
+fn two_factor(user: &User) -> String {
+    String::from(if user.has_totp { "on" } else { "off" })
 }
 
 fn state(user: &User) -> String {
