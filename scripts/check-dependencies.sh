@@ -21,7 +21,7 @@ for package in "$@"; do
   seen[$package]=1
 
   case $package in
-    curl | ffmpeg | jq | mount | openssl | pkg-config | python3 | strace) program "$package" ;;
+    curl | ffmpeg | jq | mount | oathtool | openssl | pkg-config | python3 | strace) program "$package" ;;
     gcc) program cc ;;
     binutils) program objdump ;;
     gstreamer1.0-tools) program gst-launch-1.0 ;;

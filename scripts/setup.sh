@@ -63,6 +63,7 @@ for purpose in "$@"; do
     references) wanted+=("${packages_references[@]}") ;;
     ansible) wanted+=(ansible-core) ;;
     image) wanted+=(buildah mmdebstrap) ;;
+    oathtool) wanted+=(oathtool) ;;
     strace) wanted+=(strace) ;;
     cold-build) wanted+=(iproute2 mmdebstrap systemd-container) ;;
     package-build) wanted+=("${packages_package_build[@]}") ;;
