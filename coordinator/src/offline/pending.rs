@@ -367,7 +367,7 @@ impl Pending {
         for Change { item, is_gone } in changes {
             let file = match &**item {
                 Item::File(file) => file,
-                Item::SignIn(_) if *is_gone => {
+                Item::SignIn(it) if *is_gone || it.session.valid_until <= it.at => {
                     effects.push(Effect::AccessChanged);
                     continue;
                 }

@@ -64,7 +64,7 @@ pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
 pub use request_dedup::Request;
 
 use access::account::Account;
-use access::audit_log::Entry;
+use access::audit_log::AuditTable;
 use access::branding::Branding;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
@@ -176,7 +176,7 @@ pub struct Catalog {
     /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
-    audit_log: Shared<BTreeMap<u64, Arc<Entry>>>,
+    audit_log: Shared<AuditTable>,
     /// Receipts for the items that disconnected nodes have synced.
     offline: OfflineTables,
     /// Secondary indexes, derived from the records. Only the `tables` module changes them.
@@ -221,7 +221,7 @@ impl Catalog {
         command: Command,
     ) -> Result<Reply, Rejection> {
         let by = context.by.filter(|_| self.level.guards_review_links());
-        let Some(links) = self.guard_links(by) else {
+        let Some(links) = self.guard_links(by, self.level) else {
             return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.

@@ -215,6 +215,16 @@ pub enum Reason {
         "the account's two-factor authentication or the sign-in settings have changed; sign in again"
     )]
     SignInChanged = 56,
+    #[since(5)]
+    #[error(
+        "a video in another project uses {0:?}; ask a manager of both projects to move or delete it"
+    )]
+    UsedInOtherProject(String) = 57,
+    #[since(5)]
+    #[error(
+        "a video in another project uses this file, and is locked against permanent deletion until {0}"
+    )]
+    LockedByOtherProject(Timestamp) = 58,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

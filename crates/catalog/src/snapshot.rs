@@ -299,7 +299,7 @@ impl Catalog {
             Record::Users(record) => self.load_user_record(record),
             Record::Trash(record) => self.load_trash(record),
             Record::AuditEntry(entry) => {
-                self.audit_log.insert(entry.number, Arc::new(entry));
+                self.audit_log.insert(entry);
             }
             Record::Search(search) => {
                 self.searches.insert(search.id, search);

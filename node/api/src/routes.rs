@@ -19,8 +19,8 @@ use crate::access::permissions::Object::{
     Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Stringout, Video,
 };
 use crate::access::{
-    api_token, audit_log, authenticate, branding, device_login, project, session, sign_in, sso,
-    users,
+    api_token, audit_chain, audit_log, authenticate, branding, device_login, project, recovery,
+    session, sign_in, sso, users,
 };
 use crate::cluster::{
     alerts, backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep,
@@ -308,10 +308,10 @@ fn proxies() -> Vec<Route> {
 #[rustfmt::skip]
 fn storage_policies() -> Vec<Route> {
     vec![
-        route!(policies::list, Admin, Safe),
+        route!(policies::list, InSomeProject(Permission::Manage), Safe),
         route!(policies::create, Admin, Keyed),
         route!(policies::preview, Admin, Safe),
-        route!(policies::replace, Admin, Keyed),
+        route!(policies::replace, InSomeProject(Permission::Manage), Keyed),
         route!(policies::remove, Admin, Keyed),
     ]
 }
@@ -398,6 +398,7 @@ fn projects() -> Vec<Route> {
         route!(trash_comments::list_comments, CheckedByHandler, Safe),
         route!(trash_comments::restore_comment, CheckedByHandler, Keyed),
         route!(trash_comments::remove_comment, CheckedByHandler, Keyed),
+        route!(audit_chain::verify_audit_log, Admin, Safe),
         route!(audit_log::list, CheckedByHandler, Safe),
     ]
 }
@@ -416,6 +417,10 @@ fn accounts() -> Vec<Route> {
         route!(session::sign_out, Public("an expired session can sign out too"), REPEATABLE),
         route!(session::me, Account, Safe),
         route!(session::change_me, Account, PASSWORD),
+        route!(session::totp::create_totp_secret, Public("it only generates a secret"), Safe),
+        route!(session::totp::replace_recovery_codes, Account, NEW_SECRET),
+        route!(session::totp::remove_totp, Account, PASSWORD),
+        route!(session::totp::reset_totp, Admin, Keyed),
         route!(session::sessions, Account, Safe),
         route!(session::end_session, Account, Keyed),
         route!(users::list, Account, Safe),
@@ -423,6 +428,7 @@ fn accounts() -> Vec<Route> {
         route!(users::change, Admin, Keyed),
         route!(users::remove, Admin, Keyed),
         route!(users::invite, Admin, NEW_SECRET),
+        route!(recovery::recover, Machine, NEW_SECRET),
         route!(users::groups, Account, Safe),
         route!(users::create_group, Admin, Keyed),
         route!(users::change_group, Admin, Keyed),
@@ -513,6 +519,9 @@ fn api_pages() -> Vec<Route> {
         route!(POST "/api/v1/sign-in/oidc", sso::join, SIGN_IN, FORM),
         route!(GET "/api/v1/sign-in/oidc/callback", sso::finish, PROVIDER, FORM),
         route!(POST "/api/v1/sign-in/oidc/logout", sso::signed_out, PROVIDER, FORM),
+        route!(POST "/api/v1/sign-in/totp", session::totp_pages::submit, SIGN_IN, FORM),
+        route!(GET recovery::PATH, recovery::page, LINK, Safe),
+        route!(POST recovery::PATH, recovery::submit, LINK, FORM),
         route!(GET "/api/v1/invitation", session::invitation_page, LINK, Safe),
         route!(POST "/api/v1/invitation", session::choose_password, LINK, FORM),
         route!(GET "/api/v1/mail/stop", unsubscribe::ask, LINK, Safe),

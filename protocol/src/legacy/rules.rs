@@ -205,6 +205,11 @@ rules! {
     guards_stringout_gaps = 5,
     /// A guest can approve a string-out, but not the videos that it is cut from.
     limits_guest_approvals = 5,
+    /// Transcripts, published renditions, burn-in values and the names of originals are among the
+    /// contents of a review link that need the permission to share.
+    guards_transcripts_and_renders = 5,
+    /// The catalogue records the guests whose feedback only their own review link shows.
+    records_private_guests = 5,
     /// Files carry their source, destination and detection, and a duplicate adds no item.
     has_intake = 5,
     /// The catalogue has the certificate of the HTTPS CA.
@@ -241,8 +246,16 @@ rules! {
     lets_managers_disable_policies = 5,
     /// A listed node can join with a join secret.
     has_join_secrets = 5,
+    /// Users can have a second factor, and the settings can require it or turn passwords off.
+    has_totp = 5,
     /// Nodes announce the address of their web UI.
     announces_urls = 5,
+    /// Sign-ins have entries in the audit log.
+    audits_sign_ins = 5,
+    /// An administrator who is locked out can get a recovery link on a node's machine.
+    has_recovery_links = 5,
+    /// Once the cluster has users, a worker can't take the name of a voter or learner.
+    guards_worker_names = 5,
 }
 
 impl FormatLevel {

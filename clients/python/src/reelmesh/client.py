@@ -21,7 +21,7 @@ from .listing import Listing, folder_name
 from .models import Approval, Comment, Folder, Grade, Link, Lut, Proxy, Stringout, Subclip, Transcript, Version, Video
 from .plan import Plan, PlannedShot, Planner
 from .sequence import Shot, expected_frames, frame_source, is_wav
-from .transport import Json, Request, Transport, body_of, had_no_effect, is_temporary, log
+from .transport import Json, Request, Transport, body_of, log
 from .tus import File, Progress
 from .wait import until_rendered
 
@@ -489,16 +489,15 @@ class Client:
     ) -> Json:
         """Calls a route below `/api/v1`, and returns its JSON, its bytes, or the path of the saved file.
 
-        Some routes ignore idempotency keys, so a change that may have taken effect is retried only if you pass one.
+        A change that may have taken effect is retried only if you pass an idempotency key and the route honours it.
         """
         headers = dict(headers or {})
         if idempotency_key:
             headers["Idempotency-Key"] = idempotency_key
         request = Request(method.upper(), route, params or {}, json, data, headers)
-        can_retry = is_temporary if idempotency_key or request.method == "GET" else had_no_effect
         if save_as is not None:
-            return save(self._http, request, Path(save_as), overwrite, can_retry)
-        response = self._http.retry(lambda: self._http.send(request), can_retry)
+            return save(self._http, request, Path(save_as), overwrite, request.can_retry)
+        response = self._http.retry(lambda: self._http.send(request), request.can_retry)
         log_warnings(response, route)
         return body_of(response)
 

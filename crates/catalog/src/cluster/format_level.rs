@@ -95,6 +95,7 @@ impl Catalog {
         self.level = *to;
         self.queue_all_subtitles(context);
         self.detect_all_documents(context);
+        self.record_earlier_private_guests();
         if !had_folders {
             self.assign_all_folders(context);
         }

@@ -115,6 +115,23 @@ impl Catalog {
         (!links.is_empty()).then_some(Guarded { level, links })
     }
 
+    /// Refuses in advance a change to the frames, audio or subtitles of `video` that
+    /// [`Self::check_links`] would refuse.
+    pub(crate) fn check_media_change(
+        &self,
+        by: Option<Actor>,
+        video: VideoId,
+    ) -> Result<(), Rejection> {
+        let permissions = self.permissions_of(by);
+        let changed = self
+            .links_beyond(&permissions)
+            .find(|link| self.shows_frames_of(link, video));
+        changed.map_or(Ok(()), |link| {
+            let title = link.title.clone();
+            Err(Reason::ChangesReviewLink { title }.into())
+        })
+    }
+
     /// Refuses if a guarded link is still active, and has other contents than before.
     pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
         let changed = before.links.iter().find_map(|(id, contents)| {

@@ -420,9 +420,12 @@ impl Catalog {
         let is_waiting = matches.contains(&Err(Unattached::CardIncomplete));
         let found: Vec<Match> = matches.into_iter().flatten().collect();
         let nearest = found.iter().map(|it| it.basis).max();
+        let videos: Vec<VideoId> = found.iter().map(|it| it.video).collect();
+        let guarded = self.videos_keeping(file, &videos);
         self.undo_matches(context, file, |old| {
             (Some(old.basis) < nearest || (is_waiting && old.basis == Basis::Project))
-                && found.iter().all(|it| it.video != old.video)
+                && !videos.contains(&old.video)
+                && !guarded.contains(&old.video)
         });
         for it in found {
             if let Some(known) = self.transcripts.attachments.get_mut(&(it.video, file)) {

@@ -4,13 +4,14 @@ use axum::extract::{Form, Query, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Catalog;
+use catalog::access::sign_in_log::Method;
 use protocol::api_token::Secret;
 use serde::Deserialize;
 
 use super::session::form_state::FormState;
 use super::session::gate::{self, Answer};
 use super::session::totp_pages::Attempt;
-use super::sign_in_log::ClientAddress;
+use super::sign_in_log::{self, ClientAddress};
 use super::{offline_sign_in, return_url, session, sso};
 use crate::error::Error;
 use crate::html;
@@ -98,7 +99,7 @@ pub(crate) async fn sign_in(
 ) -> Response {
     let next = return_url::path(&form.next);
     let signed_in = if form.name.is_empty() {
-        by_token(&api, &form.token).map(|secret| {
+        by_token(&api, &form.token, client).await.map(|secret| {
             let mut response = Redirect::to(&next).into_response();
             session::set_cookie(&mut response, is_tls(&headers), &secret);
             response
@@ -128,14 +129,19 @@ pub(crate) async fn sign_in(
     }
 }
 
-fn by_token(api: &Api, token: &str) -> Result<Secret, Error> {
+async fn by_token(api: &Api, token: &str, client: ClientAddress) -> Result<Secret, Error> {
     let now = api.catalog.now();
-    let secret = token.parse::<Secret>().ok().filter(|secret| {
-        let hash = secret.hash();
-        api.catalog
-            .read(|catalog| catalog.authenticate(&hash, now).is_some())
-    });
-    secret.ok_or_else(Error::token_unknown)
+    let secret = token.parse::<Secret>().ok();
+    let account = api
+        .catalog
+        .read(|catalog| catalog.authenticate(&secret?.hash(), now));
+    let Some((secret, account)) = secret.zip(account) else {
+        sign_in_log::failed(api, None, Method::Token, client);
+        return Err(Error::token_unknown());
+    };
+
+    sign_in_log::token_accepted(api, account, client).await;
+    Ok(secret)
 }
 
 /// Whether the client accepts HTML, as a browser does.

@@ -5,6 +5,7 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::access::caller::Caller;
+use catalog::access::sign_in_log::Method;
 use catalog::access::users::{Identity, SsoSignIn, UserCommand};
 use catalog::{Catalog, Command};
 use node_auth::oidc::policy::{self, Attempt, Decision, Denial};
@@ -19,7 +20,7 @@ use tracing::warn;
 use super::authenticate::SIGN_IN;
 use super::permissions::Access;
 use super::session::gate::{self, NewSession, Proof};
-use super::sign_in_log::ClientAddress;
+use super::sign_in_log::{self, ClientAddress};
 use super::{offline_sign_in, return_url, session, sign_in};
 use crate::error::{Blocked, Error, sentence};
 use crate::html;
@@ -259,15 +260,18 @@ pub(crate) async fn finish(
     let Some(provider) = &api.oidc else {
         return failed(&api, "Single sign-on is not set up for this cluster.");
     };
+    let log_failure = |user: Option<UserId>| sign_in_log::failed(&api, user, Method::Sso, client);
     let flow_cookie = flow_cookie(&answer.state);
     let flow = cookie::value(&headers, &flow_cookie).and_then(Flow::from_text);
     let Some(flow) = flow.filter(|flow| flow.state == answer.state) else {
+        log_failure(None);
         return failed(
             &api,
             "This sign-in attempt has expired or was started in another browser. Try again.",
         );
     };
     if let Some(error) = answer.error {
+        log_failure(None);
         let why: String = answer
             .error_description
             .unwrap_or(error)
@@ -283,8 +287,12 @@ pub(crate) async fn finish(
         .await;
     let account = match account {
         Ok(account) => account,
-        Err(error) => return refused(&api, &error),
+        Err(error) => {
+            log_failure(None);
+            return refused(&api, &error);
+        }
     };
+    let identity = account.identity();
     match enter(&api, provider, &access, &flow, account, &headers, client).await {
         Ok(secret) => {
             let mut response = Redirect::to(&flow.next).into_response();
@@ -295,7 +303,13 @@ pub(crate) async fn finish(
             set_cookie(&mut response, &here, AUTO_SIGN_IN_COOKIE, "oidc", life_s);
             response
         }
-        Err(error) => failed(&api, &outage::text_for_page(&api, &error)),
+        Err(error) => {
+            let user = api
+                .catalog
+                .read(|catalog| catalog.user_by_identity(&identity).map(|user| user.id));
+            log_failure(user);
+            failed(&api, &outage::text_for_page(&api, &error))
+        }
     }
 }
 

@@ -349,6 +349,32 @@ async fn offline_sign_in_is_off_by_default() {
 }
 
 #[tokio::test]
+async fn an_offline_sign_in_is_logged_once_although_its_session_has_ended() {
+    let studio = Studio::new(WEEK).await;
+    studio.disconnect(Duration::ZERO);
+    let signed_in: SignedIn = studio.sign_in(PASSWORD).await.json();
+    let token = signed_in.token.unwrap();
+    studio
+        .with_token(&token, Method::DELETE, "/api/v1/session", "")
+        .await;
+
+    studio.reconnect();
+    let handle = &studio.node.catalog;
+    let item = handle.pending().own_items().remove(0);
+    for _ in 0..2 {
+        let command = item.commands(handle.node(), false, false).remove(0);
+        handle.propose(Caller::Node, command).await.unwrap();
+    }
+
+    assert!(!studio.works(&token).await);
+    let path = "/api/v1/trail?sign_ins=true";
+    let page: Value = studio.node.by("admin", "GET", path, "").await.json();
+    assert_eq!(page["total"], 1);
+    assert_eq!(page["items"][0]["sign_in"]["method"], "password");
+    assert!(page["items"][0]["sign_in"]["offline_at"].is_string());
+}
+
+#[tokio::test]
 async fn users_sign_in_and_out_offline_within_the_period() {
     let studio = Studio::new(WEEK).await;
     studio.disconnect(Duration::from_hours(6 * 24));

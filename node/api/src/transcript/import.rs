@@ -241,8 +241,9 @@ fn is_provisional(api: &Api, file: VideoId) -> bool {
 
 /// Parses the file, and returns its hash.
 async fn check(filename: &str, language: Option<String>, bytes: Bytes) -> Result<BlobHash, Error> {
-    let parse =
-        move || media::transcript::parse(&bytes, language.as_deref()).map(|_| BlobHash::of(&bytes));
+    let parse = move || {
+        media::transcript::check_file(&bytes, language.as_deref()).map(|()| BlobHash::of(&bytes))
+    };
     blocking(parse).await.map_err(|error| {
         let detail = format!("{filename:?} is not a valid SRT or WebVTT file: {error}.");
         Error::bad_request("subtitle_file_invalid", detail)

@@ -62,6 +62,16 @@ enum Action {
         /// Username or ID.
         name: String,
     },
+    /// Print a sign-in link for an administrator who is locked out.
+    ///
+    /// Run this on the machine of a voter or learner, as root or the node's user. The link works
+    /// once within 15 minutes, and signs in for an hour without a password or code. Unless passwords
+    /// are off, the command also removes the user's second factor. It is recorded in the audit log.
+    #[command(after_help = examples!("users recover anna@example.com"))]
+    Recover {
+        /// Username or ID.
+        name: String,
+    },
     /// Grant or revoke a user's administrator role.
     #[command(after_help = examples!("users admin anna@example.com", "users admin anna@example.com no"))]
     Admin {
@@ -133,6 +143,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             show_link(shared, &client.page_url().await, &invitation);
             Ok(())
         }
+        Action::Recover { name } => recover(shared, &name).await,
         Action::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
         Action::Disable { name } => change(&name, None, Some(true)).await,
         Action::Enable { name } => change(&name, None, Some(false)).await,
@@ -188,6 +199,21 @@ async fn reset_totp(shared: &Shared, client: &Client, name: &str) -> Result<(), 
     print(shared, &serde_json::json!({ "reset": user.id }), || {
         format!("Reset two-factor authentication for {}.", user.name)
     });
+    Ok(())
+}
+
+#[expect(clippy::print_stderr, reason = "an explanation beside the output")]
+async fn recover(shared: &Shared, name: &str) -> Result<(), Error> {
+    // The node would refuse the saved token of a user who is locked out.
+    let client = Client::new(shared)?.without_token();
+    let user = find_user(&client, name).await?;
+    let path = format!("/people/{}/recovery", user.id);
+    let link: Invitation = client.post_json(&path, &()).await?;
+
+    show_link(shared, &client.page_url().await, &link);
+    if user.has_totp && !link.user.has_totp && !shared.json {
+        eprintln!("Removed the second factor of {}.", user.name);
+    }
     Ok(())
 }
 

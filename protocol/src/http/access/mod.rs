@@ -3,4 +3,5 @@
 pub mod api_token;
 pub mod audit;
 pub mod branding;
+pub mod totp;
 pub mod users;

@@ -72,6 +72,10 @@ impl Catalog {
             UserCommand::Invite(invite) => {
                 of_member(invite.user, Action::UserInvite, Action::SealedInvite)
             }
+            UserCommand::Recover(link) => Authorization {
+                needs: Requirement::Node,
+                ..of_member(link.user, Action::UserRecover, Action::SealedRecover)
+            },
             UserCommand::PutGroup { group } => of_group(group.id, Action::GroupChange, &group.name),
             UserCommand::RemoveGroup { group } => {
                 let name = self.group(*group).map_or("", |group| &group.name);
@@ -85,6 +89,7 @@ impl Catalog {
             }
             UserCommand::SetPassword(_)
             | UserCommand::SignIn(_)
+            | UserCommand::TokenSignIn { .. }
             | UserCommand::SignOut { .. }
             | UserCommand::SsoSignOut { .. } => Authorization::needing(Requirement::Node),
             UserCommand::SsoSignIn(enter)

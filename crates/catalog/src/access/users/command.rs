@@ -10,6 +10,8 @@ use protocol::time::Timestamp;
 
 use super::{Group, Identity, Invitation, Member, SsoSignIn, TotpCommand};
 use crate::Catalog;
+use crate::access::caller::Principal;
+use crate::access::sign_in_log::SignInDetails;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 use crate::placement::SiteRulesChange;
@@ -53,6 +55,16 @@ pub enum UserCommand {
     } = 15,
     #[since(5)]
     Totp(TotpCommand) = 16,
+    /// Issues a recovery link for an administrator. Unless passwords are off, it also removes their
+    /// second factor.
+    #[since(5)]
+    Recover(Invite) = 17,
+    /// Records in the audit log that a token was entered on the sign-in page.
+    #[since(5)]
+    TokenSignIn {
+        account: BlobHash,
+        details: Box<SignInDetails>,
+    } = 18,
 }
 
 /// Adds a user. Once the first user exists, sign-in is required.
@@ -122,6 +134,12 @@ pub struct SignIn {
     /// Whether the session comes from a recovery link, to which the sign-in policy doesn't apply.
     #[since(5)]
     pub is_recovery: bool,
+    /// Hash of the recovery link that this sign-in uses up.
+    #[since(5)]
+    pub recovery_link: Option<BlobHash>,
+    /// The content of the sign-in's audit log entry.
+    #[since(5)]
+    pub details: Option<Box<SignInDetails>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -196,6 +214,11 @@ impl Catalog {
             UserCommand::MoveVideos(command) => self.move_videos(context, command),
             UserCommand::SsoSignIn(command) => self.sso_sign_in(context, command),
             UserCommand::SsoSignOut { identity } => Ok(self.sso_sign_out(context, &identity)),
+            UserCommand::Recover(command) => self.recover(context, command),
+            UserCommand::TokenSignIn { account, details } => {
+                self.log_sign_in_of(context, Principal::Account(account), details);
+                Ok(Reply::Done)
+            }
             UserCommand::Totp(command) => self.change_totp(context, command),
         }
     }

@@ -8,6 +8,7 @@ mod command;
 mod moves;
 mod permissions;
 mod project;
+mod recovery;
 mod sso;
 mod totp;
 mod user;

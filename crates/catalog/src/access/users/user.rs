@@ -50,6 +50,8 @@ pub struct User {
     pub is_admin_by_sso: bool,
     #[since(5)]
     pub totp: Option<Box<Totp>>,
+    #[since(5)]
+    pub recovery_link: Option<Invitation>,
 }
 
 /// Redacted, so that password hashes never appear in logs.
@@ -331,6 +333,8 @@ impl Catalog {
             is_sso,
             sso_session,
             is_recovery,
+            recovery_link,
+            details,
             ..
         } = command;
         if self.credential(&hash).is_some() {
@@ -345,6 +349,10 @@ impl Catalog {
         }
         limits::check_text("the label", &label, NAME_MAX_CHARS)?;
         let at = context.at;
+        if let Some(link) = recovery_link {
+            self.use_recovery_link(id, link, at)?;
+        }
+
         self.revoke_credentials(id, |credential| credential.valid_until <= at);
         while self.credentials_of(id).count() >= CREDENTIALS_MAX {
             let oldest = self.credentials_of(id).min_by_key(|one| one.created_at);
@@ -365,6 +373,7 @@ impl Catalog {
             ..Default::default()
         };
         self.users.credentials.insert(hash, credential);
+        self.log_sign_in(context, id, details);
         Ok(Reply::Done)
     }
 

@@ -9,7 +9,7 @@ use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::{self, Authorization};
 use crate::access::caller::{Actor, Principal};
-use crate::access::users::{Permission, UserCommand};
+use crate::access::users::{Permission, UseCode, UserCommand};
 use crate::cluster::membership::{AddCopy, ClusterCommand};
 use crate::context::Context;
 use crate::outcome::Reply;
@@ -204,6 +204,15 @@ impl Catalog {
             return false;
         }
         self.merge_manifest(&manifest.part, manifest.at);
+        true
+    }
+
+    pub(super) fn import_used_code(&mut self, code: UseCode) -> bool {
+        if self.offline.receipts.insert(code.key(), None).is_some() {
+            return false;
+        }
+        // A rejection means that the code is already invalid.
+        drop(self.use_code(code));
         true
     }
 

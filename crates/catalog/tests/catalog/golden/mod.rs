@@ -94,6 +94,7 @@ mod reviews;
 mod rules;
 mod safety;
 mod sequence;
+mod sign_ins;
 mod stringouts;
 mod transactions;
 mod transcripts;
@@ -387,6 +388,8 @@ const fn name_of_user_command(command: &UserCommand) -> &'static str {
         UserCommand::SetMember(_) => "people_set_member",
         UserCommand::MoveVideos(_) => "people_move_videos",
         UserCommand::SsoSignIn(_) => "people_enter_by_directory",
+        UserCommand::Recover(_) => "people_recover",
+        UserCommand::TokenSignIn { .. } => "people_token_sign_in",
         UserCommand::SsoSignOut { .. } => "people_leave_by_directory",
         UserCommand::Totp(command) => crate::totp::name_of(command),
     }
@@ -410,7 +413,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 249;
+const COMMANDS: usize = 256;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1334,6 +1337,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(pools::commands());
     commands.extend(ca::commands());
     commands.push(ca::open_names());
+    commands.extend(sign_ins::commands());
     commands.extend(archive::commands());
     commands.extend(archive_names::commands());
     commands.extend(deletions::commands());
@@ -1430,6 +1434,7 @@ fn stored_bytes_never_change() {
     intake::check(&mut golden);
     ca::check_join_records(&mut golden);
     crate::totp::check_records(&mut golden);
+    sign_ins::check(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -76,6 +76,8 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::ProjectHasSidecars(testkit::world::video_id(1)),
         Reason::CodeUsed,
         Reason::SignInChanged,
+        Reason::UsedInOtherProject(name()),
+        Reason::LockedByOtherProject(at_ms(1)),
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

@@ -455,6 +455,20 @@ fn a_guest_of_a_subclip_comments_only_on_its_frames() {
 }
 
 #[test]
+fn the_video_of_a_guest_does_not_take_the_subtitles_of_the_team() {
+    let mut world = studio(FormatLevel::NEWEST);
+    let guest = world.upload_link();
+    world.add_wav(editor(), 20, "INT.srt");
+    world.add_wav(guest, 21, "INT.mp4");
+    let (_, reason) = world.catalog.unattached_subtitles().next().unwrap();
+    assert_eq!(reason, catalog::transcript::Unattached::VideoFromUploadLink);
+
+    world.add_wav(editor(), 22, "INT.mov");
+    let counts = [21, 22].map(|number| world.catalog.transcripts(video_id(number)).len());
+    assert_eq!(counts, [0, 1]);
+}
+
+#[test]
 fn an_upload_link_adds_subtitles_only_to_its_own_videos() {
     let mut world = studio(FormatLevel::FOURTH);
     let guest = world.upload_link();

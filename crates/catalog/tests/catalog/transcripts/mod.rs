@@ -303,7 +303,7 @@ fn a_file_outlives_its_card_and_follows_its_video() {
 }
 
 #[test]
-fn editors_who_cannot_share_correct_shared_subtitles_but_add_none() {
+fn editors_who_cannot_share_neither_add_nor_correct_shared_subtitles() {
     let mut library = Library::new();
     library.0.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
@@ -319,7 +319,48 @@ fn editors_who_cannot_share_correct_shared_subtitles_but_add_none() {
     assert!(is_denied(&library.0.by(RESTRICTED_EDITOR, attach(1, 10))));
     library.must(attach(1, 10));
     let correction = correct(1, 10, None, Some("one"));
+
+    // At format level 4, only the proposing node refuses it.
+    let account = catalog::access::users::account_of(crate::users::user(RESTRICTED_EDITOR));
+    let caller = catalog::access::caller::Caller::Client(commands::actor(account, project(1)));
+    let proposed = library.0.catalog.proposals(caller, correction.clone());
+    assert!(proposed.is_err());
     assert_eq!(library.0.by(RESTRICTED_EDITOR, correction), Ok(Reply::Done));
+
+    library.must(commands::raise_level(FormatLevel::FOURTH.next()));
+    let revert = correct(1, 10, Some("one"), None);
+    assert!(is_denied(&library.0.by(RESTRICTED_EDITOR, revert)));
+}
+
+#[test]
+fn a_nearer_video_from_an_editor_who_cannot_share_takes_no_shared_subtitles() {
+    let mut library = Library::at_level(FormatLevel::NEWEST);
+    library.0.users(UserCommand::ChangeProject(ChangeProject {
+        project: project(1),
+        editors_share: Some(false),
+        ..ChangeProject::default()
+    }));
+    library.upload(10, "INT.mov");
+    library.upload_to_card(11, 1, 1, "INT.srt");
+    library.must(share(1, vec![ShareItem::Video(video_id(10))]));
+    library.assert_files(10, &[(11, 0)]);
+
+    let add = Command::Card(CardCommand::File(AddFile {
+        video: Some(video_id(12)),
+        location: CardLocation {
+            card: card_id(1),
+            name: "A001".to_owned(),
+            path: "INT.mp4".to_owned(),
+            files: Some(2),
+            expected: None,
+        },
+    }));
+    for command in [commands::open(12, "INT.mp4", 1, NODE), add] {
+        library.0.by(RESTRICTED_EDITOR, command).unwrap();
+    }
+    library.must(commands::complete(12, NODE));
+
+    library.assert_files(10, &[(11, 0)]);
 }
 
 #[test]

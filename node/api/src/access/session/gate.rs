@@ -40,6 +40,8 @@ pub(crate) enum Proof {
     /// The identity provider, which is responsible for a second factor. It has the hash of the
     /// provider's session id.
     Sso(Option<BlobHash>),
+    /// The hash of a link from `reelmesh users recover`.
+    RecoveryLink(BlobHash),
     /// Another session, from which the new one inherits.
     Session(Method, Box<Parent>),
 }
@@ -159,6 +161,11 @@ pub(crate) async fn open(
             session.is_sso = true;
             session.sso_session = id.filter(|_| api.catalog.level().stores_sso_sessions());
             Method::Sso
+        }
+        Proof::RecoveryLink(link) => {
+            session.is_recovery = true;
+            session.recovery_link = Some(link);
+            Method::RecoveryLink
         }
         Proof::Session(method, parent) => {
             if parent.is_from_password() {

@@ -2,6 +2,7 @@
 
 pub(crate) mod audit_log;
 pub(crate) mod safety;
+pub(crate) mod sign_in_log;
 pub(crate) mod sso;
 pub(crate) mod sso_callback;
 mod totp;

@@ -159,7 +159,13 @@ impl Generator<'_> {
                 valid_until: self.tomorrow(),
                 ..it.clone()
             }),
-            UserCommand::SignOut { .. } | UserCommand::SsoSignOut { .. } => sample.clone(),
+            UserCommand::Recover(link) => UserCommand::Recover(Invite {
+                user: self.rng.pick([user, crate::users::user(0)])?,
+                ..*link
+            }),
+            UserCommand::TokenSignIn { .. }
+            | UserCommand::SignOut { .. }
+            | UserCommand::SsoSignOut { .. } => sample.clone(),
         })
     }
 

@@ -113,6 +113,8 @@ impl Source {
             | Command::Users(
                 UserCommand::SignIn(_)
                 | UserCommand::Totp(catalog::access::users::TotpCommand::Use(_))
+                | UserCommand::Recover(_)
+                | UserCommand::TokenSignIn { .. }
                 | UserCommand::SignOut { .. }
                 | UserCommand::SsoSignOut { .. },
             )
