@@ -31,6 +31,7 @@ fn main() -> ExitCode {
     if let Some(commit) = commit() {
         println!("cargo::rustc-env=REELMESH_COMMIT={commit}");
     }
+    link_debug_build_without_pie();
     if cfg!(feature = "server")
         && let Err(error) = embed()
     {
@@ -38,6 +39,18 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     ExitCode::SUCCESS
+}
+
+/// Tests start the binary very often, and relocating a position-independent executable slows each
+/// start. Release builds keep PIE for address space randomisation.
+fn link_debug_build_without_pie() {
+    let is = |name: &str, value: &str| std::env::var(name).is_ok_and(|found| found == value);
+    if is("PROFILE", "debug")
+        && is("CARGO_CFG_TARGET_OS", "linux")
+        && is("CARGO_CFG_TARGET_ENV", "gnu")
+    {
+        println!("cargo::rustc-link-arg-bins=-no-pie");
+    }
 }
 
 /// The short hash of the checked-out commit. Builds without a repository can set `REELMESH_COMMIT`.
