@@ -25,8 +25,16 @@ check_scripts() {
     mypy --config-file clients/python/pyproject.toml clients/python/src
 }
 
+# Building the binary also builds the web UI, and routes.json.br is the last output.
+is_web_built() {
+  local output=web/dist/routes.json.br
+  [ -s $output ] &&
+    [ -z "$(find web/* monitoring \( -path web/dist -o -path web/node_modules \) -prune -o -newer $output -print -quit)" ]
+}
+
 check_web() {
   for script in format:check types:check typecheck lint build size; do
+    if [ "$script" = build ] && is_web_built; then continue; fi
     npm --prefix web run --silent "$script" || return
   done
 }
