@@ -804,9 +804,15 @@ fn seeds(usual: u64) -> Range<u64> {
     number(first)..number(last)
 }
 
+/// Half of `count`, or all of it in `make long-test ONLY=all-cases`.
+fn half_or_all(count: u64) -> u64 {
+    let is_long_run = std::env::var_os("REELMESH_ALL_CASES").is_some();
+    if is_long_run { count } else { count / 2 }
+}
+
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(8), Scenario::Anything);
+    let outcomes = run_all(seeds(half_or_all(8)), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -830,7 +836,7 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
 
 #[test]
 fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
-    let outcomes = run_all(seeds(4), Scenario::Upgrade);
+    let outcomes = run_all(seeds(half_or_all(4)), Scenario::Upgrade);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -947,7 +953,7 @@ fn only_confirmed_time_expires_the_trash() {
 /// the old address.
 #[test]
 fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
-    for seed in 0..4 {
+    for seed in 0..half_or_all(4) {
         assert_eq!(
             run(seed, Scenario::AnotherAddress).violations,
             Vec::<String>::new()
@@ -958,7 +964,7 @@ fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
 /// Regression: the node reported ready and named a leader that had failed.
 #[test]
 fn a_node_without_a_majority_names_no_leader() {
-    for seed in 0..4 {
+    for seed in 0..half_or_all(4) {
         assert_eq!(
             run(seed, Scenario::LostMajority).violations,
             Vec::<String>::new()

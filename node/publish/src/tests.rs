@@ -313,12 +313,15 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
     (probe.video.frames, probe.video.duration_ns) = (450, 15_015_000_000);
     probe.video.display = samples::resolution(640, 360);
     probe.video.coded = probe.video.display;
+    let is_long_run = std::env::var_os("REELMESH_ALL_CASES").is_some();
+    let step = if is_long_run { 1 } else { 3 };
     for (conditional_put, fault) in [
         (true, Fault::Before),
         (false, Fault::After),
         (true, Fault::Cut),
     ] {
         let mut at = usize::from(fault == Fault::Cut);
+        let mut calls = 0;
         loop {
             let outbox = tempfile::tempdir().unwrap();
             let catalog = fixture::library().await;
@@ -345,9 +348,10 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
             if !failed {
                 break;
             }
-            at += 1;
+            calls = at + 1;
+            at += step;
         }
-        assert!(at > 30, "only {at} calls were tried");
+        assert!(calls > 30, "only {calls} calls were reached");
     }
 }
 

@@ -101,7 +101,7 @@ fn a_cover_is_no_video() {
         "cover.png",
         "-f lavfi -i color=red:s=300x300:d=1 -frames:v 1",
     );
-    for name in ["album.m4a", "album.mp3", "album.flac"] {
+    for name in first_or_all(1, ["album.m4a", "album.mp3", "album.flac"]) {
         let options = format!(
             "{TONES} -i {} -map 0 -map 1 -c:v copy -disposition:v:0 attached_pic",
             cover.display()
@@ -211,11 +211,12 @@ fn a_subclip_of_a_recording_keeps_its_time_of_day() {
 #[test]
 fn samples_after_an_outdated_size_are_played() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    for (name, options, expected) in [
+    let cases = [
         ("a.wav", "", "wav 51 pcm/2"),
         ("rf64.wav", "-c:a pcm_s24le -rf64 always", "wav 51 pcm/2"),
         ("a.aiff", "", "aiff 51 pcm/2"),
-    ] {
+    ];
+    for (name, options, expected) in first_or_all(1, cases) {
         let make = |limit: &str| made(folder.path(), name, &format!("{TONES} {options} {limit}"));
         let start = fs::read(make("-t 0.5")).expect("generated");
         let path = make("");

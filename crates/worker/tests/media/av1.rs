@@ -15,6 +15,7 @@ use protocol::worker::{Encoder, Output, Task};
 use super::render::{
     difference, ffmpeg, grey_frames_by, joined, ladder, probe, render, rendered, with_keyframes,
 };
+use crate::first_or_all;
 
 const ELEMENT: &str = "svtav1enc";
 
@@ -140,11 +141,12 @@ fn svt_av1_follows_irregular_cuts_and_the_bit_rate() {
         return;
     }
 
-    for (name, codec) in [
+    let cases = [
         ("a.mp4", "libx264 -preset ultrafast"),
         ("a.mov", "prores"),
         ("a.mkv", "mjpeg -q:v 2"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let input = folder.path().join(name);
         let noise = "testsrc2=s=320x180:r=25:d=4,noise=alls=30:allf=t";

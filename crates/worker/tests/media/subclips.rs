@@ -413,17 +413,18 @@ fn copied_subclips_show_exactly_the_requested_frames() {
 /// Covers files that have no frame index.
 #[test]
 fn subclips_of_files_without_sample_tables_show_exactly_the_requested_frames() {
-    for name in ["h264-vorbis.mkv", "h264-ac3.ts", "hevc-pq.mkv"] {
+    for name in first_or_all(2, ["h264-vorbis.mkv", "h264-ac3.ts", "hevc-pq.mkv"]) {
         check(&case(name), Mode::Instant).unwrap_or_else(|what| panic!("{name}: {what}"));
     }
-    for name in [
+    let cases = [
         "h264-vorbis.mkv",
         "h264-ac3.ts",
         "two-languages.mkv",
         "h264-fragments.mp4",
         "vp9-opus.webm",
         "dnxhr.mxf",
-    ] {
+    ];
+    for name in first_or_all(3, cases) {
         looks_alike(name, Mode::Smart);
     }
     looks_alike("interlaced-bff.mkv", Mode::Encode);
@@ -470,13 +471,14 @@ fn looks_alike(name: &str, mode: Mode) {
 
 #[test]
 fn encoded_subclips_show_exactly_the_requested_frames() {
-    for name in [
+    let cases = [
         "h264-aac.mp4",
         "tc-2997-df.mov",
         "prores-pcm.mov",
         "variable.mp4",
         "edit-list.mp4",
-    ] {
+    ];
+    for name in first_or_all(2, cases) {
         looks_alike(name, Mode::Encode);
     }
 }
@@ -484,7 +486,8 @@ fn encoded_subclips_show_exactly_the_requested_frames() {
 /// These files have a keyframe every 12 frames.
 #[test]
 fn smart_subclips_are_encoded_up_to_a_keyframe_and_copied_after_it() {
-    for name in ["three-languages.mp4", "tc-2997-df.mov", "edit-list.mp4"] {
+    let cases = ["three-languages.mp4", "tc-2997-df.mov", "edit-list.mp4"];
+    for name in first_or_all(1, cases) {
         looks_alike(name, Mode::Smart);
     }
     let path = case("h264-aac.mp4").file();

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Runs the worker's media tests with all their cases, of which `make test` runs a subset.
+# Runs the worker's media tests and some randomised tests with all their cases, of which `make test` runs a subset.
 #
 # @setup test gpu python nextest
 # @build none
 # @short --short
 # @seconds 420
 # @covers crates/colour/src/video crates/worker/src crates/worker/tests/media
+# @covers node/ingest/src/in_place node/publish/src coordinator/tests/simulation
 set -euo pipefail
 
 SELECTS_CASES='(is_long_run|_or_all)[(]'
@@ -33,4 +34,9 @@ if [ "${1:-}" = --short ]; then
   )
 fi
 
-REELMESH_ALL_CASES=1 tests/support/rust-test.sh --test-threads num-cpus --package worker --test media "${tests[@]}"
+export REELMESH_ALL_CASES=1
+tests/support/rust-test.sh --package node-ingest --lib in_place::tests::random
+tests/support/rust-test.sh --package node-publish --lib publishing_continues_after_a_kill
+tests/support/rust-test.sh --package coordinator --test simulation \
+  whatever_breaks_nothing whatever_breaks_an_upgrade listens_elsewhere names_no_leader
+tests/support/rust-test.sh --test-threads num-cpus --package worker --test media "${tests[@]}"

@@ -222,7 +222,7 @@ fn decoding_never_starts_at_a_false_keyframe() {
 
 #[test]
 fn decoding_starts_early_enough_for_an_intra_refresh_to_complete() {
-    for name in ["in.ts", "in.mp4", "in.mkv"] {
+    for name in first_or_all(1, ["in.ts", "in.mp4", "in.mkv"]) {
         Case::new(Source::new(name, &format!(" {INTRA_REFRESH} -an"))).check();
     }
 }
@@ -230,7 +230,7 @@ fn decoding_starts_early_enough_for_an_intra_refresh_to_complete() {
 #[test]
 fn a_stream_that_starts_during_an_intra_refresh_starts_at_a_complete_frame() {
     let rest = format!(" {INTRA_REFRESH} -bsf:v noise=drop=lt(n\\,5) -c:a ac3");
-    for name in ["in.ts", "in.mp4", "in.mkv"] {
+    for name in first_or_all(1, ["in.ts", "in.mp4", "in.mkv"]) {
         let mut case = Case::new(Source::new(name, &rest));
         // The first whole refresh starts at frame 15, and ends before frame 30.
         let first = FRAMES - u8::try_from(case.probe.video.frames).expect("few");
@@ -242,11 +242,12 @@ fn a_stream_that_starts_during_an_intra_refresh_starts_at_a_complete_frame() {
 
 #[test]
 fn b_frames_without_composition_offsets_are_shown_in_order() {
-    for (name, codec, defect) in [
+    let cases = [
         ("in.mp4", X264, Defect::NoOffsets),
         ("in.mov", X265, Defect::ZeroOffsets),
         ("in.mkv", X264, Defect::NoOffsets),
-    ] {
+    ];
+    for (name, codec, defect) in first_or_all(1, cases) {
         Case::falsified(name, &format!("{codec} -c:a ac3"), defect).check();
     }
 }
@@ -295,11 +296,12 @@ fn with_two_edits(mut bytes: Vec<u8>) -> Vec<u8> {
 
 #[test]
 fn a_file_with_several_edits_gives_every_output() {
-    for (name, video, audio) in [
+    let cases = [
         ("in.mov", X264, "pcm_s16le"),
         ("in.mp4", X265, "aac"),
         ("in.mov", "-c:v prores_aw", "pcm_s24le"),
-    ] {
+    ];
+    for (name, video, audio) in first_or_all(1, cases) {
         let rest = format!(" {video} -c:a {audio} -video_track_timescale 48000");
         let mut case = Case::new(Source::new(name, &rest).changed(with_two_edits));
         case.expected = (5..25).chain(32..57).collect();

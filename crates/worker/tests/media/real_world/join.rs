@@ -16,6 +16,7 @@ use testkit_base::samples;
 
 use super::{AUDIO_STREAM, VIDEO_STREAM, convert_all};
 use crate::audio_files::made;
+use crate::first_or_all;
 use crate::render::{audio, joined, ladder};
 
 /// Eight bars that show the frame number in binary.
@@ -353,7 +354,7 @@ fn pcm_that_is_longer_or_shorter_than_its_video_stays_in_sync() {
 
 #[test]
 fn interleaved_mxf_files_are_joined() {
-    for codec in [MPEG2, X264, DV] {
+    for codec in first_or_all(1, [MPEG2, X264, DV]) {
         let card = Card::encoded("mxf", &format!("{codec} -c:a pcm_s24le"), 0);
         assert_eq!(timecode(&card.check(16)), Some(TIMECODE));
     }
@@ -363,11 +364,12 @@ fn interleaved_mxf_files_are_joined() {
 fn p2_clips_are_joined_with_their_audio() {
     let intra = "-c:v libx264 -g 1 -pix_fmt yuv422p10le";
     let whole = std::slice::from_ref(&(0..FRAMES));
-    for card in [
+    let cases = [
         Card::p2(intra, "pcm_s24le", &SPLITS, -700),
         Card::p2(intra, "pcm_s16le", whole, 0),
         Card::p2(DV, "pcm_s16le", &SPLITS, 700),
-    ] {
+    ];
+    for card in first_or_all(1, cases) {
         let probe = card.check(16);
         let first = card.probe(&card.files[..1]).expect("readable");
         assert_eq!(probe.audio.len(), 2);
@@ -379,7 +381,7 @@ fn p2_clips_are_joined_with_their_audio() {
 
 #[test]
 fn files_with_different_formats_are_not_joined() {
-    for (extension, audio) in [("mp4", "aac"), ("mxf", "pcm_s16le")] {
+    for (extension, audio) in first_or_all(1, [("mp4", "aac"), ("mxf", "pcm_s16le")]) {
         let mut card = Card::new();
         let inputs = format!("{} {}", video_input(&(0..5)), audio_input(&(0..5), 0));
         for change in ["", "-s 64x64", "-ac 2", "-an"] {
@@ -403,7 +405,7 @@ fn long_mxf_recordings_at_an_ntsc_rate_are_joined() {
     const FILE_FRAMES: u64 = LOOPS * 256;
     let samples = FILE_FRAMES * 8008 / 5;
     let audio = format!("-f lavfi -i anullsrc=r=48000:cl=mono,atrim=end_sample={samples}");
-    for (codec, is_p2) in [(MPEG2, false), ("-c:v libx264 -g 1", true)] {
+    for (codec, is_p2) in first_or_all(1, [(MPEG2, false), ("-c:v libx264 -g 1", true)]) {
         let mut card = Card::new();
         let video = video_input(&(0..256)).replace("r=25", "r=30000/1001");
         let clip = made(card.folder.path(), "loop.mxf", &format!("{video} {codec}"));

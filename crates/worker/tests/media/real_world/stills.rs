@@ -211,12 +211,13 @@ fn every_sample_format_has_the_right_colours() {
 #[test]
 fn exif_orientation_is_applied() {
     let folder = folder();
-    for (extension, code, expected, size) in [
+    let cases = [
         ("jpg", 6, [BLUE, RED, GREY, GREEN], "48x64"),
         ("jpg", 2, [GREEN, RED, GREY, BLUE], "64x48"),
         ("png", 8, [GREEN, GREY, RED, BLUE], "48x64"),
         ("webp", 5, [RED, BLUE, GREEN, GREY], "48x64"),
-    ] {
+    ];
+    for (extension, code, expected, size) in first_or_all(1, cases) {
         let exif = tiff(&[], &[&[(274, 3, 1, code)]]);
         let bytes = encoded(extension, &quartered(64, 48), &exif, &[]);
         let found = check(&write(&folder, extension, &bytes), &[expected]);
@@ -290,12 +291,13 @@ fn alpha_is_composited_over_black() {
 #[test]
 fn any_size_gets_a_rendition_and_a_large_poster() {
     let folder = folder();
-    for (width, height, large) in [
+    let cases = [
         (1, 1, "2x2"),
         (33, 17, "32x16"),
         (20_000, 10, "4096x2"),
         (16, 8192, "8x4096"),
-    ] {
+    ];
+    for (width, height, large) in first_or_all(2, cases) {
         let image = RgbImage::from_pixel(width, height, Rgb(GREEN)).into();
         let input = write(&folder, "a.png", &encoded("png", &image, &[], &[]));
         let source = if width.max(height) < 100 {
@@ -453,11 +455,12 @@ fn other_images_are_refused_with_the_reason() {
 fn a_photo_with_a_voice_memo_is_shown() {
     let folder = folder();
     let sources = "-f lavfi -i color=red:s=64x48:r=1:d=1 -f lavfi -i sine=d=1";
-    for (name, codecs) in [
+    let cases = [
         ("jpeg.mov", "-c:v mjpeg -c:a pcm_u8"),
         ("png.mov", "-c:v png -c:a aac"),
         ("mpeg4.mp4", "-c:v mpeg4 -c:a aac"),
-    ] {
+    ];
+    for (name, codecs) in first_or_all(1, cases) {
         let input = made(folder.path(), name, &format!("{sources} {codecs}"));
         let source = probe(&input).expect("readable");
         let size = source.video.display.to_string();

@@ -4,7 +4,6 @@
 use super::identity::{mp4, with_xmp};
 use super::*;
 
-const SEEDS: u64 = 80;
 const OPERATIONS: usize = 16;
 const PATHS: [&str; 6] = [
     "a.mp4",
@@ -123,8 +122,10 @@ impl Scenario {
 
 #[tokio::test]
 async fn no_comment_is_ever_separated_from_its_footage() {
+    let is_long_run = std::env::var_os("REELMESH_ALL_CASES").is_some();
+    let seeds: u64 = if is_long_run { 80 } else { 16 };
     let mut comments = 0;
-    for seed in 0..SEEDS {
+    for seed in 0..seeds {
         let mut scenario = Scenario {
             studio: Studio::new().await,
             random: blake3::Hasher::new()
@@ -150,5 +151,5 @@ async fn no_comment_is_ever_separated_from_its_footage() {
         scenario.settle_and_check().await;
         comments += scenario.comments.len() as u64;
     }
-    assert!(comments > SEEDS, "only {comments} comments were checked");
+    assert!(comments > seeds, "only {comments} comments were checked");
 }

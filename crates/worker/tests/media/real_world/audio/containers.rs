@@ -9,6 +9,7 @@ use protocol::subclip::Mode;
 use super::codecs::position;
 use super::{RATE, Source, VIDEO, frame_numbers, peak, samples, tone};
 use crate::audio_files::made;
+use crate::first_or_all;
 use crate::probe::probe;
 use crate::render::amplitude;
 
@@ -24,11 +25,12 @@ fn replace(bytes: &mut [u8], from: &[u8], to: &[u8]) {
 
 #[test]
 fn audio_that_starts_late_plays_at_its_time() {
-    for (name, rate, start, options) in [
+    let cases = [
         ("a.vob", 25, 3, "-c:a ac3 -f dvd"),
         ("a.mpg", 25, 3, "-c:a mp2"),
         ("a.flv", 5, 7, "-c:a aac"),
-    ] {
+    ];
+    for (name, rate, start, options) in first_or_all(1, cases) {
         let video = format!("-f lavfi -i testsrc2=s=256x144:r={rate}:d={start}.6");
         let audio = format!("-itsoffset {start} {}", tone("0.5", "0.6"));
         let source = Source::new(name, &format!("{video} {audio} {options}"));
@@ -71,12 +73,13 @@ fn a_listed_track_that_the_demuxer_omits_causes_a_warning() {
 fn dv_above_25_mbit_plays_with_its_audio() {
     let tones = format!("{} {}", tone("0.2", "1"), tone("0.4", "1"));
     let options = "-map 0 -map 1 -map 2 -t 0.2 -af pan=stereo|c0=c0 -pix_fmt yuv422p";
-    for (name, size, display) in [
+    let cases = [
         ("50.dv", "720x576", "1024x576"),
         ("100.dv", "1440x1080", "1920x1080"),
         ("50.avi", "720x576", "1024x576"),
         ("50.mov", "720x576", "1024x576"),
-    ] {
+    ];
+    for (name, size, display) in first_or_all(1, cases) {
         let codecs = format!("-s {size} -c:v dvvideo -c:a pcm_s16le");
         let arguments = format!("{VIDEO} {tones} {options} {codecs}");
         let Some(source) = Source::unless_refused(name, &arguments) else {
@@ -101,7 +104,7 @@ fn dv_above_25_mbit_plays_with_its_audio() {
 
 #[test]
 fn screen_capture_and_legacy_audio_codecs_play() {
-    for (name, options) in [
+    let cases = [
         ("nellymoser.flv", "-c:v flashsv -c:a nellymoser -ar 44100"),
         ("swf.flv", "-c:a adpcm_swf -ar 44100"),
         ("g726.avi", "-c:v zmbv -c:a g726 -ar 8000"),
@@ -109,7 +112,8 @@ fn screen_capture_and_legacy_audio_codecs_play() {
             "s302m.ts",
             "-c:a s302m -strict -2 -af pan=stereo|c0=c0|c1=c0",
         ),
-    ] {
+    ];
+    for (name, options) in first_or_all(1, cases) {
         let source = Source::new(name, &format!("{VIDEO} {} {options}", tone("0.5", "1")));
         assert_eq!(source.probe.video.frames, 25, "{name}");
         let found = amplitude(&source.rendition(), 440.0);

@@ -41,11 +41,12 @@ fn renditions(source: &Source) -> [Vec<f32>; 2] {
 
 #[test]
 fn pieces_within_damage_are_silent_and_the_probe_warns() {
-    for (name, to, resumes) in [
+    let cases = [
         ("a.mp4", "7.5", Some(9000)),
         ("a.mp4", "20", None),
         ("a.ts", "7.5", Some(9000)),
-    ] {
+    ];
+    for (name, to, resumes) in first_or_all(2, cases) {
         let source = damaged(name, "aac", "1", to);
         assert_eq!(source.probe.warnings, [WARNING], "{name}");
         for found in renditions(&source) {
@@ -77,7 +78,7 @@ fn audio_after_damage_stays_in_sync() {
 
 #[test]
 fn flac_continues_after_a_damaged_frame_header() {
-    for name in ["a.mkv", "a.mp4", "a.mka"] {
+    for name in first_or_all(1, ["a.mkv", "a.mp4", "a.mka"]) {
         let video = if name == "a.mka" { "-vn" } else { H264 };
         let arguments = format!("{VIDEO} {TONE} {video} -strict -2 -c:a flac -frame_size 4608");
         let source = Source::changed(name, &arguments, |_, bytes| {

@@ -6,6 +6,7 @@ use protocol::worker::Task;
 
 use super::{H264, RATE, Source, VIDEO, decoded, floats, peak, samples, tone};
 use crate::audio_files::made;
+use crate::first_or_all;
 
 #[test]
 fn latm_has_no_gap_before_its_configuration_is_repeated() {
@@ -19,7 +20,8 @@ fn latm_has_no_gap_before_its_configuration_is_repeated() {
 
 #[test]
 fn dvd_pcm_with_24_bits_is_decoded_exactly() {
-    for (layout, rate) in [("mono|c0=c0", 48_000), ("stereo|c0=c0|c1=0.5*c0", 96_000)] {
+    let cases = [("mono|c0=c0", 48_000), ("stereo|c0=c0|c1=0.5*c0", 96_000)];
+    for (layout, rate) in first_or_all(1, cases) {
         let audio = format!("{} -af pan={layout}", tone("0.5", "1"));
         let codecs = format!("-c:v mpeg2video -c:a pcm_dvd -sample_fmt s32 -ar {rate}");
         let source = Source::new("a.vob", &format!("{VIDEO} {audio} {codecs}"));
@@ -48,7 +50,7 @@ fn a_stereo_part_of_a_surround_track_is_not_upmixed() {
 
 #[test]
 fn surround_opus_is_decoded() {
-    for (name, layout) in [("a.mkv", "7.1"), ("a.mp4", "5.1"), ("a.ts", "5.1")] {
+    for (name, layout) in first_or_all(1, [("a.mkv", "7.1"), ("a.mp4", "5.1"), ("a.ts", "5.1")]) {
         let audio = format!("{} -af pan={layout}|c0=c0 -c:a libopus", tone("0.5", "1"));
         let source = Source::new(name, &format!("{VIDEO} {audio} {H264}"));
         assert_eq!(source.probe.audio.len(), 1, "{name}");
@@ -58,7 +60,8 @@ fn surround_opus_is_decoded() {
 
 #[test]
 fn amr_in_3gp_is_decoded() {
-    for (magic, header, size) in [("#!AMR\n", 0x3c, 31), ("#!AMR-WB\n", 0x44, 60)] {
+    let cases = [("#!AMR\n", 0x3c, 31), ("#!AMR-WB\n", 0x44, 60)];
+    for (magic, header, size) in first_or_all(1, cases) {
         // ffmpeg has no AMR encoder of its own. Arbitrary bits decode to noise.
         let frame: Vec<u8> = [header].into_iter().chain(40..40 + size).collect();
         let folder = tempfile::tempdir().expect("a temporary folder");
@@ -77,11 +80,12 @@ fn amr_in_3gp_is_decoded() {
 fn a_chained_ogg_file_is_refused_with_the_reason() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let audio = tone("0.5", "1");
-    for streams in [
+    let cases = [
         format!("{audio} -c:a libvorbis"),
         format!("{audio} -c:a libopus"),
         format!("{VIDEO} {audio} -c:v libtheora -c:a libvorbis"),
-    ] {
+    ];
+    for streams in first_or_all(1, cases) {
         let links = [0, 2].map(|serial| {
             let arguments = format!("{streams} -fflags +bitexact -serial_offset {serial}");
             std::fs::read(made(folder.path(), "link.ogg", &arguments)).expect("generated")

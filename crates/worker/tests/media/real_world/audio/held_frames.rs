@@ -87,7 +87,7 @@ fn the_last_frame_is_held_in_every_container() {
 
 #[test]
 fn an_audio_piece_can_lie_in_the_held_part() {
-    for (name, codec) in [("a.mp4", "aac"), ("a.ts", "mp2")] {
+    for (name, codec) in first_or_all(1, [("a.mp4", "aac"), ("a.ts", "mp2")]) {
         let source = longer(name, &format!("{H264} -c:a {codec}"));
         let Ok(Task::Audio(whole)) = audio(&source.probe) else {
             panic!("{name} has no audio");
@@ -139,7 +139,7 @@ fn a_single_frame_lasts_as_long_as_its_audio() {
 
 #[test]
 fn proxies_and_subclips_contain_the_held_frames_and_their_audio() {
-    for name in ["a.mp4", "a.mkv"] {
+    for name in first_or_all(1, ["a.mp4", "a.mkv"]) {
         let source = longer(name, &format!("{H264} -c:a aac"));
         let (_folder, proxy) = source.proxy();
         assert_eq!(frame_numbers(&proxy), held(0, source.probe.video.frames));
@@ -159,7 +159,7 @@ fn proxies_and_subclips_contain_the_held_frames_and_their_audio() {
 fn audio_that_is_left_out_causes_a_warning_unless_it_is_padding() {
     let early = "The audio starts 0.4 s before the first frame. That part is left out.";
     let late = "The audio continues for 0.3 s after the last frame. That part is left out.";
-    for name in ["a.mov", "a.mkv"] {
+    for name in first_or_all(1, ["a.mov", "a.mkv"]) {
         for (offset, seconds, expected) in [
             ("0", "1.05", &[][..]),
             ("0", "1.3", &[late]),
@@ -179,7 +179,7 @@ fn audio_that_is_left_out_causes_a_warning_unless_it_is_padding() {
 
 #[test]
 fn audio_that_starts_late_is_held_until_its_end() {
-    for name in ["a.mov", "a.mkv"] {
+    for name in first_or_all(1, ["a.mov", "a.mkv"]) {
         let audio = tone("0.5", "1");
         let arguments = format!("{VIDEO} -itsoffset 0.8 {audio} {H264} -c:a pcm_s16le");
         assert_eq!(

@@ -3,6 +3,7 @@
 use protocol::subclip::Mode;
 
 use super::{H264, RATE, Source, VIDEO, peak, samples, tone};
+use crate::first_or_all;
 use crate::render::probe;
 
 #[track_caller]
@@ -13,13 +14,14 @@ fn check_peak(samples: &[f32], expected: f32) {
 
 #[test]
 fn proxies_and_subclips_keep_samples_above_full_scale() {
-    for (name, codec) in [
+    let cases = [
         ("a.mov", "pcm_f32le"),
         ("96k.mov", "pcm_f64be -ar 96000"),
         ("a.mkv", "pcm_f32le"),
         ("a.mp4", "libmp3lame"),
         ("vorbis.mkv", "libvorbis"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(2, cases) {
         let source = Source::new(
             name,
             &format!("{VIDEO} {} {H264} -c:a {codec}", tone("2", "1")),
@@ -37,11 +39,12 @@ fn renditions_of_floating_point_audio_are_limited() {
 
 #[test]
 fn audio_that_does_not_clip_stays_integer() {
-    for (amplitude, codec, bits) in [
+    let cases = [
         ("0.9", "pcm_f32le", 24),
         ("0.5", "aac", 16),
         ("2", "pcm_s16le", 16),
-    ] {
+    ];
+    for (amplitude, codec, bits) in first_or_all(1, cases) {
         let arguments = format!("{VIDEO} {} {H264} -c:a {codec}", tone(amplitude, "1"));
         let proxy = probe(&Source::new("a.mov", &arguments).proxy().1).expect("readable");
         assert_eq!(proxy.audio[0].sample_bits, bits, "{codec}");

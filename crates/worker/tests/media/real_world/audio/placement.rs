@@ -2,6 +2,7 @@
 
 use super::codecs::position;
 use super::{H264, RATE, Source, VIDEO, decoded, floats, peak};
+use crate::first_or_all;
 use crate::platform::has_ffmpeg_5;
 
 /// A tone that starts at 700 ms.
@@ -23,11 +24,12 @@ fn check_onset(source: &Source, expected_ms: usize) {
 
 #[test]
 fn surround_pcm_in_mov_keeps_its_channel_order() {
-    for (tag, centre, options) in [
+    let cases = [
         (121_u8, 2, "pcm_s24le"),
         (123, 1, "pcm_s16be"),
         (124, 0, "pcm_s16le -movflags empty_moov"),
-    ] {
+    ];
+    for (tag, centre, options) in first_or_all(2, cases) {
         let mut channels = ["0"; 6];
         channels[centre] = "0.5*sin(2*PI*440*t)";
         let audio = format!("aevalsrc={}:c=5.1(side):s=48000:d=1", channels.join("|"));
@@ -66,11 +68,12 @@ fn the_codec_delay_of_matroska_is_subtracted_once() {
 
 #[test]
 fn one_lost_packet_does_not_shift_later_audio() {
-    for (name, codec) in [
+    let cases = [
         ("opus.mkv", "libopus"),
         ("short.mkv", "libopus -frame_duration 10"),
         ("resampled.mkv", "aac -ar 44100"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let loss = "-bsf:a noise=amount=0:drop=eq(n\\,20)";
         let arguments = format!("{VIDEO} {BEEP} {H264} -c:a {codec} {loss}");
         check_onset(&Source::new(name, &arguments), 700);

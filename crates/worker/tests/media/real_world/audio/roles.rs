@@ -111,12 +111,13 @@ fn data_is_silent_and_is_copied_exactly() {
     let mono = "-filter_complex [1]asplit[x][y];[x]pan=mono|c0=c0[a];[y]pan=mono|c0=c1[b]";
     let split = format!("{mono} -map 0 -map [a] -map [b] -map 2");
     let pair = format!("{bits_24}|{TONE}|0");
-    for (name, data, options, warnings, level) in [
+    let cases = [
         ("a.mkv", &bits_16, "-map 0 -map 1 -map 2", 1, 0.2),
         ("a.mxf", &bits_20, split.as_str(), 2, 0.2),
         ("a.mov", &pair, "-map 0 -map 1", 1, 0.141),
         ("only.mov", &bits_24, "-map 0 -map 1", 1, 0.0),
-    ] {
+    ];
+    for (name, data, options, warnings, level) in first_or_all(2, cases) {
         let inputs = format!("{VIDEO} {} {}", channels(data), channels(TONE));
         let codecs = "-c:v mpeg2video -c:a pcm_s24le";
         let source = Source::new(name, &format!("{inputs} {options} {codecs}"));

@@ -14,11 +14,12 @@ const PRORES: &str = "-c:v prores_ks -profile:v 4 -pix_fmt yuva444p10le";
 
 #[test]
 fn every_output_is_composited() {
-    for (name, options) in [
+    let cases = [
         ("prores.mov", PRORES),
         ("vp9.webm", "-c:v libvpx-vp9 -pix_fmt yuva420p"),
         ("animation.mov", "-c:v qtrle"),
-    ] {
+    ];
+    for (name, options) in first_or_all(1, cases) {
         let video = Video::new(name, TITLE, options);
         let probe = video.probe();
         assert_eq!(
@@ -76,7 +77,7 @@ fn premultiplied_colours_are_not_multiplied_again() {
 
 #[test]
 fn padding_is_not_alpha() {
-    for codec in ["rawvideo", "huffyuv"] {
+    for codec in first_or_all(1, ["rawvideo", "huffyuv"]) {
         let options = format!("-c:v {codec} -pix_fmt bgra");
         let video = Video::new(
             "capture.avi",

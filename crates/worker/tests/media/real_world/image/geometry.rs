@@ -63,10 +63,11 @@ fn the_movie_matrix_applies_too() {
 
 #[test]
 fn the_display_orientation_sei_applies() {
-    for (name, change, display, expected) in [
+    let cases = [
         ("a.ts", "rotate=90", "64x128", ANTICLOCKWISE),
         ("a.mp4", "flip=horizontal", "128x64", MIRRORED),
-    ] {
+    ];
+    for (name, change, display, expected) in first_or_all(1, cases) {
         let options = format!("{H264} -bsf:v h264_metadata=display_orientation=insert:{change}");
         let video = Video::new(name, QUADRANTS, &options);
         let probe = check_rendered(&video, display, &expected);
@@ -76,10 +77,11 @@ fn the_display_orientation_sei_applies() {
 
 #[test]
 fn the_matroska_projection_pose_applies() {
-    for (id, angle, display, expected) in [
+    let cases = [
         (0x75, -90_f32, "64x128", CLOCKWISE),
         (0x73, 180.0, "128x64", MIRRORED),
-    ] {
+    ];
+    for (id, angle, display, expected) in first_or_all(1, cases) {
         let pose = [
             [0x76, 0x70, 0x87, 0x76, id, 0x84].as_slice(),
             &angle.to_be_bytes(),
@@ -179,11 +181,12 @@ fn the_vbi_lines_of_imx_are_cropped() {
 
 #[test]
 fn mxf_keeps_square_pixels_if_the_width_is_not_a_multiple_of_16() {
-    for (size, codec) in [
+    let cases = [
         ("66x50", "-c:v mpeg2video"),
         ("854x480", "-c:v mpeg2video"),
         ("360x640", "-c:v libx264 -preset ultrafast"),
-    ] {
+    ];
+    for (size, codec) in first_or_all(1, cases) {
         let video = Video::new("a.mxf", &format!("color=s={size}:d=0.08"), codec)
             .probe()
             .video;
@@ -222,7 +225,8 @@ fn burned_in_text_is_inside_the_crop() {
 fn a_burned_in_timecode_runs_on_in_held_frames() {
     let source = "color=gray:s=320x180:d=0.2[out0];sine=d=1:r=48000[out1]";
     let uneven = "-vf setpts=PTS+gt(N\\,2)*0.013/TB -vsync passthrough -enc_time_base 1/1000";
-    for (name, options) in [("a.mov", ""), ("a.mkv", ""), ("uneven.mkv", uneven)] {
+    let cases = [("a.mov", ""), ("a.mkv", ""), ("uneven.mkv", uneven)];
+    for (name, options) in first_or_all(1, cases) {
         let video = Video::new(name, source, &format!("{H264} {options} -c:a pcm_s16le"));
         let probe = video.probe();
         assert!(probe.video.held_frames > 0, "{name}");

@@ -5,13 +5,14 @@ use std::path::Path;
 use protocol::subclip::Mode;
 
 use super::{Video, ffmpeg, probe_of};
+use crate::first_or_all;
 
 const FLAT: &str = "color=s=256x128:d=0.24,format=yuv420p10le,geq=lum=602:cb=430:cr=474";
 const BT2020: &str = "setparams=color_primaries=bt2020:colorspace=bt2020nc";
 
 #[test]
 fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
-    for (name, codec, transfer) in [
+    let cases = [
         ("av1.mkv", "libaom-av1 -cpu-used 8 -crf 2", 16),
         ("vp9.webm", "libvpx-vp9 -lossless 1", 18),
         (
@@ -20,7 +21,8 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
             16,
         ),
         ("interlaced.mkv", "libx264 -qp 4 -flags +ildct", 18),
-    ] {
+    ];
+    for (name, codec, transfer) in first_or_all(2, cases) {
         let fields = if codec.contains("ildct") {
             "tff"
         } else {
@@ -58,7 +60,7 @@ fn hdr_that_cannot_be_copied_is_encoded_with_10_bits() {
 #[test]
 fn pq_grey_has_no_tint() {
     let grey = "color=s=192x64:d=0.12,format=yuv422p10le,geq=lum=502:cb=512:cr=512";
-    for (name, codec) in [("v210.mov", "v210"), ("ffv1.mkv", "ffv1")] {
+    for (name, codec) in first_or_all(1, [("v210.mov", "v210"), ("ffv1.mkv", "ffv1")]) {
         let options = format!("-vf {BT2020}:color_trc=16 -c:v {codec}");
         let video = Video::new(name, grey, &options);
         let probe = video.probe();

@@ -5,6 +5,7 @@ use std::path::Path;
 use protocol::subclip::Mode;
 
 use super::{Video, ffmpeg, prores_proxy};
+use crate::first_or_all;
 
 /// Checks the centre of a flat frame in every output against Y, Cb and Cr in 8-bit levels.
 #[track_caller]
@@ -29,11 +30,12 @@ fn rgb(name: &str, colour: &str, size: &str, codec: &str) -> Video {
 
 #[test]
 fn rgb_grey_has_no_tint() {
-    for (name, codec) in [
+    let cases = [
         ("a.mov", "-c:v png"),
         ("a.mov", "-c:v qtrle -pix_fmt argb"),
         ("a.mkv", "-c:v ffv1 -pix_fmt gbrp10le"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         check(&rgb(name, "0xd2d2d2", "128x64", codec), [196, 128, 128]);
     }
 }
@@ -57,11 +59,12 @@ fn grey_of_8_bit_h264_has_no_tint_in_a_10_bit_proxy() {
 
 #[test]
 fn grey_of_8_bit_wide_gamut_video_has_no_tint() {
-    for (primaries, matrix) in [
+    let cases = [
         ("smpte432", "bt709"),
         ("smpte431", "bt470bg"),
         ("bt2020", "bt2020nc"),
-    ] {
+    ];
+    for (primaries, matrix) in first_or_all(1, cases) {
         let tags = format!("colorprim={primaries}:transfer=bt709:colormatrix={matrix}");
         let source = "color=s=128x64:d=0.12,geq=lum=196:cb=128:cr=128";
         check(
@@ -77,7 +80,7 @@ fn grey_of_8_bit_wide_gamut_video_has_no_tint() {
 
 #[test]
 fn full_range_chroma_is_scaled_around_grey() {
-    for format in ["yuvj422p", "yuvj420p"] {
+    for format in first_or_all(1, ["yuvj422p", "yuvj420p"]) {
         let source = format!("color=s=128x64:d=0.12,format={format},geq=lum=126:cb=125:cr=131");
         check(
             &Video::new("a.avi", &source, "-c:v mjpeg -q:v 1"),

@@ -86,11 +86,12 @@ fn extreme_sizes_get_renditions_sprites_and_posters() {
 #[test]
 fn a_slide_show_gets_a_poster() {
     let source = "color=gray:s=64x32:r=1/20:d=60[out0];anullsrc=r=8000:cl=mono:d=60[out1]";
-    for (name, options) in [
+    let cases = [
         ("h264.mkv", "-c:v libx264 -c:a flac"),
         ("vp9.webm", "-c:v libvpx-vp9 -c:a libvorbis"),
         ("mjpeg.mkv", "-c:v mjpeg -c:a pcm_s16le"),
-    ] {
+    ];
+    for (name, options) in first_or_all(1, cases) {
         let video = Video::new(name, source, options);
         let folder = video.folder.path().join("posters");
         let manifest = rendered(&video.path, &folder, &stills(&video.probe())).expect(name);

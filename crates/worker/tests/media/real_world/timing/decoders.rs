@@ -240,7 +240,7 @@ fn an_open_gop_of_hevc_is_decoded_with_threads_at_the_first_attempt() {
 fn the_fallback_alone_gives_50_exact_subclips_of_hevc() {
     worker::replace_race_workaround(|_| ());
 
-    for name in ["in.mp4", "in.ts"] {
+    for name in first_or_all(1, ["in.mp4", "in.ts"]) {
         let (source, probe) = generate(name, &format!(" {X265}"));
         // The race loses a frame soon after keyframe 15, which can be before the in point.
         let subclip = |round: u8| Job::subclip(&probe, 15 + round % 13..32 + round % 5);
@@ -263,7 +263,7 @@ fn a_frame_that_threads_lose_is_decoded_again_on_any_path() {
 fn a_frame_that_threads_lose_is_decoded_again_at_a_variable_rate() {
     worker::replace_race_workaround(lose_a_frame_with_threads);
 
-    for name in ["in.mkv", "in.ts"] {
+    for name in first_or_all(1, ["in.mkv", "in.ts"]) {
         let (source, job) = variable_rate(name);
         check_exact(&source, &[job], |frame| match frame {
             20..30 => 19,
@@ -400,14 +400,15 @@ fn unchanged_frames_are_not_damage() {
         _ => frame.min(54),
     };
 
-    for (name, codec) in [
+    let cases = [
         ("in.mov", "qtrle -g 50"),
         (
             "fragments.mov",
             "qtrle -g 50 -movflags frag_keyframe+empty_moov",
         ),
         ("in.avi", "msvideo1"),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let (source, probe) = generate(name, &format!("{holds} -c:v {codec}"));
         check_exact(&source, &Job::of_every_kind(&probe, 25..FRAMES), shown);
     }

@@ -2,6 +2,7 @@
 
 use super::outputs::{FRAMES, Source};
 use super::{MPEG2, X264};
+use crate::first_or_all;
 
 /// Drops frames 20 to 29, and keeps the timestamps of the others.
 const GAP: &str = ",select=not(between(n\\,20\\,29)) -fps_mode passthrough";
@@ -54,7 +55,8 @@ fn a_gap_in_an_interlaced_transport_stream_holds_a_frame() {
 fn a_gap_of_a_second_in_a_transport_stream_holds_a_frame() {
     let held = |frame| if (10..35).contains(&frame) { 9 } else { frame };
     let gap = ",select=not(between(n\\,10\\,34)) -fps_mode passthrough";
-    for (name, codecs) in [("in.ts", MPEG2), ("in.m2ts", &format!("{X264} -c:a ac3"))] {
+    let cases = [("in.ts", MPEG2), ("in.m2ts", &format!("{X264} -c:a ac3"))];
+    for (name, codecs) in first_or_all(1, cases) {
         let source = Source::new(name, &format!("{gap} {codecs}"));
         source.check(&(0..FRAMES).map(held).collect::<Vec<_>>());
     }

@@ -78,7 +78,7 @@ fn slow_motion_with_a_fast_clock_has_the_highest_rate() {
         rest.push_str(" -bsf:v setts=pts=PTS:dts=DTS:duration=1/(240*TB)");
     }
 
-    for name in ["in.mov", "in.mkv", "in.ts"] {
+    for name in first_or_all(1, ["in.mov", "in.mkv", "in.ts"]) {
         let source = Source::at_rate(name, "240", 250, "", &rest);
         let video = probe(&source.path).expect("accepted").video;
         assert_eq!(video.frame_rate.to_string(), "240", "{name}");
@@ -88,13 +88,14 @@ fn slow_motion_with_a_fast_clock_has_the_highest_rate() {
 
 #[test]
 fn a_declared_rate_just_above_the_highest_is_conformed() {
-    for (name, codec) in [
+    let cases = [
         ("in.avi", " -c:v mjpeg"),
         (
             "in.mxf",
             " -c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p -strict -1",
         ),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let source = Source::at_rate(name, "1201/5", 24, "", codec);
         let video = source.check(&(0..24).collect::<Vec<_>>()).video;
         assert_eq!(video.frame_rate.to_string(), "240", "{name}");
@@ -129,7 +130,7 @@ fn conformed_rate(name: &str, rate: &str, filters: &str) -> String {
 #[test]
 fn pulldown_has_the_rate_of_film() {
     let fields = ",settb=1/60000,setpts=floor(N*5/2)*1001";
-    for name in ["in.mkv", "in.flv", "in.mp4"] {
+    for name in first_or_all(1, ["in.mkv", "in.flv", "in.mp4"]) {
         let rate = conformed_rate(name, "30000/1001", fields);
         assert_eq!(rate, "24000/1001", "{name}");
     }
@@ -137,7 +138,7 @@ fn pulldown_has_the_rate_of_film() {
 
 #[test]
 fn ntsc_with_dropped_frames_keeps_its_rate_in_milliseconds() {
-    for rate in ["30000/1001", "60000/1001"] {
+    for rate in first_or_all(1, ["30000/1001", "60000/1001"]) {
         let rest = format!(",select=mod(n\\,4) -fps_mode passthrough {X264}");
         let found = probe(&Source::at_rate("in.mkv", rate, 30, "", &rest).path);
         assert_eq!(found.expect("accepted").video.frame_rate.to_string(), rate);
@@ -163,7 +164,8 @@ fn unusual_rates_with_dropped_frames_keep_their_rate() {
 
 #[test]
 fn the_delay_of_an_audio_encoder_is_no_gap_in_avi() {
-    for (rate, codec) in [("50", "libmp3lame"), ("120", "libmp3lame"), ("60", "aac")] {
+    let cases = [("50", "libmp3lame"), ("120", "libmp3lame"), ("60", "aac")];
+    for (rate, codec) in first_or_all(1, cases) {
         let rest = format!(" -c:v mjpeg -c:a {codec}");
         let source = Source::at_rate("in.avi", rate, 30, "-f lavfi -i sine=d=0.25", &rest);
         let video = probe(&source.path).expect("accepted").video;

@@ -7,6 +7,7 @@ use protocol::media::programme::Programme;
 
 use super::outputs::{Source, warns};
 use super::{MPEG2, X264};
+use crate::first_or_all;
 use crate::render::probe;
 
 const MPEG4: &str = " -c:v mpeg4 -q:v 2 -g 30 -sc_threshold 1000000000";
@@ -44,11 +45,12 @@ fn a_change_of_pids_is_recorded_or_gets_a_notice() {
 fn a_stream_without_tables_plays() {
     const PAT: [u8; 2] = [0x40, 0];
     const PMT: [u8; 2] = [0x50, 0];
-    for (video, audio, missing) in [
+    let cases = [
         (X264, "mp2", [PAT, PMT]),
         (MPEG2, "ac3", [PMT, PMT]),
         (X264, "aac", [PAT, PAT]),
-    ] {
+    ];
+    for (video, audio, missing) in first_or_all(1, cases) {
         let source = Source::new("in.ts", &format!(" {video} -c:a {audio}")).changed(|bytes| {
             let kept = bytes
                 .chunks(188)
@@ -66,7 +68,8 @@ fn a_stream_without_a_pcr_plays_in_sync() {
     const PCR_FLAG: u8 = 0x10;
     const PMT: [u8; 2] = [0x50, 0];
     // The file's table names the video PID for the PCR, and a guessed table names the null PID.
-    for (video, audio, has_table) in [(X264, "aac", true), (MPEG2, "mp2", false)] {
+    let cases = [(X264, "aac", true), (MPEG2, "mp2", false)];
+    for (video, audio, has_table) in first_or_all(1, cases) {
         let source = Source::new("in.ts", &format!(" {video} -c:a {audio}")).changed(|bytes| {
             let kept = bytes.chunks(188).filter(|it| has_table || it[1..3] != PMT);
             let without_pcr = kept.flat_map(|packet| {
