@@ -3,8 +3,9 @@
 //
 // @setup oathtool
 // @seconds 45
-// @covers node/api/src/access/session node/api/src/access/offline_sign_in.rs node/cli/src/access/login.rs **/totp.rs
-// @covers node/auth/src/totp node/cluster/src/totp_secrets
+// @covers node/api/src/access/session node/api/src/access/offline_sign_in.rs node/cli/src/access/login.rs
+// @covers crates/catalog/src/access/users/totp.rs node/cli/src/access/totp.rs protocol/src/http/access/totp.rs
+// @covers node/auth/src/totp node/cluster/src/totp_secrets node/api/src/error/totp.rs
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
