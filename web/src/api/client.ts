@@ -1,8 +1,7 @@
 // Requests to the HTTP API. Every failure is an `ApiError` with a message for the user.
 
-import { canMove, fetchAnywhere } from "./endpoint";
+import { canRetry, fetchAnywhere } from "./endpoint";
 import { parametersOf, type VideoFilter } from "../library/search/filter";
-import { ONCE_ONLY } from "./onceOnly";
 import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
@@ -64,10 +63,6 @@ export async function request<T>(
   return (await readResponse(response)) as T;
 }
 
-/** Whether a node can ignore the request's `Idempotency-Key`. */
-export const isOnceOnly = (method: string, path: string): boolean =>
-  ONCE_ONLY.some((route) => RegExp(`^${route.replaceAll("*", "[^/]+")}(\\?|$)`).test(`${method} ${path}`));
-
 export function newIdempotencyKey(): string {
   // `randomUUID` is missing in pages without TLS.
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join("-");
@@ -84,7 +79,7 @@ function repeatableHeaders(headers: HeadersInit | undefined): Headers {
 export async function send(method: string, path: string, query: Query, init: RequestInit): Promise<Response> {
   const text = queryString(query);
   const isChange = method !== "GET";
-  const isRepeatable = !isChange || (canMove() && !isOnceOnly(method, path));
+  const isRepeatable = !isChange || canRetry(method, path);
   const headers = isChange && isRepeatable ? { headers: repeatableHeaders(init.headers) } : {};
   const url = `${BASE}${path}${text ? `?${text}` : ""}`;
   let response: Response;

@@ -30,6 +30,7 @@ const home: Endpoint = { node: null, origin: globalThis.location?.origin ?? "" }
 let others: readonly Endpoint[] = [];
 let remote: readonly Endpoint[] = [];
 let isDirect = false;
+let retries: typeof import("./retries") | undefined;
 let current: Answering = { ...home, signIn: null };
 let search: Promise<boolean> | null = null;
 let returning: ReturnType<typeof setInterval> | undefined;
@@ -64,6 +65,11 @@ export function canMove(): boolean {
   return isDirect && others.length > 0;
 }
 
+/** Whether a change that got no response can be sent to another node. */
+export function canRetry(method: string, path: string): boolean {
+  return canMove() && retries?.isOnceOnly(method, path) === false;
+}
+
 /** The URL at the node that answers now. URLs of other sites stay as they are. */
 export function at(url: string): string {
   return movedTo(url, home.origin, current.origin);
@@ -76,9 +82,12 @@ export function movedTo(url: string, home: string, origin: string): string {
   return url.startsWith(`${home}/`) ? origin + url.slice(home.length) : url;
 }
 
-/** Loads the list of nodes while the node of this page still responds. */
+/** Loads the list of nodes, and the rules for retrying at them, while the node of this page still responds. */
 export async function loadEndpoints() {
-  await probe(current, LOAD_MS).catch(() => undefined);
+  const answer = await probe(current, LOAD_MS).catch(() => undefined);
+  // Scripts come only from the page's own node.
+  if (answer === "open" && current.node === null && canMove())
+    retries ??= await import("./retries").catch(() => undefined);
 }
 
 /** Whether the browser has no network and can't reach the node. A node on this machine needs no network. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isOnceOnly } from "./client";
+import { isOnceOnly } from "./retries";
 
 test.each([
   ["POST", "/api-tokens", true],
