@@ -11,7 +11,9 @@ use catalog::access::users::Permission;
 use protocol::http::upload::ingest::LISTING_BYTES_MAX;
 
 use super::route::Idempotency::{self, Ignored, Keyed, Repeatable, Safe, Steps};
-use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, OnNamed, Public};
+use super::route::RouteAccess::{
+    Account, Admin, CheckedByHandler, InSomeProject, Machine, On, OnNamed, Public,
+};
 use super::route::{self, AccessTable, Declaration, Route, RouteAccess, route};
 use super::state::Api;
 use super::{events, openapi, ui};

@@ -1,5 +1,6 @@
-//! Tests retried imports, and generates the clients' lists of the requests that they don't retry.
+//! Tests retried requests, and generates the clients' lists of the requests that they don't retry.
 
+use protocol::id::MarkerId;
 use serde_json::{Value, json};
 
 use super::declarations::filled;
@@ -176,4 +177,65 @@ async fn a_retried_import_does_not_bring_back_a_deleted_subclip() {
     node.call(Method::DELETE, &path, &[], "").await;
     assert_eq!(import().await["outcome"], "failed");
     assert_eq!(node.catalog.read(|all| all.clips().count()), 0);
+}
+
+#[tokio::test]
+async fn a_retried_timeline_or_marker_file_does_not_bring_back_a_deleted_comment() {
+    const EDL: &str = "TITLE: cut\n\
+        001  AX V C 01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\n\
+        * FROM CLIP NAME: Reel é\n\
+        * LOC: 00:00:00;05 GREEN   good\n";
+    const AVID_MARKERS: &str = "Ana\t01:00:00;20\tV1\tred\tdark\t1\n";
+
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let comments = || -> Vec<MarkerId> {
+        node.catalog
+            .read(|all| all.markers().map(|marker| marker.id).collect())
+    };
+
+    let markers = format!("/videos/{video}/markers/import");
+    for (path, file) in [("/clips/import", EDL), (markers.as_str(), AVID_MARKERS)] {
+        // The second import finds nothing to add.
+        for key in ["first", "second"] {
+            let answer = post(&node, path, key, file).await;
+            assert_eq!(comments().len(), 1, "{path}: {:?}", answer.body);
+        }
+
+        let comment = format!("/api/v1/markers/{}", comments()[0]);
+        node.call(Method::DELETE, &comment, &[], "").await;
+
+        for key in ["first", "second"] {
+            assert_eq!(post(&node, path, key, file).await.status, StatusCode::OK);
+            assert!(comments().is_empty(), "{path} {key}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn retries_of_archiving_and_cancelling_do_not_undo_each_other() {
+    let node = Node::new().await;
+    let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    storage::policies::mount(&node).await;
+
+    for (action, key, expected) in [
+        ("archive", "first", 1),
+        ("cancel", "first", 0),
+        ("archive", "first", 0),
+        ("archive", "second", 1),
+        ("cancel", "first", 1),
+    ] {
+        let mut body = json!({ "selection": { "videos": [video] } });
+        if action == "archive" {
+            body["archive"] = json!("nas");
+        }
+        let path = format!("/originals/{action}");
+        let answer = post(&node, &path, key, &body.to_string()).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+
+        let copies = node
+            .catalog
+            .read(|all| all.video(video).unwrap().archive_copies().count());
+        assert_eq!(copies, expected, "{action} {key}");
+    }
 }
