@@ -4,6 +4,7 @@
 //! Each node has its own file, which may be outdated. So a node records the values on which its
 //! file and the cluster last agreed. A value in the file that differs from this record was edited
 //! there and is proposed once; any other difference was made in the cluster and is kept.
+//! The sign-in policy only gets stricter this way, because a restored old file looks like an edit.
 
 use std::fs;
 use std::io;
@@ -13,7 +14,7 @@ use std::time::Duration;
 use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
-use node_base::config::shared::{RULES, Shared};
+use node_base::config::shared::{self, DISABLE_PASSWORDS, REQUIRE_TOTP, RULES, Shared};
 use node_base::runtime::try_blocking;
 use node_cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
@@ -113,6 +114,8 @@ pub(super) struct Service {
     pub(super) path: Option<PathBuf>,
     /// Current settings of the file, for `/readyz`.
     pub(super) file: watch::Sender<Option<Shared>>,
+    /// Whether the file's sign-in policy is waiting for a format level that can store it.
+    pub(super) is_policy_deferred: watch::Sender<bool>,
 }
 
 impl Service {
@@ -130,6 +133,10 @@ impl Service {
             loop {
                 self.wait().await;
                 self.poll(&mut record).await;
+                if let Err(error) = Box::pin(self.apply_deferred_policy(&mut record)).await {
+                    warn!(%error, "cannot apply the configuration file's sign-in policy yet; retrying");
+                    tokio::time::sleep(RETRY).await;
+                }
             }
         };
         shutdown.run_until_cancelled(work).await;
@@ -141,7 +148,7 @@ impl Service {
         let before = self.catalog.read(settings::of_cluster);
         let mut commits = self.catalog.changes();
         let changed = async {
-            while self.catalog.read(settings::of_cluster) == before {
+            while self.catalog.read(settings::of_cluster) == before && !self.is_policy_due() {
                 tokio::time::sleep(COMPARE_PAUSE).await;
                 drop(tokio::time::timeout(RETRY, commits.changed()).await);
             }
@@ -154,7 +161,8 @@ impl Service {
         // The leader and the cluster's settings are only known after a linearisable read.
         self.catalog.linearize().await?;
         let known = Record::load(&self.data_dir, self.cluster);
-        let changed = match &known {
+        let is_deferred = !self.catalog.level().has_totp();
+        let mut changed = match &known {
             Some(record) => {
                 record.changed_in(&self.config, &self.catalog.read(settings::of_cluster))
             }
@@ -162,6 +170,12 @@ impl Service {
             None if self.catalog.is_leader() => self.config.clone(),
             None => Shared::new(),
         };
+        for key in self.remove_weaker(&mut changed) {
+            warn!(
+                key,
+                "kept the cluster's stricter sign-in setting; run `reelmesh apply FILE` to relax it"
+            );
+        }
         match settings::apply(
             &self.catalog,
             catalog::access::caller::Caller::Node,
@@ -193,7 +207,58 @@ impl Service {
         });
         self.reconcile(&mut record, &self.config);
         self.keep(&record);
+        self.is_policy_deferred.send_replace(is_deferred);
         Ok(record)
+    }
+
+    /// Removes the settings that would relax the cluster's sign-in policy, and returns their keys.
+    fn remove_weaker(&self, changes: &mut Shared) -> Vec<&'static str> {
+        let file = shared::sign_in_policy(changes);
+        let strict = file.stricter(self.catalog.read(|catalog| catalog.settings().sign_in));
+        let mut removed = Vec::new();
+        for (key, is_weaker) in [
+            (REQUIRE_TOTP, file.require_totp != strict.require_totp),
+            (
+                DISABLE_PASSWORDS,
+                file.disable_passwords != strict.disable_passwords,
+            ),
+        ] {
+            if is_weaker && changes.remove(key).is_some() {
+                removed.push(key);
+            }
+        }
+        removed
+    }
+
+    fn is_policy_due(&self) -> bool {
+        *self.is_policy_deferred.borrow() && self.catalog.level().has_totp()
+    }
+
+    /// After an upgrade, proposes the sign-in policy that this node has enforced from its file.
+    async fn apply_deferred_policy(&self, record: &mut Record) -> Result<(), settings::Error> {
+        if !self.is_policy_due() {
+            return Ok(());
+        }
+
+        self.catalog.linearize().await?;
+        let file = self.file.borrow().clone().unwrap_or_default();
+        let mut policy = file.clone();
+        policy.retain(|key, value| {
+            [REQUIRE_TOTP, DISABLE_PASSWORDS].contains(&key.as_str()) && !value.is_null()
+        });
+        self.remove_weaker(&mut policy);
+        let caller = catalog::access::caller::Caller::Node;
+        for sentence in settings::apply(&self.catalog, caller, &policy).await? {
+            info!("applied from the configuration file: {sentence}");
+        }
+
+        // The local replica must have the policy before the API stops reading the file.
+        self.catalog.linearize().await?;
+        self.is_policy_deferred.send_replace(false);
+        if self.reconcile(record, &file) {
+            self.keep(record);
+        }
+        Ok(())
     }
 
     async fn poll(&self, record: &mut Record) {
@@ -274,6 +339,7 @@ mod tests {
                 cluster: cluster(),
                 data_dir: self.dir.path().to_owned(),
                 file: watch::channel(Some(config.clone())).0,
+                is_policy_deferred: watch::channel(true).0,
                 config,
                 path: Some(path),
             }
@@ -316,6 +382,26 @@ mod tests {
         assert!(settings.delivery_private);
         machines[0].restart().await;
         assert_eq!(catalog.read(|catalog| catalog.settings().clone()), settings);
+    }
+
+    #[tokio::test]
+    async fn a_deferred_sign_in_policy_is_applied_and_no_restart_relaxes_it() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let machine = Machine::new(&catalog);
+        machine.write("[auth]\nrequire_totp = \"all\"");
+        let service = machine.service();
+        let mut record = Record::load(machine.dir.path(), cluster()).unwrap();
+        service.apply_deferred_policy(&mut record).await.unwrap();
+        assert!(!service.is_policy_due());
+
+        for old in ["", "[auth]\nrequire_totp = \"administrators\""] {
+            machine.write(old);
+            machine.restart().await;
+            // A node that was restored from a backup has no record.
+            fs::remove_file(machine.dir.path().join(RECORD)).unwrap();
+            machine.restart().await;
+            assert_eq!(catalog.read(settings::of_cluster)[REQUIRE_TOTP], "all");
+        }
     }
 
     #[tokio::test]

@@ -37,6 +37,7 @@ pub struct Request {
     #[since(5)]
     pub https: Option<HttpsRequest>,
     /// Asks for the TOTP secrets with these hashes instead. The response has one on each line.
+    /// A worker gets the hashes of those that it can delete.
     #[since(5)]
     pub totp_secrets: Vec<BlobHash>,
 }

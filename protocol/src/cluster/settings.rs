@@ -85,6 +85,18 @@ pub enum RequireTotp {
 }
 
 impl SignInPolicy {
+    /// The stricter value of each setting.
+    #[must_use]
+    pub const fn stricter(self, other: Self) -> Self {
+        Self {
+            require_totp: match (self.require_totp, other.require_totp) {
+                (RequireTotp::None, _) | (_, RequireTotp::All) => other.require_totp,
+                _ => self.require_totp,
+            },
+            disable_passwords: self.disable_passwords || other.disable_passwords,
+        }
+    }
+
     pub const fn requires_totp(self, is_admin: bool) -> bool {
         match self.require_totp {
             RequireTotp::None => false,

@@ -47,6 +47,28 @@ impl Store {
         Ok(())
     }
 
+    /// The hashes of the stored secrets.
+    fn ids(&self) -> Vec<BlobHash> {
+        let entries = fs::read_dir(&self.dir).into_iter().flatten();
+        entries
+            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
+            .collect()
+    }
+
+    /// Deletes the secrets whose hashes are the lines of `text`.
+    fn remove(&self, text: &str) -> io::Result<()> {
+        for id in text
+            .lines()
+            .filter_map(|line| line.parse::<BlobHash>().ok())
+        {
+            match fs::remove_file(self.dir.join(id.to_string())) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
     /// A backup of `catalog` with the secrets that it refers to.
     pub fn backup(&self, catalog: &Handle) -> Backup {
         let mut backup = Backup::of(catalog);

@@ -1,4 +1,7 @@
 //! Copies TOTP secrets between voters and learners, over the `reelmesh-ca` protocol.
+//!
+//! A node that was demoted to a worker deletes a secret only after one of them confirms that it has
+//! a copy, or that the secret is unused.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,12 +25,14 @@ use crate::rpc;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Pause before the files are checked again, unless a user enrols.
 const RECHECK: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(1));
+/// Pause between a worker's checks for secrets to delete.
+const WORKER_PAUSE: Duration = Duration::from_secs(2);
 /// Timeout for another node's response, for which it has to ask the leader.
 const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 /// Hashes in one request, which fill half of its maximum size.
 const BATCH: usize = 256;
 
-/// Fetches the secrets that this node lacks. `client` speaks the `reelmesh-ca` protocol.
+/// Fetches missing secrets, or deletes them on a worker. `client` speaks the `reelmesh-ca` protocol.
 pub async fn run(store: Store, client: rpc::Client, shutdown: CancellationToken) {
     shutdown
         .run_until_cancelled(Box::pin(poll(&store, &client)))
@@ -42,8 +47,13 @@ async fn poll(store: &Store, client: &rpc::Client) {
 
     loop {
         sleep(POLL_INTERVAL).await;
+        if !client.catalog.read(Catalog::totp_holders).contains(&me) {
+            discard(store, client).await;
+            sleep(WORKER_PAUSE).await;
+            continue;
+        }
         let ids = client.catalog.read(Catalog::totp_ids);
-        if ids.is_empty() || !client.catalog.read(Catalog::totp_holders).contains(&me) {
+        if ids.is_empty() {
             continue;
         }
         if ids != checked {
@@ -65,30 +75,51 @@ async fn poll(store: &Store, client: &rpc::Client) {
     }
 }
 
-/// Asks all other holders at once, because each may have only some of the secrets.
-async fn fetch(store: &Store, client: &rpc::Client, ids: &[BlobHash]) {
-    let request = &Request {
+/// The result of [`respond`] on `node`; empty if the request fails.
+async fn request(client: &rpc::Client, node: NodeId, ids: &[BlobHash]) -> String {
+    let request = Request {
         totp_secrets: ids.to_vec(),
         ..Default::default()
     };
-    let mut holders = client.catalog.read(Catalog::totp_holders);
-    holders.remove(&client.catalog.node());
+    let response: Result<Response, rpc::Error> = client.call(node, &request, RESPONSE_WITHIN).await;
+    response
+        .map_err(|error| error.to_string())
+        .and_then(|response| response.0)
+        .inspect_err(|why| debug!(%node, %why, "a request for TOTP secrets failed"))
+        .unwrap_or_default()
+}
+
+/// Deletes the secrets that the holders no longer need from this worker.
+async fn discard(store: &Store, client: &rpc::Client) {
+    let reader = store.clone();
+    let mut ids = blocking(move || reader.ids()).await;
+    if ids.is_empty() {
+        return;
+    }
+
+    ids.truncate(BATCH);
+    for node in client.catalog.read(Catalog::totp_holders) {
+        let text = Box::pin(request(client, node, &ids)).await;
+        let store = store.clone();
+        if let Err(error) = blocking(move || store.remove(&text)).await {
+            warn!(%error, "cannot delete TOTP secrets");
+        }
+    }
+}
+
+/// Asks all other members at once, because a demoted one may have the only copy.
+async fn fetch(store: &Store, client: &rpc::Client, ids: &[BlobHash]) {
+    let mut nodes: BTreeSet<NodeId> = client
+        .catalog
+        .read(|catalog| catalog.permanent_members().map(|node| node.id).collect());
+    nodes.remove(&client.catalog.node());
     let mut calls = FuturesUnordered::new();
-    for node in holders {
-        calls.push(async move {
-            let response: Result<Response, rpc::Error> =
-                client.call(node, request, RESPONSE_WITHIN).await;
-            response
-                .map_err(|error| error.to_string())
-                .and_then(|response| response.0)
-        });
+    for node in nodes {
+        calls.push(request(client, node, ids));
     }
 
     let mut missing: BTreeSet<BlobHash> = ids.iter().copied().collect();
-    while let Some(response) = calls.next().await {
-        let text = response
-            .inspect_err(|why| debug!(%why, "a node sent no TOTP secrets"))
-            .unwrap_or_default();
+    while let Some(text) = calls.next().await {
         let mut secrets: Vec<_> = text
             .lines()
             .map(|line| TotpSecret(line.to_owned()))
@@ -110,6 +141,7 @@ async fn fetch(store: &Store, client: &rpc::Client, ids: &[BlobHash]) {
 }
 
 /// Answers the request of the peer that connected as `node`, with the public key whose hash is `key`.
+/// A voter or learner gets the secrets, and a worker the hashes of those that it can delete.
 pub(crate) async fn respond(
     store: Store,
     catalog: &Handle,
@@ -122,12 +154,23 @@ pub(crate) async fn respond(
         .linearize()
         .await
         .map_err(|error| error.to_string())?;
-    let is_holder = catalog.read(|catalog| {
-        catalog.can_request_from_ca(node, &key, false) && catalog.totp_holders().contains(&node)
-    });
-    if !is_holder {
+    if !catalog.read(|catalog| catalog.can_request_from_ca(node, &key, false)) {
         warn!(%node, "refused a request for TOTP secrets");
         return Err("only voters and learners get TOTP secrets".to_owned());
+    }
+
+    let (holders, used) = catalog.read(|catalog| (catalog.totp_holders(), catalog.totp_ids()));
+    if !holders.contains(&node) {
+        // Otherwise two demoted nodes could each rely on the other's copy.
+        if !holders.contains(&catalog.node()) {
+            return Err("it is not a voter or learner".to_owned());
+        }
+        let list = move || {
+            let is_spare = |id: &&BlobHash| !used.contains(*id) || store.get(**id).is_some();
+            let spare = ids.iter().filter(is_spare);
+            spare.map(ToString::to_string).collect::<Vec<_>>()
+        };
+        return Ok(blocking(list).await.join("\n"));
     }
 
     let read = move || {
@@ -139,25 +182,46 @@ pub(crate) async fn respond(
 
 #[cfg(test)]
 mod tests {
+    use catalog::Command;
     use catalog::access::caller::Caller;
+    use catalog::access::users::{Totp, TotpCommand, UserCommand};
     use catalog::cluster::node::{Node, Role};
+    use protocol::id::UserId;
+    use protocol::time::Timestamp;
     use testkit::cluster::voter;
     use testkit::commands;
 
     use super::*;
 
     #[tokio::test]
-    async fn only_voters_and_learners_get_secrets() {
+    async fn workers_get_no_secrets_and_delete_all_but_the_last_copy() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::new(dir.path());
         let secrets = ["A", "B"].map(|text| TotpSecret(text.to_owned()));
         store.put(&secrets).unwrap();
         let catalog = Handle::in_memory(NodeId(1));
+        let last = TotpSecret("C".to_owned());
+        let last_id = last.id();
+        let user = UserId::derived(Timestamp::default(), 1, 1);
+        let totp = Totp {
+            id: last_id,
+            ..Default::default()
+        };
+        for command in [
+            commands::create_user(user, "ana", true),
+            UserCommand::Totp(TotpCommand::Enrol { user, totp }),
+        ] {
+            catalog
+                .propose(Caller::Node, Command::Users(command))
+                .await
+                .unwrap();
+        }
+        let spare = format!("{}\n{}", secrets[0].id(), secrets[1].id());
 
         for (id, role, expected) in [
             (1, Some(Role::Voter), Some("A\nB")),
             (2, Some(Role::Learner), Some("A\nB")),
-            (3, Some(Role::Worker), None),
+            (3, Some(Role::Worker), Some(spare.as_str())),
             (4, None, None),
         ] {
             let node = NodeId(id);
@@ -169,9 +233,13 @@ mod tests {
                 catalog.propose(Caller::Node, announce).await.unwrap();
             }
 
-            let ids = vec![secrets[0].id(), BlobHash::of(b"unknown"), secrets[1].id()];
+            let ids = vec![secrets[0].id(), last_id, secrets[1].id()];
             let response = respond(store.clone(), &catalog, node, BlobHash::default(), ids).await;
             assert_eq!(response.ok().as_deref(), expected, "{role:?}");
         }
+
+        store.put(&[last]).unwrap();
+        store.remove(&spare).unwrap();
+        assert_eq!(store.ids(), [last_id]);
     }
 }

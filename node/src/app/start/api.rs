@@ -207,6 +207,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         out_of_contact: Reading::new(move || contact.out_of_contact_for()),
         trouble: core.refusal.clone(),
         file: cluster.file,
+        is_policy_deferred: cluster.is_policy_deferred,
         unannounced: cluster.unannounced,
         nodes_with_other_origin: publish.nodes_with_other_origin,
         warnings: [
@@ -255,7 +256,7 @@ fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
     };
     let store = totp_secrets::Store::new(&core.data_dir);
     let client = service.client.clone();
-    services.add_on_replica("TOTP secrets", |stop| {
+    services.add("TOTP secrets", |stop| {
         totp_secrets::replicate::run(store, client, stop)
     });
     services.add("CA", |stop| service.run(stop));

@@ -19,6 +19,8 @@ use crate::app::{announce, identity, settings};
 pub(crate) struct Cluster {
     /// The cluster-wide settings in this node's configuration file.
     pub(crate) file: watch::Receiver<Option<Shared>>,
+    /// Whether the file's sign-in policy is waiting for a format level that can store it.
+    pub(crate) is_policy_deferred: watch::Receiver<bool>,
     /// Why the cluster rejects this node's announcement, if it does.
     pub(crate) unannounced: watch::Receiver<Option<String>>,
 }
@@ -59,6 +61,7 @@ pub(crate) fn start(
 
     let shared = config.shared();
     let (sender, file) = watch::channel(config_path.is_some().then(|| shared.clone()));
+    let (deferred, is_policy_deferred) = watch::channel(!catalog.level().has_totp());
     let settings = settings::Service {
         catalog: catalog.clone(),
         cluster: core.identity.cluster(),
@@ -66,6 +69,7 @@ pub(crate) fn start(
         config: shared,
         path: config_path,
         file: sender,
+        is_policy_deferred: deferred,
     };
     services.add_on_replica("settings", |stop| settings.run(stop));
 
@@ -82,7 +86,11 @@ pub(crate) fn start(
     services.add_on_replica("string-outs", |stop| {
         raft::stringouts::run(catalog.clone(), stop)
     });
-    Cluster { file, unannounced }
+    Cluster {
+        file,
+        is_policy_deferred,
+        unannounced,
+    }
 }
 
 fn open_initial_names(core: &Core, services: &mut Services) {

@@ -102,15 +102,17 @@ impl Parent {
     }
 }
 
-/// The cluster's sign-in policy. If the format level can't store one, this node's file applies.
+/// The cluster's sign-in policy. During an upgrade, this node's file applies until it is stored.
 pub(crate) fn policy(api: &Api) -> SignInPolicy {
-    if api.catalog.level().has_totp() {
-        return api.catalog.read(|catalog| catalog.settings().sign_in);
+    // Read this first, because it is cleared after the catalogue has changed.
+    let is_deferred = *api.is_policy_deferred.borrow();
+    let stored = api.catalog.read(|catalog| catalog.settings().sign_in);
+    if !is_deferred && api.catalog.level().has_totp() {
+        return stored;
     }
-    let file = api.file.borrow();
-    file.as_ref()
-        .map(shared::sign_in_policy)
-        .unwrap_or_default()
+
+    let file = api.file.borrow().as_ref().map(shared::sign_in_policy);
+    stored.stricter(file.unwrap_or_default())
 }
 
 pub(crate) fn check_passwords(api: &Api) -> Result<(), Error> {

@@ -415,6 +415,22 @@ async fn a_code_that_was_used_offline_stays_used_after_the_sync() {
 }
 
 #[tokio::test]
+async fn the_file_applies_after_an_upgrade_until_the_cluster_has_its_policy() {
+    let file = Shared::from([(REQUIRE_TOTP.to_owned(), json!("all"))]);
+    let (deferred, receiver) = watch::channel(true);
+    let mut node = Node::new().await;
+    node.api.is_policy_deferred = receiver;
+    let studio = Studio::on(node, Some(file)).await;
+    studio
+        .sign_in(None, None)
+        .await
+        .check_problem(403, "totp_enrolment_required");
+
+    deferred.send_replace(false);
+    assert_eq!(studio.sign_in(None, None).await.status, StatusCode::OK);
+}
+
+#[tokio::test]
 async fn an_older_format_level_refuses_users_who_must_enrol() {
     let file = Shared::from([(REQUIRE_TOTP.to_owned(), json!("all"))]);
     let studio = Studio::on(Node::at_second_level().await, Some(file)).await;
