@@ -7,7 +7,7 @@
 use imbl::OrdSet;
 use protocol::id::{GuestId, ShareId};
 
-use super::comment::{Comment, Marker};
+use super::comment::{Comment, Marker, WITHDRAWN_TEXT};
 use super::review_link::Share;
 use crate::Catalog;
 use crate::access::caller::{Actor, AuthorId, Principal};
@@ -25,7 +25,14 @@ impl Share {
 impl Catalog {
     /// Whether the guests of `link` see a thread, provided that the link shows its frames.
     pub fn shares_thread(&self, link: &Share, thread: &Marker) -> bool {
-        thread.is_shared && self.shares_feedback_by(link, thread.by)
+        // The placeholder of a deleted comment would reveal that another link's guests replied.
+        let has_only_hidden_replies = thread.text == WITHDRAWN_TEXT
+            && self.has_shared_replies(thread.id)
+            && !self
+                .comments_of_marker(thread.id)
+                .any(|reply| self.shares_reply(link, reply));
+
+        thread.is_shared && self.shares_feedback_by(link, thread.by) && !has_only_hidden_replies
     }
 
     /// Whether the guests of `link` see a reply, provided that they see its thread.

@@ -104,3 +104,44 @@ async fn feedback_through_a_stringouts_link_reaches_no_other_guests() {
     let team: Value = node.get(&format!("/api/v1{markers}")).await.json();
     assert_eq!(team["items"][1]["text"], "Boring");
 }
+
+#[tokio::test]
+async fn the_guests_of_a_source_see_no_trace_of_a_stringouts_review() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let new = json!({ "name": "Cut", "items": [{ "video": video }] });
+    let stringout: Value = post(&node, "/stringouts", new).await;
+    let cut = stringout["id"].as_str().unwrap();
+    let own: Share = post(&node, "/shares", json!({ "stringouts": [cut] })).await;
+    let source: Share = post(&node, "/shares", json!({ "items": [{ "video": video }] })).await;
+    let [client, interviewee] = [&own, &source].map(|link| Browser::new(&node, link));
+
+    let comment = json!({ "in_frame": 1, "text": "Here", "name": "Guest" });
+    let path = format!("/videos/{video}/notes");
+    let thread: Value = interviewee.ask(Method::POST, &path, &comment).await.json();
+    let thread = format!("/notes/{}", thread["id"].as_str().unwrap());
+    // The event stream reports only changes of this response.
+    let before: Value = interviewee.get("/review").await.json();
+
+    let timeline = client.review().await.videos.remove(0).timeline.unwrap();
+    let reply = json!({ "text": "Cut it", "name": "Guest" });
+    let approval =
+        json!({ "decision": "approved", "name": "Guest", "revision": timeline.revision });
+    let position = json!({ "video": cut, "frame": 1, "is_playing": false, "name": "Guest" });
+    for (method, path, body) in [
+        (Method::POST, format!("/videos/{cut}/notes"), comment),
+        (Method::POST, format!("{thread}/comments"), reply),
+        (Method::PUT, format!("/videos/{cut}/verdict"), approval),
+        (Method::PUT, "/leading".to_owned(), position),
+    ] {
+        let answer = client.ask(method, &path, &body).await;
+        assert!(answer.status.is_success(), "{path}: {:?}", answer.body);
+    }
+    assert_eq!(interviewee.get("/review").await.json::<Value>(), before);
+
+    // The reply keeps the deleted thread, but only on the client's link.
+    let deleted = interviewee.ask(Method::DELETE, &thread, &Value::Null).await;
+    assert_eq!(deleted.status, 204);
+    assert_eq!(threads(&interviewee).await.len(), 0);
+    assert!(threads(&client).await.contains(&(1, 0)));
+}
