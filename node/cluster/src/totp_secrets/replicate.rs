@@ -161,8 +161,10 @@ pub(crate) async fn respond(
 
     let (holders, used) = catalog.read(|catalog| (catalog.totp_holders(), catalog.totp_ids()));
     if !holders.contains(&node) {
-        // Otherwise two demoted nodes could each rely on the other's copy.
-        if !holders.contains(&catalog.node()) {
+        // Two demoted nodes must not rely on each other's copy. A promoted worker can't tell which
+        // secrets are in use until it has the whole catalogue.
+        let is_partial = catalog.read(|catalog| catalog.users().next().is_none());
+        if is_partial || !holders.contains(&catalog.node()) {
             return Err("it is not a voter or learner".to_owned());
         }
         let list = move || {
