@@ -221,7 +221,9 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         let message = format!("cannot readmit {name}, because the file does not list it");
         return Err(Error::new(Kind::Usage, message).hint("add a [[node]] section for it"));
     }
-    let client = Client::new(shared)?;
+    let mut client = Client::new(shared)?;
+    // The old or the new sign-in policy may lock out the user whose token is saved.
+    client.drop_refused_token().await;
     let applied: Applied = client
         .post_json(
             "/cluster/apply",
@@ -232,6 +234,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             },
         )
         .await?;
+    client.drop_refused_token().await;
     let restarts = config.restarts(&applied.started_with, applied.announces_urls);
     for sentence in applied.sentences.iter().chain(&restarts) {
         say(shared, sentence);

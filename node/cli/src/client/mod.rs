@@ -90,6 +90,17 @@ impl Client {
         }
     }
 
+    /// Stops sending the token if the node refuses it. A command on the node's machine needs none.
+    pub async fn drop_refused_token(&mut self) {
+        if self.token.is_none() {
+            return;
+        }
+        let me = Box::pin(self.bytes("/me", &[])).await;
+        if me.is_err_and(|error| error.code() == "token_unknown") {
+            self.token = None;
+        }
+    }
+
     fn of_all(bases: Vec<&str>, shared: &Shared) -> Result<Self, Error> {
         let (connect_max, if_removed) = match (bases.len(), shared.json) {
             (2.., _) => (CONNECT_MAX_OF_SEVERAL, IfRemoved::Skip),
