@@ -45,7 +45,7 @@ pub struct Entry {
     /// Hash of this entry and the previous entry's seal.
     pub seal: BlobHash,
     /// Whether the entry's webhook or rule belongs to a project. This is needed because
-    /// cluster-wide entries are stored with the default project's id.
+    /// cluster-wide entries are stored with the default project's id. The seal doesn't cover it.
     #[since(3)]
     pub is_of_project: bool,
     #[since(5)]

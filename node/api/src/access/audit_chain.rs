@@ -27,7 +27,8 @@ pub(crate) struct VerifyQuery {
 /// Reads the archived entries and this node's catalogue. An intact chain shows that no entry after
 /// `first` was altered, removed or reordered, unless all later seals were recomputed. The chain has
 /// no secret key, so only a `checkpoint` reveals such a rewrite, or the removal of the newest
-/// entries. Deleting the oldest entries can't be told from their expiry.
+/// entries. Deleting the oldest entries can't be told from their expiry. The seals don't cover the
+/// stored flag `is_of_project`, which shows an entry to the default project's managers.
 #[utoipa::path(get, path = "/api/v1/trail/verification", tag = "history", params(VerifyQuery),
     responses((status = 200, body = AuditVerification), (status = 400, body = Problem), (status = 403, body = Problem)))]
 pub(crate) async fn verify_audit_log(

@@ -31,7 +31,7 @@ pub struct Me {
     pub mail: Option<MailChoice>,
     /// The projects that the account can see, in alphabetical order.
     pub projects: Vec<MyProject>,
-    /// The user's two-factor authentication; `null` if there is no user.
+    /// The user's two-factor authentication; `null` unless the account is a user with a password.
     #[serde(default)]
     pub totp: Option<TotpStatus>,
     /// Whether `auth.disable_passwords` is on.

@@ -1,7 +1,8 @@
 //! Second factors: their rules, and samples of their commands and records.
 
 use catalog::access::users::{
-    Code, SignIn, Totp, TotpCommand, TotpSecret, UseCode, User, UserCommand, UserRecord,
+    Code, Invitation, Invite, SignIn, Totp, TotpCommand, TotpSecret, UseCode, User, UserCommand,
+    UserRecord,
 };
 use catalog::rejection::Reason;
 use catalog::snapshot::Record;
@@ -150,6 +151,13 @@ fn a_worker_cannot_change_factors_sessions_or_the_policy() {
     let catalog = enrolled();
     let others = [
         Command::Users(UserCommand::SignIn(SignIn::default())),
+        Command::Users(UserCommand::Recover(Invite {
+            user: user(0),
+            invitation: Invitation {
+                hash: blob(1),
+                valid_until: at_ms(1),
+            },
+        })),
         Command::Offline(Vec::new()),
         Command::SetSettings {
             settings: Settings::default(),

@@ -238,7 +238,9 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
                 .map(|user| catalog.mail_choice(user.id)),
             projects,
-            totp: user.map(|user| totp::status(user, policy)),
+            totp: user
+                .filter(|user| user.password.is_some())
+                .map(|user| totp::status(user, policy)),
             passwords_disabled: policy.disable_passwords,
         }
     })

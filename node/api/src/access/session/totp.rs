@@ -140,7 +140,7 @@ pub(super) fn status(user: &User, policy: SignInPolicy) -> TotpStatus {
         .map_or(0, |factor| factor.recovery_codes.len());
     TotpStatus {
         is_enabled: user.totp.is_some(),
-        is_required: user.password.is_some() && policy.requires_totp(user.is_admin),
+        is_required: policy.requires_totp(user.is_admin),
         recovery_codes_left: u32::try_from(left).unwrap_or(u32::MAX),
     }
 }

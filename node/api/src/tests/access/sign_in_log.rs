@@ -2,13 +2,17 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::access::users::{Totp, TotpCommand, UserCommand};
+use catalog::cluster::node::{Node as NodeRecord, Role};
 use node_publish::audit_archive;
 use protocol::api_token::Secret;
 use protocol::http::Page;
 use protocol::http::access::audit::AuditVerification;
 use protocol::http::access::users::Invitation;
 use protocol::http::library::trash::AuditEntry;
+use protocol::id::NodeId;
 use protocol::time::Span;
+use testkit::commands;
 
 use super::users::{secret, user};
 use crate::server::local_client::Peer;
@@ -30,6 +34,15 @@ async fn recover(node: &Node, role: &str) -> Answer {
         .header("host", "localhost:8080")
         .extension(Peer::Socket);
     node.send(request.body(Body::empty()).unwrap()).await
+}
+
+async fn set_passwords_disabled(node: &Node, are_disabled: bool) {
+    let mut settings = node.catalog.read(|catalog| catalog.settings().clone());
+    settings.sign_in.disable_passwords = are_disabled;
+    node.catalog
+        .propose(Caller::Node, Command::SetSettings { settings })
+        .await
+        .unwrap();
 }
 
 async fn texts(node: &Node, role: &str, query: &str) -> Vec<String> {
@@ -91,6 +104,39 @@ async fn failed_sign_ins_are_counted_and_write_nothing() {
 }
 
 #[tokio::test]
+async fn recovery_removes_the_second_factor_unless_passwords_are_off() {
+    let (node, _) = Node::studio().await;
+    node.users(UserCommand::Totp(TotpCommand::Enrol {
+        user: user("admin"),
+        totp: Totp::default(),
+    }))
+    .await;
+
+    for are_disabled in [true, false] {
+        set_passwords_disabled(&node, are_disabled).await;
+        let link: Invitation = recover(&node, "admin").await.json();
+        assert_eq!(link.user.has_totp, are_disabled);
+    }
+}
+
+#[tokio::test]
+async fn a_worker_refuses_recovery() {
+    let handle = Handle::in_memory(NodeId(1));
+    let announce = commands::announce(NodeRecord {
+        role: Role::Worker,
+        ..testkit::cluster::render_node(NodeId(1))
+    });
+    handle.propose(Caller::Node, announce).await.unwrap();
+    let node = Node::with(tempfile::tempdir().unwrap(), handle);
+    node.users(commands::create_user(user("admin"), "admin", true))
+        .await;
+
+    let refused = recover(&node, "admin").await;
+    refused.check_problem(403, "forbidden");
+    assert!(refused.json::<Problem>().detail.contains("render-only"));
+}
+
+#[tokio::test]
 async fn a_recovery_link_signs_in_once_while_passwords_are_off() {
     let (node, _) = Node::studio().await;
     let path = format!("/api/v1/people/{}/recovery", user("admin"));
@@ -102,12 +148,7 @@ async fn a_recovery_link_signs_in_once_while_passwords_are_off() {
         .await
         .check_problem(409, "wrong_state");
 
-    let mut settings = node.catalog.read(|catalog| catalog.settings().clone());
-    settings.sign_in.disable_passwords = true;
-    node.catalog
-        .propose(Caller::Node, Command::SetSettings { settings })
-        .await
-        .unwrap();
+    set_passwords_disabled(&node, true).await;
     let locked_out = node.by("admin", "GET", "/api/v1/me", "").await;
     assert_eq!(locked_out.status, StatusCode::UNAUTHORIZED);
 

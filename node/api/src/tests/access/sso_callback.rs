@@ -8,6 +8,7 @@ use catalog::access::users::{
 use node_auth::oidc::{Account, Flow, Groups, Provider};
 use node_base::config::{Oidc, PublicUrl};
 use protocol::api_token::Secret;
+use protocol::http::access::users::Me;
 use protocol::id::UserId;
 use protocol::time::{Span, Timestamp};
 
@@ -167,6 +168,40 @@ fn account(subject: &str) -> Account {
 }
 
 #[tokio::test]
+async fn single_sign_on_is_logged_and_offers_no_second_factor() {
+    let node = node_with_sso(None).await;
+    let provider = node.api.oidc.clone().unwrap();
+    let client = ClientAddress {
+        peer: Some([192, 0, 2, 1].into()),
+        forwarded: None,
+    };
+    let session = enter(
+        &node.api,
+        &provider,
+        &Access::default(),
+        &Flow::begin("/".to_owned()).unwrap(),
+        account("ana"),
+        &HeaderMap::new(),
+        client,
+    )
+    .await
+    .unwrap();
+
+    let path = "/api/v1/trail?sign_ins=true";
+    let log: serde_json::Value = node.by("admin", "GET", path, "").await.json();
+    assert_eq!(log["total"], 1);
+    assert_eq!(
+        log["items"][0]["text"],
+        "ana@studio.example signed in with single sign-on from 192.0.2.1"
+    );
+
+    let token = format!("Bearer {session}");
+    let headers = [("authorization", token.as_str())];
+    let me: Me = node.get_with("/api/v1/me", &headers).await.json();
+    assert_eq!(me.totp, None);
+}
+
+#[tokio::test]
 async fn an_identity_is_linked_only_to_the_signed_in_user() {
     let node = node_with_sso(None).await;
     let provider = node.api.oidc.clone().unwrap();
@@ -214,7 +249,6 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
     );
 }
 
-/// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
 #[tokio::test]
 async fn a_reset_link_cannot_connect_an_account_with_a_second_factor() {
     let node = node_with_sso(None).await;
@@ -247,6 +281,7 @@ async fn a_reset_link_cannot_connect_an_account_with_a_second_factor() {
     assert!(entered.is_err_and(|error| error.detail().contains("two-factor")));
 }
 
+/// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
 #[tokio::test]
 async fn a_cli_token_ends_with_its_sso_session() {
     let node = node_with_sso(None).await;
