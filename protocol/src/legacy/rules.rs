@@ -237,8 +237,8 @@ rules! {
     uses_proxy_without_element = 5,
     /// A string-out that is saved as a video records which of its frames had damaged sources.
     inherits_damage = 5,
-    /// A video's subtitle files and versions are always in its project. Its other inputs move with
-    /// it, or are protected by its project while another video needs them.
+    /// A video's subtitle files are always in its project. Its other inputs move with it, or are
+    /// protected by its project while another video needs them.
     keeps_files_with_video = 5,
     /// A member's subtitle file isn't attached by name to a video from an upload link.
     confirms_guest_videos = 5,

@@ -101,7 +101,6 @@ impl Catalog {
         }
         if !kept_files_with_video && self.level.keeps_files_with_video() {
             self.repair_separated_subtitles(context);
-            self.unstack_separated_versions(context);
         }
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {

@@ -270,36 +270,20 @@ impl Catalog {
             let Some(stack) = self.reviews.stacks.of(*video) else {
                 continue;
             };
-            let counts_trash = self.level().keeps_files_with_video();
-            let stays =
-                |id: &VideoId| (counts_trash || self.video(*id).is_some()) && !moved.contains(id);
+            let project_of = |id| self.original(id).map(|file| file.project);
+            // An earlier format level may have left a version in another project's trash.
+            let counts = |id| {
+                self.video(id).is_some()
+                    || (self.level().keeps_files_with_video()
+                        && project_of(id) == project_of(*video))
+            };
+            let stays = |id: &VideoId| counts(*id) && !moved.contains(id);
             if stack.videos.iter().any(stays) {
                 let together = stack.videos.clone();
                 self.reviews.stacks.remove(*video);
                 self.undo_carries(context, *video, &together);
                 self.versions_changed(context, &together);
             }
-        }
-    }
-
-    /// Unstacks the versions that earlier format levels left in another project than the newest
-    /// one. All comments stay.
-    pub(crate) fn unstack_separated_versions(&mut self, context: &mut Context) {
-        let separated: Vec<VideoId> = self
-            .originals_after(None)
-            .filter(|video| {
-                self.has_versions(video.id)
-                    && self
-                        .original(self.newest_version(video.id))
-                        .is_some_and(|newest| newest.project != video.project)
-            })
-            .map(|video| video.id)
-            .collect();
-
-        for video in separated {
-            let together = self.versions_with_trashed(video);
-            self.forget_version(video);
-            self.versions_changed(context, &together);
         }
     }
 

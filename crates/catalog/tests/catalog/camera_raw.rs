@@ -1,8 +1,10 @@
 //! Camera raw and camera proxies: which files become videos, and which file is rendered.
 
 use catalog::Command;
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::command::AssignJob;
 use catalog::library::video::Status;
+use catalog::rejection::Reason;
 use catalog::render::job::State;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::failure::{Failure, FailureClass};
@@ -12,6 +14,8 @@ use protocol::media::elements;
 use protocol::time::Span;
 use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
 use testkit::{commands, samples};
+
+use crate::users::{create, project};
 
 struct Card(World);
 
@@ -23,6 +27,28 @@ impl Card {
         let raise = commands::raise_level(FormatLevel::new(2));
         world.apply(at_ms(0), raise).reply.expect("the next one");
         Self(world)
+    }
+
+    /// Project 1 has a clip that is yet to be probed (file 1) and its camera proxy (file 2).
+    fn with_projects() -> Self {
+        let mut card = Self(World::at_level(FormatLevel::NEWEST));
+        card.apply(commands::announce(node(1)));
+        card.upload(1, "XDROOT/Clip/C0001.MXF");
+        card.upload(2, "XDROOT/Sub/C0001S01.MP4");
+        for command in [
+            create(0, true),
+            commands::create_project(project(1), "Coast"),
+            commands::create_project(project(2), "Harbour"),
+        ] {
+            card.apply(Command::Users(command));
+        }
+        card.move_to(1, 1);
+        card
+    }
+
+    fn move_to(&mut self, number: u64, to: u64) {
+        let command = commands::move_video(video_id(number), project(to));
+        self.apply(Command::Users(command));
     }
 
     fn begin(&mut self, number: u64, path: &str) {
@@ -155,4 +181,35 @@ fn a_video_knows_the_raw_file_beside_it() {
         [1, 2].map(|number| card.status(number)),
         [Status::Probing, Status::Kept]
     );
+}
+
+#[test]
+fn a_camera_proxy_moves_with_its_video_and_has_its_lock_in_any_project() {
+    let mut card = Card::with_projects();
+    card.fail_probe(1, "unsupported_codec");
+    card.move_to(1, 2);
+    let video = video_id(2);
+    assert_eq!(card.0.catalog.video(video).unwrap().project, project(2));
+
+    card.move_to(2, 1);
+    let until = at_ms(1_000_000_000);
+    card.apply(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project: project(2),
+        locked_until: Some(until),
+        ..ChangeProject::default()
+    })));
+    let outcome = card.0.apply(at_ms(1000), Command::DeleteVideo { video });
+    assert_eq!(
+        outcome.reply,
+        Err(Reason::LockedByOtherProject(until).into())
+    );
+    assert_eq!(card.footage(1), 2);
+}
+
+#[test]
+fn a_video_does_not_fall_back_to_a_camera_proxy_in_another_project() {
+    let mut card = Card::with_projects();
+    card.move_to(2, 2);
+    card.fail_probe(1, "unsupported_codec");
+    assert_eq!((card.status(1), card.footage(1)), (Status::Failed, 1));
 }

@@ -22,6 +22,8 @@ use protocol::upload::span::ClipMetadata;
 use testkit::world::{World, add, at_ms, card_id, clip_id, complete, node, probe, video_id};
 use testkit::{commands, samples};
 
+use crate::users::{create, project};
+
 const CHAPTERS: [&str; 4] = [
     "GX010007.MP4",
     "GX020007.MP4",
@@ -545,4 +547,24 @@ fn a_take_outside_a_card_joins_if_takes_are_detected() {
         let library = outside_cards(&paths, detect, |library| library.probe_tracks(48_000));
         assert_eq!(library.parts(1), parts);
     }
+}
+
+#[test]
+fn a_part_moves_with_its_video_and_never_alone() {
+    let mut card = Card::joined();
+    for to in 4..=5 {
+        card.apply(commands::raise_level(FormatLevel::new(to)));
+    }
+    for command in [
+        create(0, true),
+        commands::create_project(project(1), "Coast"),
+        commands::create_project(project(2), "Harbour"),
+        commands::move_video(video_id(1), project(1)),
+        commands::move_video(video_id(2), project(2)),
+    ] {
+        card.apply(Command::Users(command));
+    }
+
+    assert_eq!(card.video(2).project, project(1));
+    assert_eq!(card.parts(1), ids(&[2]));
 }

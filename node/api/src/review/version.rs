@@ -191,10 +191,17 @@ pub(crate) async fn ask(
 
 fn shown(api: &Api, id: VideoId) -> Result<Versions, Error> {
     api.catalog.read(|catalog| {
-        catalog
+        let project = catalog
             .video(id)
-            .ok_or_else(|| Error::video_not_found(id))?;
-        let all = |ids: Vec<VideoId>| {
+            .ok_or_else(|| Error::video_not_found(id))?
+            .project;
+        let all = |mut ids: Vec<VideoId>| {
+            // A stack from an earlier format level can have versions in several projects.
+            ids.retain(|id| {
+                catalog
+                    .video(*id)
+                    .is_some_and(|video| video.project == project)
+            });
             let found = ids.into_iter().filter_map(|id| version(catalog, id));
             found.collect()
         };

@@ -91,11 +91,11 @@ fn run(
             run.position = (seed, step);
             run.step(&targets);
             if step % 50 == 49 {
-                run.check_references();
                 let violations = invariant::check(&run.studio.catalog);
                 assert_eq!(violations, [], "seed {seed}, step {step}");
             }
         }
+        run.check_references();
         report = run.report;
         if is_done(&report) {
             break;
@@ -161,9 +161,10 @@ fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
     let uncovered: Vec<_> = uncovered.map(name_of_command).collect();
 
     assert!(
-        report.broken.is_empty() && uncovered.is_empty(),
-        "broken: {:#?}\nuncovered: {uncovered:?}\nreached: {:?}",
+        report.broken.is_empty() && report.crossing.is_empty() && uncovered.is_empty(),
+        "broken: {:#?}\nreferences to other projects: {:#?}\nuncovered: {uncovered:?}\nreached: {:?}",
         report.broken,
+        report.crossing,
         report.reached
     );
 }

@@ -21,7 +21,7 @@ use protocol::id::{GuestId, ProjectId};
 use protocol::time::Span;
 use testkit::world::{at_ms, clip_id};
 
-use super::check::{Broken, Crossings, Ledger, Step, is_comment, is_retry_harmless};
+use super::check::{Broken, Ledger, Step, crossing_fields, is_comment, is_retry_harmless};
 use super::generate::{Source, days};
 use super::pipeline::NODE;
 use super::studio::{EDITOR, MANAGER, Proposer, Studio, USERS};
@@ -68,6 +68,8 @@ impl Situation {
 pub(super) struct Report {
     /// The first example of each broken rule.
     pub(super) broken: BTreeMap<Broken, String>,
+    /// The first example of each field that refers to another project.
+    pub(super) crossing: BTreeMap<String, String>,
     pub(super) generated: BTreeSet<&'static str>,
     pub(super) accepted: BTreeSet<&'static str>,
     pub(super) reached: BTreeSet<Situation>,
@@ -254,6 +256,7 @@ impl<'a> Run<'a> {
         }
         twin.report.broken.append(&mut self.report.broken);
         self.report.broken = twin.report.broken;
+        self.report.crossing.append(&mut twin.report.crossing);
     }
 
     fn apply(&mut self, by: Option<Actor>, command: &Command) -> Result<Reply, Rejection> {
@@ -303,11 +306,12 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// This reads every record, so it runs only after moves and with the invariants.
+    /// This reads every record, so it runs only after moves and at the end of a sequence.
     pub(super) fn check_references(&mut self) {
-        let forbidden = Crossings::of(&self.studio.catalog).forbidden;
-        if let Some(example) = forbidden.first() {
-            self.record(Broken::ReferenceCrossesProjects, example);
+        let (seed, step) = self.position;
+        for (field, record) in crossing_fields(&self.studio.catalog) {
+            let example = format!("seed {seed}, step {step}: {record:.1500}");
+            self.report.crossing.entry(field).or_insert(example);
         }
     }
 

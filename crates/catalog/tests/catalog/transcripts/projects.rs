@@ -1,7 +1,10 @@
-//! Tests that a video's subtitle files are always in its project.
+//! Tests that a video's subtitle files and versions move with it.
 
 use catalog::library::in_place::{FoundFile, FoundFiles, InPlaceCommand};
 use catalog::library::video::Video;
+use catalog::review::ReviewCommand;
+use catalog::review::version::AddVersion;
+use protocol::id::StackId;
 use protocol::upload::FileState;
 use testkit::world::{at_ms, node};
 
@@ -136,4 +139,32 @@ fn the_copy_of_an_in_place_file_takes_over_its_path() {
     library.must(Command::DeleteVideo { video });
     let location = library.own_file(10).in_place.as_deref().unwrap();
     assert_eq!((location.follows, location.missing), (None, None));
+}
+
+#[test]
+fn a_stack_with_a_version_in_another_project_survives_the_upgrade_and_a_move() {
+    let mut library = Library::at_level(FormatLevel::SECOND);
+    for (number, onto) in [(10, 1), (11, 10)] {
+        library.upload(number, "cut.mov");
+        library.must(Command::Review(ReviewCommand::AddVersion(AddVersion {
+            video: video_id(number),
+            onto: video_id(onto),
+            stack: StackId::derived(at_ms(0), 1, 42),
+        })));
+    }
+    // At this format level, a move leaves the versions in the trash behind.
+    library.trash(10);
+    library.trash(11);
+    library.move_to(1, 2);
+
+    for to in 3..=5 {
+        library.must(commands::raise_level(FormatLevel::new(to)));
+    }
+    library.move_to(1, 1);
+    library.restore(10);
+    library.restore(11);
+    assert_eq!(
+        library.0.catalog.versions(video_id(1)),
+        [1, 10, 11].map(video_id)
+    );
 }

@@ -26,7 +26,7 @@ use testkit::world::blob;
 
 use super::pipeline::NODE;
 pub(super) use access::is_comment;
-pub(super) use projects::Crossings;
+pub(super) use projects::crossing_fields;
 pub(super) use trash::Sort;
 
 /// A broken rule.
@@ -46,7 +46,6 @@ pub(super) enum Broken {
     OriginalWithoutProject,
     FreedWithoutArchives,
     // Whatever belongs to a video is in that video's project.
-    ReferenceCrossesProjects,
     PurgedByOtherProject,
     // Folders and duplicates.
     ItemWithoutFolder,

@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use catalog::editing::audio_sync::{AudioSyncRecord, SyncState};
+use catalog::editing::audio_sync::SyncState;
 use catalog::snapshot::Record;
 
 use super::*;
@@ -37,7 +37,8 @@ const UNBOUND_FIELDS: &[(&str, &str)] = &[
     ("Stringout", "video"),
     // Only the folder's path is used, in the video's own project.
     ("Destination", "into"),
-    ("Trashed", "folder"),
+    // `check_ingest` checks the folders of listed items.
+    ("Video", "folder"),
     // These say where something came from. Deleting the source loses nothing.
     ("Attachment", "series"),
     ("AudioInput", "generation"),
@@ -54,88 +55,74 @@ const UNBOUND_FIELDS: &[(&str, &str)] = &[
     ("Spanned", "joining"),
     ("Spanned", "owners"),
     ("Spanned", "retry_with"),
-];
-
-/// The inputs that videos in several projects can share. Each of these projects protects them.
-const SHARED_FIELDS: &[(&str, &str)] = &[
+    // Videos in several projects can share these. `check_shared_inputs` checks their protection.
     ("Spanned", "parts"),
     ("SyncedAudio", "recording"),
     ("Video", "shown_from"),
 ];
 
-/// The references that lead from one project into another.
-#[derive(Default)]
-pub(in crate::model) struct Crossings {
-    /// Descriptions of those that no exception allows.
-    pub(in crate::model) forbidden: Vec<String>,
-    /// The shared inputs, each with the project of a video that uses it.
-    shared: Vec<(VideoId, ProjectId)>,
-}
+/// The fields that refer to another project although no exception allows it, each with an example.
+pub(in crate::model) fn crossing_fields(catalog: &Catalog) -> BTreeMap<String, String> {
+    let mut fields = BTreeMap::new();
+    if !catalog.level().keeps_files_with_video() {
+        return fields;
+    }
 
-impl Crossings {
-    pub(in crate::model) fn of(catalog: &Catalog) -> Self {
-        let mut crossings = Self::default();
-        if !catalog.level().keeps_files_with_video() {
-            return crossings;
-        }
+    let texts: Vec<String> = catalog
+        .records()
+        .filter(is_checked)
+        .map(|record| format!("{record:?}"))
+        .filter(|text| !UNBOUND_RECORDS.iter().any(|start| text.starts_with(start)))
+        .collect();
+    let records: Vec<_> = texts.iter().map(|text| references(text)).collect();
+    let projects = projects_by_id(catalog, &records);
 
-        let texts: Vec<String> = catalog
-            .records()
-            .filter(is_checked)
-            .map(|record| format!("{record:?}"))
-            .filter(|text| !UNBOUND_RECORDS.iter().any(|start| text.starts_with(start)))
+    for record in &records {
+        let mut resolved: Vec<_> = record
+            .iter()
+            .filter_map(|reference| Some((*reference, *projects.get(reference.id())?)))
             .collect();
-        let records: Vec<_> = texts.iter().map(|text| references(text)).collect();
-        let projects = projects_by_id(catalog, &records);
-
-        for record in &records {
-            let resolved: Vec<_> = record
-                .iter()
-                .filter_map(|reference| Some((*reference, *projects.get(reference.id())?)))
-                .collect();
-            if resolved.windows(2).any(|pair| pair[0].1 != pair[1].1) {
-                crossings.add(resolved);
-            }
+        // Finding the names of fields is slow, and few records need it.
+        if resolved.windows(2).all(|pair| pair[0].1 == pair[1].1) {
+            continue;
         }
-        crossings
-    }
 
-    fn add(&mut self, mut record: Vec<(Reference<'_>, ProjectId)>) {
-        record.retain(|(reference, _)| !reference.is_in(UNBOUND_FIELDS));
-        let Some(&(_, own)) = record.first() else {
-            return;
-        };
-
-        for (reference, _) in record.iter().filter(|(_, project)| *project != own) {
-            if reference.is_in(SHARED_FIELDS) {
-                let file = reference.id().parse().expect("it is a known ID");
-                self.shared.push((file, own));
-            } else {
-                let field = reference.field();
-                self.forbidden
-                    .push(format!("`{field}` in {}", reference.text));
+        resolved.retain(|(reference, _)| !reference.is_unbound());
+        for (reference, project) in &resolved {
+            if *project != resolved[0].1 {
+                let kind = reference.text.split(' ').next().unwrap_or_default();
+                let field = format!("{kind} {}", reference.field());
+                fields.insert(field, reference.text.to_owned());
             }
         }
     }
+    fields
 }
 
 impl Step<'_> {
-    /// Checks that an input was purged only as the projects that used it allow.
+    /// Checks that an input was purged only as the other projects that used it allow.
     pub(super) fn check_shared_inputs(&self, rules: &mut Rules) {
-        let is_gone = |id| self.after.original(id).is_none();
-        let mut files = self.before.originals_after(None);
-        if !files.any(|file| file.blob.is_some() && is_gone(file.id)) {
+        let (before, after) = (self.before, self.after);
+        if !before.level().keeps_files_with_video() {
             return;
         }
 
-        for (file, project) in Crossings::of(self.before).shared {
-            let lock = self
-                .before
-                .project(project)
-                .and_then(|project| project.locked_until);
-            let is_allowed = self.role(project) == Some(AccessLevel::Manager)
-                && lock.is_none_or(|until| until <= self.after.at());
-            rules.push((is_allowed || !is_gone(file), Broken::PurgedByOtherProject));
+        let files = before.originals_after(None);
+        for file in files.filter(|file| after.original(file.id).is_none()) {
+            let dependants = before.originals_after(None).filter(|video| {
+                video.shown_from == Some(file.id)
+                    || video.span().parts.contains(&file.id)
+                    || before
+                        .synced_audio(video.id, file.id)
+                        .is_some_and(|pair| pair.state == SyncState::Accepted)
+            });
+            for video in dependants.filter(|video| video.project != file.project) {
+                let project = before.project(video.project);
+                let lock = project.and_then(|project| project.locked_until);
+                let is_allowed = self.role(video.project) == Some(AccessLevel::Manager)
+                    && lock.is_none_or(|until| until <= after.at());
+                rules.push((is_allowed, Broken::PurgedByOtherProject));
+            }
         }
     }
 
@@ -185,25 +172,21 @@ impl<'a> Reference<'a> {
             .unwrap_or_default()
     }
 
-    fn is_in(self, fields: &[(&str, &str)]) -> bool {
+    fn is_unbound(self) -> bool {
         let own = self.field();
         let before = &self.text[..self.start];
-        fields
+        UNBOUND_FIELDS
             .iter()
             .any(|(kind, field)| *field == own && before.contains(&format!("{kind} {{")))
     }
 }
 
-/// Leaves out the logs, which are large, and the audio matches that are only suggested or rejected.
-fn is_checked(record: &Record) -> bool {
-    match record {
-        Record::AuditEntry(_)
-        | Record::Session(_)
-        | Record::Staged(..)
-        | Record::StoredReplies(_) => false,
-        Record::SyncedAudio(AudioSyncRecord::Pair(pair)) => pair.state == SyncState::Accepted,
-        _ => true,
-    }
+/// Leaves out the logs, which are large.
+const fn is_checked(record: &Record) -> bool {
+    !matches!(
+        record,
+        Record::AuditEntry(_) | Record::Session(_) | Record::Staged(..) | Record::StoredReplies(_)
+    )
 }
 
 fn references(text: &str) -> Vec<Reference<'_>> {
