@@ -84,8 +84,12 @@ async function sendChecksumFile(body, signal) {
   assert.ok((await fetch(`${api}/uploads`, { ...request, signal })).ok);
 
   const card = await until("the card exists", async () => (await fetchJson(`${api}/cards`, { signal })).items[0]);
-  const { warnings } = await fetchJson(`${api}/cards/${card.id}?checksums=true`, { signal });
-  assert.ok(warnings?.length > 0, "the node didn't read the checksum file");
+  const read = async () => {
+    const contents = await fetchJson(`${api}/cards/${card.id}?checksums=true`, { signal });
+    return contents.warnings?.length > 0 && contents.warnings;
+  };
+  const warnings = await until("the node has read the checksum file", read, TIMEOUT_SECONDS);
+  assert.ok(!warnings[0].includes("couldn't be checked"), warnings[0]);
   return warnings.find((warning) => !warning.includes("files that are missing"));
 }
 

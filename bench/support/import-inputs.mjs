@@ -42,6 +42,10 @@ const PARAMETER = "\t\t\t\t\t\t\t<value>100</value>\r\n";
 const clipItem = (n) =>
   `<clipitem><name>${n}.mov</name>${RATE}<in>0</in><out>9</out><file id="f"/>${PARAMETER.repeat(80)}</clipitem>${" ".repeat(1100)}`;
 
+const EFFECT = "<parameter><parameterid>scale</parameterid><name>Scale</name><value>100</value></parameter>";
+const denseItem = (n) =>
+  `<clipitem><name>${n}.mov</name>${RATE}<in>0</in><out>9</out><file id="f"/>${EFFECT.repeat(40)}</clipitem>`;
+
 const time = (value) => ({ OTIO_SCHEMA: "RationalTime.1", rate: 25, value });
 const range = { OTIO_SCHEMA: "TimeRange.1", start_time: time(0), duration: time(9) };
 const OTIO = '{"OTIO_SCHEMA":"Track.1","children":[';
@@ -104,6 +108,10 @@ export const IMPORTERS = {
     size: 32 * MIB,
     inputs: {
       full: accepted(between(TRACK, clipItem)),
+      unindented: accepted(between(TRACK, denseItem)),
+      "most-nodes": between(TRACK, `<${letters(8)}/>`),
+      escaped: between(TRACK, `<a>&lt;${letters(12)}</a>`),
+      mixed: between(TRACK, `<${letters(11)}/>x`),
       elements: between(TRACK, "<a/>"),
       attributes: between(TRACK, `<a${many(64, (n) => ` attribute${n}="123"`)}/>`),
       repair: file("<xmeml>", `<${letters(13)}/>\r\n`, "&</xmeml>"),

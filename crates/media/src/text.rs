@@ -52,15 +52,25 @@ impl Legacy {
             return Self::Refused;
         }
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-        let start = Encoding::ascii_valid_up_to(bytes);
-        let end = bytes.len().min(start + SAMPLE_BYTES);
-        detector.feed(
-            &bytes[start.saturating_sub(SAMPLE_BYTES)..end],
-            end == bytes.len(),
-        );
+        if bytes.len() <= SAMPLE_BYTES {
+            detector.feed(bytes, true);
+        } else {
+            detector.feed(&sample(bytes), false);
+        }
         let domain = language.and_then(country_domain).map(str::as_bytes);
         Self::As(detector.guess(domain, Utf8Detection::Deny))
     }
+}
+
+/// The first lines and XML tags that aren't ASCII. They can be far apart in a large file.
+fn sample(bytes: &[u8]) -> Vec<u8> {
+    bytes
+        .split_inclusive(|byte| matches!(byte, b'\n' | b'\r' | b'>'))
+        .filter(|part| !part.is_ascii())
+        .flatten()
+        .take(SAMPLE_BYTES)
+        .copied()
+        .collect()
 }
 
 /// The top-level domain of a country that uses `language`, which is the detector's form of a hint.
@@ -378,6 +388,11 @@ mod tests {
         check(b"name = \"cut o\0\0\0\0", Error::Binary);
         check(b"\xef\xbb\xbf\xff", Error::NotUtf8(1));
         assert_eq!(decode(b"", Legacy::Refused).as_deref(), Ok(""));
+    }
+
+    #[test]
+    fn the_sample_skips_ascii_lines() {
+        assert_eq!(sample(b"a\n\xe4b\nc\r<d>\xf6"), b"\xe4b\n\xf6");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use tantivy::schema::{
 };
 
 use crate::snapshot::Hit;
-use crate::token::{TOKENIZER, Tokens};
+use crate::token::{TOKENIZER, Tokens, fits_vocabulary};
 
 /// The offset of every so many tokens is stored, so that an excerpt tokenises little text.
 const TOKENS_PER_CHECKPOINT: usize = 64;
@@ -29,6 +29,7 @@ pub struct Text {
     /// Offsets in `content` at which the speaker changes. An unknown speaker has an empty name.
     speakers: Vec<(u64, String)>,
     speakers_bytes: usize,
+    is_truncated: bool,
 }
 
 impl Text {
@@ -48,11 +49,17 @@ impl Text {
 
     /// Appends a word or a whole cue. No space is added.
     pub fn push(&mut self, words: &str, start_ms: u64) {
-        let words = &words[..words.floor_char_boundary(self.free_bytes())];
-        if !words.is_empty() {
+        let kept = &words[..words.floor_char_boundary(self.free_bytes())];
+        self.is_truncated |= kept.len() < words.len();
+        if !kept.is_empty() {
             self.times.push((self.content.len() as u64, start_ms));
-            self.content.push_str(words);
+            self.content.push_str(kept);
         }
+    }
+
+    /// Whether the text is within the limits, so that a search finds all of it.
+    pub fn is_fully_searchable(&self) -> bool {
+        !self.is_truncated && fits_vocabulary(&self.content)
     }
 
     const fn free_bytes(&self) -> usize {
@@ -209,5 +216,22 @@ mod tests {
         text.start_cue(None);
         text.push(&"é".repeat(INDEXED_MAX_BYTES), 0);
         assert_eq!(text.size_bytes(), INDEXED_MAX_BYTES - 1);
+        assert!(!text.is_fully_searchable());
+    }
+
+    #[test]
+    fn a_day_of_speech_fits_in_any_script() {
+        for cue in [
+            "We start filming at the station tomorrow morning, if it stays dry.",
+            "雨が降らなければ、明日の朝から駅で撮影を始めます。",
+            "ถ้าฝนไม่ตก พรุ่งนี้เช้าเราจะเริ่มถ่ายทำที่สถานี",
+        ] {
+            let mut text = Text::default();
+            for start_ms in (0..24 * 3_600_000).step_by(4000) {
+                text.start_cue(None);
+                text.push(cue, start_ms);
+            }
+            assert!(text.is_fully_searchable(), "{cue}");
+        }
     }
 }

@@ -134,6 +134,22 @@ pub(crate) fn words(text: &str) -> Vec<String> {
     Tokens::new(text, 0).map(word).collect()
 }
 
+/// Whether all the different words of `text` are indexed.
+pub(crate) fn fits_vocabulary(text: &str) -> bool {
+    if text.len() <= VOCABULARY_MAX {
+        return true;
+    }
+
+    let mut tokenizer = Words;
+    let mut stream = tokenizer.token_stream(text);
+    while stream.read_token() {
+        if !stream.admit_token() {
+            return false;
+        }
+    }
+    true
+}
+
 /// Gives tantivy the [`words`] of a text. Two words with an apostrophe between them are also
 /// indexed as one, so that `homme` finds `l'homme` and `dont` finds `don't`.
 #[derive(Clone)]
@@ -246,6 +262,14 @@ mod tests {
         ] {
             assert_eq!(words(one), words(other), "{one}");
         }
+    }
+
+    #[test]
+    fn the_vocabulary_limit_counts_only_different_words() {
+        let numbers: Vec<String> = (0..VOCABULARY_MAX).map(|it| it.to_string()).collect();
+        let text = numbers.join(" ");
+        assert!(fits_vocabulary(&format!("{text} 7")));
+        assert!(!fits_vocabulary(&format!("{text} more")));
     }
 
     #[test]

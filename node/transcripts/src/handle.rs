@@ -19,6 +19,7 @@ use quick_cache::sync::Cache;
 
 use crate::Error;
 use crate::search::{Published, Search};
+use crate::service::searchable;
 use crate::source::{Parsed, Sources};
 
 /// Memory for each of the two caches: about 25 hours of speech with word times.
@@ -27,6 +28,8 @@ const CACHE_BYTES: u64 = 16 << 20;
 /// The expected number of cached transcripts. A small one avoids shards, which would each hold only
 /// a fraction of [`CACHE_BYTES`].
 const CACHE_ITEMS: usize = 32;
+
+const PARTLY_SEARCHABLE: &str = "Search finds only part of this transcript, because it exceeds the limit on searchable text. Split it into several subtitle files.";
 
 type SharedCache<K, V> = Arc<Cache<K, Arc<V>, Weight>>;
 
@@ -40,7 +43,7 @@ pub struct Text {
     /// The chosen or detected language.
     pub language: Option<String>,
     pub cues: Vec<Cue>,
-    /// Signs that a subtitle file doesn't fit its video or its corrections.
+    /// Signs that the text doesn't fit its video, its corrections or the search index.
     pub warnings: Vec<String>,
     /// Why the subtitle file is invalid, if this is the text of a file that it replaced.
     pub fallback_reason: Option<Error>,
@@ -190,6 +193,10 @@ impl Handle {
             if !records.corrections.is_empty() {
                 cues = transcript::correct(&cues, &records.corrections);
             }
+            if !searchable(&cues).is_fully_searchable() {
+                warnings.push(PARTLY_SEARCHABLE.to_owned());
+            }
+
             let chosen = records.info.language.clone();
             Text {
                 language: chosen.or(parsed.detected_language),

@@ -374,7 +374,7 @@ async fn load(
     (video, loaded)
 }
 
-fn searchable(cues: &[Cue]) -> Text {
+pub(crate) fn searchable(cues: &[Cue]) -> Text {
     let mut text = Text::default();
     for cue in cues.iter().filter(|cue| !cue.text.is_empty()) {
         text.start_cue(cue.speaker.as_deref());

@@ -3,6 +3,7 @@
 //! Numbers and blank lines are often missing, so a cue starts at its line of times. Any other text
 //! belongs to the cue before it, or is an error.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::mem;
 use std::ops::Range;
@@ -108,59 +109,79 @@ struct Line<'a> {
 }
 
 /// Parses an SRT or WebVTT file in any encoding. `language` helps to detect a code page.
+///
+/// It has none of the limits of [`check_file`], because a stored file must stay readable.
 pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
     let mut cues = Vec::new();
-    read_file(bytes, language, &mut |cue| cues.push(cue))?;
+    for_each_cue(&decode(bytes, language)?, usize::MAX, &mut |cue| {
+        cues.push(cue);
+        Ok(())
+    })?;
     Ok(merge(cues))
 }
 
-/// Fails if [`parse`] would, but doesn't keep the cues in memory.
+/// Fails if [`parse`] would, or if the file exceeds the limits of an import.
 pub fn check_file(bytes: &[u8], language: Option<&str>) -> Result<(), Error> {
-    read_file(bytes, language, &mut drop)
+    let text = decode(bytes, language)?;
+    text::check_size(&text, DECODED_MAX_BYTES)?;
+    text::check_lines(&text, LINES_MAX)?;
+    check(text.matches('<').count(), TAGS_MAX, "tags")?;
+    let times = lines(&text).filter(|line| line.is_times);
+    check(times.take(CUES_MAX + 1).count(), CUES_MAX, "subtitles")?;
+
+    let (mut cues, mut words) = (0, 0);
+    for_each_cue(&text, CUE_MAX_BYTES, &mut |cue| {
+        cues += 1;
+        words += cue.words.len();
+        check(cues, CUES_MAX, "subtitles")?;
+        check(words, TIMED_WORDS_MAX, "words with their own times")
+    })
 }
 
-fn read_file(bytes: &[u8], language: Option<&str>, keep: &mut dyn FnMut(Cue)) -> Result<(), Error> {
+fn decode<'a>(bytes: &'a [u8], language: Option<&str>) -> Result<Cow<'a, str>, Error> {
     // The disk format code follows the code page number (EBU Tech 3264).
     if matches!(bytes, [_, _, _, b'S', b'T', b'L', _, _, b'.', b'0', ..]) {
         return Err(Error::OtherFormat("EBU STL"));
     }
 
     let language = language.and_then(language::tag);
-    let text = text::decode(bytes, Legacy::detect(bytes, language.as_deref()))?;
-    text::check_size(&text, DECODED_MAX_BYTES)?;
-    let is_rolling =
-        is_rolling(&text).map_err(|error| other_format(&text).map_or(error, Error::OtherFormat))?;
+    let legacy = Legacy::detect(bytes, language.as_deref());
+    Ok(text::decode(bytes, legacy)?)
+}
 
-    let (mut cues, mut words, mut last_line) = (0, 0, None);
-    for_each_block(&text, &mut |mut block| {
+fn for_each_cue(
+    text: &str,
+    cue_max_bytes: usize,
+    visit: &mut dyn FnMut(Cue) -> Result<(), Error>,
+) -> Result<(), Error> {
+    let is_rolling = is_rolling(text, cue_max_bytes)
+        .map_err(|error| other_format(text).map_or(error, Error::OtherFormat))?;
+
+    let mut is_empty = true;
+    let mut last_line = None;
+    for_each_block(text, &mut |mut block| {
         if is_rolling {
             block.unroll(&mut last_line);
         }
         for cue in block.cues() {
-            cues += 1;
-            words += cue.words.len();
-            check(cues, CUES_MAX, "subtitles")?;
-            check(words, TIMED_WORDS_MAX, "words with their own times")?;
-            keep(cue);
+            is_empty = false;
+            visit(cue)?;
         }
         Ok(())
     })?;
-    if cues == 0 {
+    if is_empty {
         return Err(Error::Empty);
     }
     Ok(())
 }
 
 /// Checks the structure of a file, and returns whether it has rolling cues.
-fn is_rolling(text: &str) -> Result<bool, Error> {
-    text::check_lines(text, LINES_MAX)?;
-    check(text.matches('<').count(), TAGS_MAX, "tags")?;
-
+fn is_rolling(text: &str, cue_max_bytes: usize) -> Result<bool, Error> {
     let mut previous: Option<Block<'_>> = None;
     let mut is_rolling = false;
     for_each_block(text, &mut |block| {
         let bytes = block.lines.iter().map(|line| line.len() + 1).sum();
-        check(bytes, CUE_MAX_BYTES, "bytes in one subtitle")?;
+        check(bytes, cue_max_bytes, "bytes in one subtitle")?;
         is_rolling = is_rolling
             || previous
                 .as_ref()
@@ -249,7 +270,6 @@ fn for_each_block<'a>(
     while let Some(line) = lines.next() {
         if line.is_times {
             count += 1;
-            check(count, CUES_MAX, "subtitles")?;
             let next = Block {
                 range_ms: times(&line, is_unpadded)?,
                 lines: Vec::new(),
@@ -426,11 +446,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_overlong_subtitle_is_refused() {
+    fn limits_apply_to_imports_but_not_to_stored_files() {
         let line = "a".repeat(CUE_MAX_BYTES / 2);
         let file = format!("0:01 --> 0:02\n{line}\n{line}\n");
         let error = Error::TooMany(CUE_MAX_BYTES, "bytes in one subtitle");
-        assert_eq!(check_file(file.as_bytes(), None), Err(error.clone()));
-        assert_eq!(parse(file.as_bytes(), None), Err(error));
+        assert_eq!(check_file(file.as_bytes(), None), Err(error));
+        assert_eq!(parse(file.as_bytes(), None).unwrap().len(), 1);
     }
 }

@@ -28,6 +28,9 @@ const ELEMENTS_MAX: usize = 4_000_000;
 /// Maximum number of hashes in an entry.
 const HASHES_MAX: usize = 32;
 
+/// Number of unsupported algorithms of an entry that are kept for a warning.
+const UNSUPPORTED_MAX: usize = 4;
+
 /// Elements of a file entry that are not hashes. All others are treated as hashes, so that an
 /// unknown algorithm is reported.
 const NON_HASH_ELEMENTS: [&str; 9] = [
@@ -137,6 +140,8 @@ struct Parser {
     open: Vec<String>,
     text: String,
     file: Option<MhlEntry>,
+    /// Number of hashes in `file`, including unsupported ones.
+    hashes: usize,
     /// Whether the current hash has `action="failed"`.
     is_failed: bool,
     list: HashList,
@@ -159,6 +164,7 @@ impl Parser {
         // Hashes of folders do not belong to a file.
         if name == "hash" && !self.is_inside("directoryhash") {
             self.file = Some(MhlEntry::default());
+            self.hashes = 0;
         }
         self.is_failed = false;
         for attribute in start.attributes() {
@@ -234,16 +240,16 @@ impl Parser {
             "size" => file.size_bytes = text.parse().ok(),
             name if NON_HASH_ELEMENTS.contains(&name) => {}
             _ if self.is_failed => {}
-            _ => match hash(&name, &text) {
-                Some(hash) => file.hashes.push(hash),
-                None => file.unsupported.push(name),
-            },
+            _ => {
+                self.hashes += 1;
+                match hash(&name, &text) {
+                    Some(hash) => file.hashes.push(hash),
+                    None if file.unsupported.len() < UNSUPPORTED_MAX => file.unsupported.push(name),
+                    None => {}
+                }
+            }
         }
-        check(
-            file.hashes.len() + file.unsupported.len(),
-            HASHES_MAX,
-            "hashes for one file",
-        )
+        check(self.hashes, HASHES_MAX, "hashes for one file")
     }
 
     fn is_inside(&self, name: &str) -> bool {

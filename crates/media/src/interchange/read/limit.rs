@@ -63,6 +63,17 @@ pub(super) struct Budget {
 }
 
 impl Budget {
+    /// Adds the cost of the same file in another encoding, and returns whether the sum is allowed.
+    /// Such a file is small, which leaves room for twice the usual limits.
+    pub(super) const fn add_encoding(&mut self, other: &Self) -> bool {
+        self.expanded_bytes += other.expanded_bytes;
+        self.matched_bytes += other.matched_bytes;
+        self.visits += other.visits;
+        self.expanded_bytes <= 2 * EXPANDED_MAX_BYTES
+            && self.matched_bytes <= 2 * MATCHED_MAX_BYTES
+            && self.visits <= 2 * VISITS_MAX
+    }
+
     /// Counts an event with its markers.
     pub(super) fn add_cut(&mut self, cut: &Cut) -> Result<(), Limit> {
         Limit::check(cut.markers.len(), MARKERS_MAX, "markers on one clip")?;

@@ -44,8 +44,8 @@ use crate::text::{self, Legacy};
 /// Maximum number of events in a list.
 pub const CUTS_MAX: usize = 10_000;
 
-/// Larger files that aren't Unicode are parsed in their detected encoding, not in every possible one.
-const ALL_ENCODINGS_MAX_BYTES: usize = 2 << 20;
+/// Maximum size of a file in an unknown encoding, which is parsed once for each possible one.
+const ALL_ENCODINGS_MAX_BYTES: usize = 8 << 20;
 
 /// Number of folders at the end of a path that are compared.
 const FOLDERS_MAX: usize = 64;
@@ -168,6 +168,8 @@ pub enum Error {
     Xml(String),
     #[error("the file has more than {CUTS_MAX} events")]
     TooMany,
+    #[error("the file exceeds the limits for text in a legacy encoding; save it as UTF-8")]
+    LargeLegacy,
     #[error(transparent)]
     Limit(#[from] Limit),
 }
@@ -189,37 +191,53 @@ pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
 /// so the correct one is the one whose names match known videos.
 ///
 /// # Errors
-/// The same as for [`parse`].
+/// The same as for [`parse`], or the file is too large to try every encoding.
 pub fn parse_each(bytes: &[u8], duplicates: Duplicates) -> Result<Vec<List>, Error> {
-    let mut budget = Budget::default();
-    let mut read = |legacy| parse_as(bytes, legacy, duplicates, &mut budget);
-    let mut lists = vec![read(Legacy::Windows1252)?];
-    if text::decode(bytes, Legacy::Refused).is_ok() {
+    // The declaration of an XML file names its encoding.
+    let is_legacy = matches!(
+        text::decode(bytes, Legacy::Refused),
+        Err(text::Error::NotUtf8(_))
+    ) && text::decode_xml(bytes).is_err();
+    let mut total = Budget::default();
+    let mut lists = vec![parse_as(
+        bytes,
+        Legacy::Windows1252,
+        duplicates,
+        &mut total,
+    )?];
+    if !is_legacy {
         return Ok(lists);
     }
 
-    // The encodings share the budget, so the most likely one goes first.
-    let detected = match Legacy::detect(bytes, None) {
-        Legacy::As(encoding) if encoding == encoding_rs::GBK => encoding_rs::GB18030,
-        Legacy::As(encoding) => encoding,
-        Legacy::Refused | Legacy::Windows1252 => encoding_rs::UTF_8,
-    };
-    let mut likely = text::LEGACY_ENCODINGS
-        .contains(&detected)
-        .then(|| read(Legacy::As(detected)));
+    // Skipping an encoding could garble names, so a file that is too large is refused.
+    let bytes = without_last_empty_rows(bytes);
+    if bytes.len() > ALL_ENCODINGS_MAX_BYTES {
+        return Err(Error::LargeLegacy);
+    }
     for encoding in text::LEGACY_ENCODINGS {
-        let result = if encoding == detected {
-            likely.take()
-        } else {
-            (bytes.len() <= ALL_ENCODINGS_MAX_BYTES).then(|| read(Legacy::As(encoding)))
-        };
-        if let Some(Ok(list)) = result
+        let mut budget = Budget::default();
+        let result = parse_as(bytes, Legacy::As(encoding), duplicates, &mut budget);
+        if !total.add_encoding(&budget) || matches!(result, Err(Error::Limit(_))) {
+            return Err(Error::LargeLegacy);
+        }
+        if let Ok(list) = result
             && !lists.contains(&list)
         {
             lists.push(list);
         }
     }
     Ok(lists)
+}
+
+/// Removes most of the empty rows that a spreadsheet can append. The first ones are kept, because
+/// they help to detect the separator.
+fn without_last_empty_rows(bytes: &[u8]) -> &[u8] {
+    const KEPT_BYTES: usize = 512 << 10;
+
+    let last = bytes
+        .iter()
+        .rposition(|byte| !matches!(byte, b',' | b';' | b'\t' | b'\r' | b'\n'));
+    &bytes[..bytes.len().min(last.unwrap_or(0) + KEPT_BYTES)]
 }
 
 /// What to do with events that use the same frames of a video.

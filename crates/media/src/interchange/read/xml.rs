@@ -12,8 +12,9 @@ use super::Error;
 use super::limit::{DECODED_MAX_BYTES, Limit, NAME_MAX_BYTES};
 use crate::text;
 
-/// Maximum number of elements, attributes and texts together.
-const NODES_MAX: usize = 2_000_000;
+/// Maximum number of elements, attributes and texts together. It allows one for every 12 bytes of
+/// the largest file, for exports without indentation.
+pub(super) const NODES_MAX: usize = 3_000_000;
 const NODES: &str = "XML elements, attributes and texts";
 
 /// Maximum number of attributes of one element.
@@ -23,7 +24,7 @@ const ATTRIBUTES_MAX: usize = 64;
 pub(super) const LEVELS_MAX: usize = 256;
 
 /// Maximum sum of all nodes' depths, which bounds searches among ancestors and descendants.
-const TOTAL_LEVELS_MAX: usize = 50_000_000;
+const TOTAL_LEVELS_MAX: usize = 64_000_000;
 
 /// Maximum number of namespace declarations, and of different ones, and the length of each.
 const DECLARATIONS_MAX: usize = 50_000;
@@ -37,6 +38,7 @@ const ENTITY_MAX_BYTES: usize = 8;
 #[derive(Debug)]
 pub(crate) struct Checked {
     text: String,
+    /// Includes the cost of copied texts.
     attributes: usize,
 }
 
@@ -63,25 +65,32 @@ impl Checked {
                 }
                 _ => text.push_str(piece),
             }
+            if piece.contains('&') || piece.starts_with("![CDATA[") {
+                tags.add_copy(piece);
+            }
             is_cdata = (is_cdata || piece.starts_with("![CDATA[")) && !piece.contains("]]>");
         }
-        Ok(Self {
-            text,
-            attributes: tags.attributes,
-        })
+
+        let attributes = tags.attributes + tags.copies;
+        Limit::check(attributes, NODES_MAX, NODES)?;
+        Ok(Self { text, attributes })
     }
 
     pub(crate) fn parse(&self) -> Result<Document<'_>, Error> {
+        // `roxmltree` reserves a node for each `<`. Only text between elements needs more, and the
+        // tree is then in memory twice while it grows.
+        let room = NODES_MAX - self.attributes;
+        let nodes_max = self.text.matches('<').count().clamp(room / 2, room);
         let options = ParsingOptions {
             // NLEs write a DOCTYPE declaration, although it contains no definitions.
             allow_dtd: true,
-            nodes_limit: u32::try_from(NODES_MAX - self.attributes).expect("the limit is small"),
+            nodes_limit: u32::try_from(nodes_max).expect("the limit is small"),
             ..ParsingOptions::default()
         };
         let document = Document::parse_with_options(&self.text, options);
         let document = document.map_err(|error| match error {
             roxmltree::Error::NodesLimitReached => Error::Limit(Limit {
-                most: NODES_MAX,
+                most: nodes_max + self.attributes,
                 what: NODES,
             }),
             error => Error::Xml(error.to_string()),
@@ -122,6 +131,8 @@ pub(super) fn with_xml<T>(
 #[derive(Debug, Default)]
 struct Tags<'a> {
     attributes: usize,
+    /// The memory for copied texts, in nodes.
+    copies: usize,
     declarations: usize,
     namespaces: BTreeSet<(&'a str, &'a str)>,
 }
@@ -184,8 +195,18 @@ impl<'a> Tags<'a> {
             Limit::check(self.namespaces.len(), NAMESPACES_MAX, "namespaces")?;
         }
 
+        if value.contains(['&', '\t', '\n']) {
+            self.add_copy(value);
+        }
         self.attributes += 1;
         Limit::check(self.attributes, NODES_MAX, NODES)
+    }
+
+    /// Counts a text that `roxmltree` has to copy, for example to replace its entities.
+    const fn add_copy(&mut self, text: &str) {
+        const NODE_BYTES: usize = 48;
+
+        self.copies += 1 + text.len() / NODE_BYTES;
     }
 }
 

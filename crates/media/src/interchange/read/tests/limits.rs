@@ -1,7 +1,8 @@
 //! Tests that imports stop at their limits, and that empty rows and columns don't count.
 
 use crate::interchange::read::grades::Grades;
-use crate::interchange::read::{fields, markers, parse};
+use crate::interchange::read::xml::{Checked, NODES_MAX};
+use crate::interchange::read::{Duplicates, Error, fields, markers, parse, parse_each};
 use crate::interchange::table::Table;
 
 #[track_caller]
@@ -103,4 +104,52 @@ fn a_time_map_can_be_out_of_order() {
     let map = "<timeMap><timept time='2s' value='0s'/><timept time='0s' value='1s'/></timeMap>";
     let clip = format!("<asset-clip ref='a' duration='1s'>{map}</asset-clip>");
     assert!(parse(format!("<fcpxml><asset id='a'/>{clip}</fcpxml>")).is_ok());
+}
+
+const CLIP: &str = "<clipitem id='clipitem-1'><masterclipid>masterclip-1</masterclipid>\
+    <name>A001C003.mov</name><enabled>TRUE</enabled><duration>250</duration>\
+    <rate><timebase>25</timebase><ntsc>FALSE</ntsc></rate><start>100</start><end>150</end>\
+    <in>10</in><out>60</out><alphatype>none</alphatype><file id='file-1'/>\
+    <link><linkclipref>clipitem-2</linkclipref><mediatype>audio</mediatype>\
+    <trackindex>1</trackindex><clipindex>1</clipindex></link></clipitem>";
+
+#[test]
+fn unindented_xml_of_the_largest_size_is_within_the_node_limit() {
+    let checked = Checked::new(CLIP).unwrap();
+    let document = checked.parse().unwrap();
+    let clip = document.root_element();
+    let nodes: usize = clip
+        .descendants()
+        .map(|node| 1 + node.attributes().len())
+        .sum();
+    assert!((32 << 20) / CLIP.len() * nodes < NODES_MAX);
+}
+
+#[test]
+fn xml_can_have_a_doctype() {
+    for rest in [
+        "",
+        " []",
+        " PUBLIC \"-//APPLE//DTD XMEML V5//EN\" \"xmeml.dtd\"",
+        " [\n<!ENTITY % time \"CDATA\">\n<!ELEMENT xmeml ANY>\n<!ATTLIST xmeml a %time; #IMPLIED>\n]",
+    ] {
+        let text =
+            format!("<?xml version=\"1.0\"?>\n<!DOCTYPE xmeml{rest}>\n<xmeml>{CLIP}</xmeml>\n");
+        assert_eq!(parse(text).unwrap().cuts.len(), 1, "{rest}");
+    }
+}
+
+#[test]
+fn a_legacy_file_is_read_in_every_encoding_or_refused() {
+    let read = |rest: String| {
+        let bytes = [&b"File,In,Out\nT\x9fr.mov,1,2\n"[..], rest.as_bytes()].concat();
+        parse_each(&bytes, Duplicates::Merge)
+    };
+
+    // Mac OS Roman can't be detected.
+    let lists = read(format!("{}\n", ",".repeat(1 << 14)).repeat(520)).unwrap();
+    assert!(lists.iter().any(|list| list.cuts[0].media() == "Tür.mov"));
+
+    let rows = format!("a.mov,1,2,{}\n", "a".repeat(1 << 14)).repeat(520);
+    assert_eq!(read(rows), Err(Error::LargeLegacy));
 }
