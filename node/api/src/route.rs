@@ -18,7 +18,7 @@ use utoipa::openapi::{RefOr, Schema};
 use super::error::{Error, extractor_errors};
 use super::state::Api;
 use crate::access::permissions::Object;
-use crate::server::idempotency_header;
+use crate::server::{idempotency_header, whole_body};
 
 /// Maximum request body size in bytes, unless the route sets another limit. It has room for the
 /// largest group, drawing or set of fields, even in indented JSON with escaped text.
@@ -257,6 +257,13 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
                 route.body_max_bytes,
                 extractor_errors::name_limit,
             ));
+        }
+        // A route that commits in steps can stream its body.
+        if route.body_max_bytes > whole_body::MIN_BYTES
+            && !matches!(route.declaration.idempotency, Idempotency::Steps(_))
+        {
+            let join = from_fn_with_state(route.body_max_bytes, whole_body::join);
+            handler = handler.route_layer(join);
         }
         let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));
         let methods = paths.entry(route.declaration.path).or_default();

@@ -20,6 +20,7 @@ pub(crate) mod range;
 pub mod thin_worker;
 pub(crate) mod tls_buffer;
 pub(crate) mod wait;
+pub(crate) mod whole_body;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
