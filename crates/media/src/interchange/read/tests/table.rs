@@ -154,7 +154,7 @@ fn a_stray_quotation_mark_in_a_log_exchange_file_joins_no_clips() {
     let row = |name: &str| format!("{name}\tA001R1AB\t01:00:01:00\t01:00:02:00\n");
     let rows = ["\"wide", "5\""].map(row).concat();
     let list = format!("Heading\nFPS\t25\nColumn\nName\tTape\tStart\tEnd\nData\n{rows}");
-    let cuts = ale::read(&list).unwrap().cuts;
+    let cuts = ale::read(&list, &mut Budget::default()).unwrap().cuts;
     let names: Vec<_> = cuts.iter().map(|cut| cut.name.as_deref()).collect();
     assert_eq!(names, [Some("\"wide"), Some("5\"")]);
 }
