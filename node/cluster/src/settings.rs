@@ -227,6 +227,9 @@ impl Difference {
             Some(_) if self.file.is_null() && key.starts_with(RULES) => {
                 format!("{key} was deleted.")
             }
+            Some(before) if self.file.is_null() => {
+                format!("{key} is no longer set; it was {}.", shared::text(before))
+            }
             Some(before) => format!("{key} is now {now}; it was {}.", shared::text(before)),
             None => format!("{key} was added: {now}."),
         }
@@ -354,7 +357,7 @@ mod tests {
         let changes = apply(&catalog, Caller::Node, &read("").shared()).await;
         let changes = changes.unwrap();
         assert!(
-            changes[0].starts_with("site is now not set; it was"),
+            changes[0].starts_with("site is no longer set; it was"),
             "{changes:?}"
         );
         assert_eq!(limit(), None);

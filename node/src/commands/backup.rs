@@ -247,6 +247,9 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     println!(
         "API tokens that were revoked after this copy of the catalogue was made work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
     );
+    println!(
+        "Passwords, second factors and recovery codes are as in the backup, so repeat any later resets. Invitation, password reset and recovery links are revoked. For a new link, start the node and run `reelmesh users invite NAME` on this machine, which needs no sign-in."
+    );
     if restored.missing > 0 {
         println!(
             "{} of {} originals are missing from this node. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",

@@ -73,6 +73,7 @@ actions! {
     ArchiveRemove "archive.remove" 5 Admins "removed the archive {}",
     ArchiveTakeOver "archive.takeover" 5 Admins "started taking over the archive {}",
     BackupDownload "backup.download" 1 Admins "downloaded a backup of the catalogue",
+    BackupRestore "backup.restore" 5 Admins "restored the catalogue from a backup",
     BinCreate "bin.create" 1 Managers "created the bin {}",
     BinDelete "bin.delete" 1 Managers "deleted the bin {}",
     BinMove "bin.move" 1 Managers "moved the bin {}",
@@ -126,6 +127,7 @@ actions! {
     OriginalRestore "original.restore" 4 Managers "restored the original of {} from its archive",
     OriginalVerify "original.verify" 4 Managers "started verifying the original of {}",
     UserAccess "person.access" 3 Admins "updated the role or groups of {} from the identity provider",
+    UserAdmin "person.admin" 5 Admins "made {} an administrator",
     UserChange "person.change" 1 Admins "changed the account of {}",
     UserCreate "person.create" 1 Admins "added {}",
     UserSso "person.directory" 1 Admins "recorded the first single sign-on of {}",
@@ -165,6 +167,7 @@ actions! {
     SealedPoolToken "sealed.pool_token" 3 Managers "created a token for the pool {}, which can render this restricted project",
     SealedRecover "sealed.recover" 5 Managers "created a recovery link for {}, who has access to this restricted project",
     SealedToken "sealed.token" 3 Managers "changed the API token {}, which has access to this restricted project",
+    SealedTotpReset "sealed.totp_reset" 5 Managers "reset two-factor authentication for {}, who has access to this restricted project",
     SearchDelete "search.delete" 1 Managers "deleted the saved search {}",
     SearchSave "search.save" 1 Managers "saved the search {}",
     SequenceFrames "sequence.frames" 3 Managers "uploaded frames of {}",
@@ -233,8 +236,8 @@ pub const REMOVED_USER: &str = "a removed user";
 impl Action {
     /// Formats the action as a sentence about `who` and `subject`.
     pub fn sentence(self, who: &str, subject: &str) -> String {
-        // Older entries of this action have no subject.
-        if matches!(self, Self::NodesChange) && !subject.is_empty() {
+        // Only some entries of these actions have a subject.
+        if matches!(self, Self::NodesChange | Self::SettingsChange) && !subject.is_empty() {
             return format!("{who} {}: {subject}", self.text());
         }
         format!("{who} {}", self.text().replace("{}", subject))
@@ -246,7 +249,7 @@ impl Action {
         self.name().starts_with("person.")
             || matches!(
                 self,
-                Self::SealedInvite | Self::SealedRecover | Self::SealedUser
+                Self::SealedInvite | Self::SealedRecover | Self::SealedTotpReset | Self::SealedUser
             )
     }
 }

@@ -162,8 +162,19 @@ impl Catalog {
         self.write_entry(context, who, &authorization, authorization.project, action);
         if self.level.has_detailed_audit_log() {
             for (project, action) in &authorization.also {
-                self.write_entry(context, who, &authorization, *project, *action);
+                if action.since() <= self.level {
+                    self.write_entry(context, who, &authorization, *project, *action);
+                }
             }
+        }
+    }
+
+    /// Records that this catalogue was restored from a backup.
+    pub(crate) fn log_restore(&mut self, now: Timestamp) {
+        if self.has_users() {
+            let context = &mut Context::new(now, crate::Stamp::new(0, now), None);
+            let entry = Authorization::admin(Action::BackupRestore, String::new());
+            self.write_audit_log(context, Principal::CLUSTER, entry);
         }
     }
 

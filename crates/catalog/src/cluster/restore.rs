@@ -103,6 +103,12 @@ impl Record {
             // Drop all credentials, so that sessions revoked since the backup don't become valid
             // again. TOTP secrets must not reach the workers' replicas.
             | Self::Users(UserRecord::Credential(_) | UserRecord::TotpSecret(_)) => return None,
+            // These links work once, and may have been used since the backup.
+            Self::Users(UserRecord::User(mut user)) => {
+                user.invitation = None;
+                user.recovery_link = None;
+                Self::Users(UserRecord::User(user))
+            }
             Self::Video(mut video) => {
                 // Otherwise it would count as freed, and the nodes would delete their files.
                 if let Some(archival) = video.archival.as_deref_mut()

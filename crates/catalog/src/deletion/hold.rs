@@ -140,6 +140,7 @@ impl Catalog {
     /// Protects the files of a catalogue that is restored from a backup at `now`.
     #[must_use]
     pub fn restored_at(mut self, now: Timestamp) -> Self {
+        self.log_restore(now);
         if self.level.records_deletions() {
             self.hold_deletions(Doubt::Restored, now);
         } else {

@@ -45,12 +45,7 @@ pub(crate) async fn verify_audit_log(
         last: report.newest.map(|newest| newest.number),
         checkpoint: report.newest.map(|newest| newest.to_string()),
         problem_count: report.breaks.len() as u64,
-        problems: report
-            .breaks
-            .into_iter()
-            .take(PROBLEMS_MAX)
-            .map(shown)
-            .collect(),
+        problems: problems(report.breaks),
     }))
 }
 
@@ -60,6 +55,16 @@ fn parse(text: &str) -> Result<Checkpoint, Error> {
             "The checkpoint must have the form NUMBER:SEAL. Copy it from an earlier verification.";
         Error::bad_query(detail)
     })
+}
+
+fn problems(breaks: impl IntoIterator<Item = Break>) -> Vec<AuditProblem> {
+    let mut listed: Vec<_> = breaks.into_iter().take(PROBLEMS_MAX).map(shown).collect();
+    if let Some(last) = listed.last_mut() {
+        last.text.push_str(
+            " If another cluster shares this origin, its audit log files can cause false reports.",
+        );
+    }
+    listed
 }
 
 fn shown(found: Break) -> AuditProblem {
@@ -80,7 +85,7 @@ fn shown(found: Break) -> AuditProblem {
             "Entry {first} doesn't match the checkpoint. The log was rewritten, or restored from a backup."
         ),
         Break::CheckpointMissing(_) => format!(
-            "The checkpoint's entry {first} isn't in the log. It has expired or was removed, or this node is behind."
+            "The checkpoint's entry {first} isn't in the log. It has expired or was removed, the cluster was restored from an older backup, or this node is behind."
         ),
     };
     AuditProblem {

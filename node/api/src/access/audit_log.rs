@@ -10,7 +10,7 @@ use node_publish::audit_archive::page::{self, Filter, Start};
 use protocol::http::Page;
 use protocol::http::library::trash::AuditEntry;
 use protocol::http::problem::Problem;
-use protocol::id::{ProjectId, VideoId};
+use protocol::id::{BlobHash, ProjectId, UserId, VideoId};
 use serde::Deserialize;
 
 use super::permissions::Access;
@@ -170,8 +170,20 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
     }
 }
 
+fn user_of(catalog: &Catalog, account: &BlobHash) -> Option<UserId> {
+    catalog.account(account)?.user()
+}
+
 fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
     let who = name_of(catalog, &entry.who);
+    let user_id = match &entry.who {
+        Principal::Account(account) => user_of(catalog, account),
+        Principal::Machine(_) | Principal::Guest { .. } => None,
+    };
+    let username = user_id
+        .and_then(|id| catalog.user(id))
+        .map(|user| user.name.clone());
+
     let subject = catalog.subject_of(entry).to_owned();
     let sign_in = entry
         .sign_in
@@ -179,6 +191,13 @@ fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
         .map(|details| sign_in_log::shown(catalog, details));
     let text = match (&sign_in, Action::named(&entry.action)) {
         (Some(sign_in), _) => sign_in_log::sentence(&who, sign_in),
+        (None, Some(Action::UserPassword)) if username.as_ref() == Some(&subject) => {
+            format!("{who} set their password")
+        }
+        // The node writes this entry on behalf of the user's browser.
+        (None, Some(Action::UserSso)) => {
+            format!("{subject} used single sign-on for the first time")
+        }
         (None, Some(action)) => action.sentence(&who, &subject),
         (None, None) => format!("{who} {} {subject}", entry.action),
     };
@@ -187,6 +206,8 @@ fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
         at: entry.at,
         text,
         who,
+        username,
+        user_id,
         action: entry.action.clone(),
         subject,
         project: entry.project,

@@ -21,7 +21,7 @@ use super::sign_in::is_tls;
 use super::sign_in_log::{self, ClientAddress};
 use super::{session, users};
 use crate::cluster::format_level::require_level;
-use crate::error::Error;
+use crate::error::{Blocked, Error};
 use crate::html::{account_page, escaped};
 use crate::server::extract::{Id, Json};
 use crate::server::local_client::Local;
@@ -78,7 +78,10 @@ pub(crate) async fn recover(
         user: id,
         invitation,
     });
-    api.catalog.propose(caller, Command::Users(command)).await?;
+    api.catalog
+        .propose(caller, Command::Users(command))
+        .await
+        .map_err(|error| Error::from(error).during(Blocked::Read))?;
     tracing::warn!(user = %id, "created a recovery link");
 
     Ok(Json(Invitation {
@@ -119,6 +122,7 @@ pub(crate) async fn page(State(api): State<Api>, Query(link): Query<Link>) -> Re
     };
     let body = format!(
         "<p>This link signs you in as <strong>{}</strong> for one hour. It works once, and its use is recorded in the audit log.</p>\n\
+         <p>If you forgot your password, run <code>reelmesh users invite NAME</code> on a node's machine. It prints a link at which you can choose a new one.</p>\n\
          <form method=\"post\" action=\"{PATH}\">\n\
          <input type=\"hidden\" name=\"code\" value=\"{}\" />\n\
          <button>Sign in</button>\n</form>",

@@ -474,6 +474,13 @@ pub(crate) async fn signed_out(
 
 fn refused(api: &Api, error: &oidc::Error) -> Response {
     warn!(%error, "single sign-on failed");
+    if matches!(
+        error,
+        oidc::Error::Settings { .. } | oidc::Error::Unreachable(_)
+    ) {
+        let text = "The identity provider is unavailable or isn't set up correctly. Try again later, or ask an administrator to run `reelmesh doctor`.";
+        return failed(api, text);
+    }
     failed(api, &sentence(error))
 }
 

@@ -32,7 +32,8 @@ pub(crate) fn shown(user: &catalog::access::users::User) -> User {
         is_disabled: user.is_disabled,
         is_invited: user.password.is_none() && user.identities.is_empty(),
         is_sso: !user.identities.is_empty(),
-        has_totp: user.totp.is_some(),
+        has_totp: Some(user.totp.is_some()),
+        has_password: Some(user.password.is_some()),
         created_at: user.created_at,
     }
 }
@@ -40,7 +41,8 @@ pub(crate) fn shown(user: &catalog::access::users::User) -> User {
 /// Like [`shown`], but doesn't reveal which accounts have only a password.
 fn shown_to_others(user: &catalog::access::users::User) -> User {
     User {
-        has_totp: false,
+        has_totp: None,
+        has_password: None,
         ..shown(user)
     }
 }
@@ -59,10 +61,12 @@ async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), 
 #[utoipa::path(get, path = "/api/v1/people", tag = "people",
     responses((status = 200, body = Page<User>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> Json<Page<User>> {
-    let show = if access.0.is_admin {
-        shown
-    } else {
-        shown_to_others
+    let show = |user: &catalog::access::users::User| {
+        if access.0.is_admin || access.user() == Some(user.id) {
+            shown(user)
+        } else {
+            shown_to_others(user)
+        }
     };
     let mut items: Vec<User> = api
         .catalog

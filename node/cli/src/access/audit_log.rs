@@ -62,6 +62,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     for entry in &entries {
         if shared.json {
             println!("{}", crate::json!(entry));
+        } else if table::is_terminal() {
+            // The username comes first, so that a full name can't imitate it.
+            let username = entry.username.as_deref().unwrap_or("-");
+            println!("{}  [{username}]  {}", table::time(entry.at), entry.text);
         } else {
             println!("{}  {}", table::time(entry.at), entry.text);
         }

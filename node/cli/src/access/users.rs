@@ -211,8 +211,14 @@ async fn recover(shared: &Shared, name: &str) -> Result<(), Error> {
     let link: Invitation = client.post_json(&path, &()).await?;
 
     show_link(shared, &client.page_url().await, &link);
-    if user.has_totp && !link.user.has_totp && !shared.json {
+    if user.has_totp == Some(true) && link.user.has_totp == Some(false) && !shared.json {
         eprintln!("Removed the second factor of {}.", user.name);
+    }
+    if !shared.json {
+        eprintln!(
+            "To replace a forgotten password, run `reelmesh users invite {}`.",
+            user.name
+        );
     }
     Ok(())
 }
@@ -233,12 +239,14 @@ async fn create(client: &Client, new: &NewUser) -> Result<Invitation, Error> {
 
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let user = find_user(client, name).await?;
-    let method = if user.is_sso {
+    let method = if user.is_sso && user.has_password == Some(true) {
+        table::term("single sign-on, password", "single sign-on")
+    } else if user.is_sso {
         "single sign-on"
     } else {
         "password"
     };
-    let second_factor = if !shared.json && shows_two_factor(client).await? {
+    let second_factor = if table::is_terminal() {
         two_factor(&user)
     } else {
         String::new()
@@ -262,7 +270,11 @@ async fn shows_two_factor(client: &Client) -> Result<bool, Error> {
 }
 
 fn two_factor(user: &User) -> String {
-    String::from(if user.has_totp { "on" } else { "off" })
+    String::from(match user.has_totp {
+        Some(true) => "on",
+        Some(false) => "off",
+        None => "",
+    })
 }
 
 fn state(user: &User) -> String {

@@ -371,7 +371,7 @@ mod tests {
             let user = UserCommand::CreateUser(CreateUser {
                 user: UserId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
-                is_admin: true,
+                is_admin: number == 0,
                 ..Default::default()
             });
             let create = catalog.propose(Caller::Client(by), Command::Users(user));

@@ -158,10 +158,13 @@ pub struct User {
     #[serde(default)]
     #[serde(rename = "is_by_directory")]
     pub is_sso: bool,
-    /// Whether the user has two-factor authentication. In lists, it is always `false` unless an
-    /// administrator requests `GET /people`.
-    #[serde(default)]
-    pub has_totp: bool,
+    /// Whether the user has two-factor authentication. Lists omit it, except that `GET /people`
+    /// shows it to administrators and to that user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_totp: Option<bool>,
+    /// Whether the user has a password. Omitted whenever `has_totp` is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_password: Option<bool>,
     pub created_at: Timestamp,
 }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::http::access::audit::AuditSignIn;
-use crate::id::{ClipId, MarkerId, ProjectId, VideoId};
+use crate::id::{ClipId, MarkerId, ProjectId, UserId, VideoId};
 use crate::time::Timestamp;
 
 /// A deleted video that can be restored.
@@ -85,6 +85,13 @@ pub struct AuditEntry {
     pub at: Timestamp,
     /// Name of the user, the API token, or the machine on which a CLI command ran.
     pub who: String,
+    /// The current username, if `who` is an existing user. Unlike the full name in `who`, it is
+    /// unique, and only administrators can change it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// The ID of that user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_id: Option<UserId>,
     /// Such as `video.delete`.
     pub action: String,
     /// Name of the changed item at the time of the change.

@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { useInfiniteQuery } from "@tanstack/react-query";
-import { useMe, usePeople } from "../api";
+import { useMe } from "../api";
 import { listHistory, type HistoryFilter } from "../settingsApi";
 import { ago, dayAndTime } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
@@ -13,7 +13,6 @@ import { LoadFailed } from "../../ui/LoadFailed";
 import { Avatar } from "../../ui/Avatar";
 import { Select } from "../../ui/Select";
 import { NameCell, Table } from "../../ui/Table";
-import { displayName } from "../users/displayName";
 import { Settings } from "../Settings";
 import { ACTIVITY as H } from "./strings";
 import { VerificationDialog } from "./Verification";
@@ -25,8 +24,6 @@ export default function AuditLog() {
   const [filter, setFilter] = useState<HistoryFilter>("all");
   const [verifying, setVerifying] = useState(false);
   const now = useNow(60_000);
-  // Tokens and commands also make changes, and their initials could be taken for a user's.
-  const users = new Set(usePeople().data?.items.map(displayName));
   const query = useInfiniteQuery({
     queryKey: ["history", filter],
     queryFn: ({ pageParam, signal }) => listHistory(filter, pageParam, signal),
@@ -73,8 +70,8 @@ export default function AuditLog() {
         columns={[
           {
             name: H.change,
-            cell: ({ who, text, video }) => (
-              <NameCell image={<Avatar name={users.has(who) ? who : undefined} />}>
+            cell: ({ who, username, text, video }) => (
+              <NameCell image={<Avatar name={username ? who : undefined} />} detail={username ?? undefined}>
                 {video ? <Link to={`/videos/${video}`}>{text}</Link> : text}
               </NameCell>
             ),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use protocol::cluster::settings::{RequireTotp, SignInPolicy};
 use protocol::id::{ProjectId, UserId};
 
 use super::{Authorization, Requirement};
@@ -14,6 +15,16 @@ use crate::access::users::{
 };
 use crate::cluster::pool::PoolCommand;
 use crate::upload::link::UploadLinkCommand;
+
+impl Authorization {
+    /// Adds a cluster-wide entry about the same subject.
+    fn also_if(mut self, applies: bool, action: Action) -> Self {
+        if applies {
+            self.also.push((ProjectId::LIBRARY, action));
+        }
+        self
+    }
+}
 
 impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
@@ -51,7 +62,9 @@ impl Catalog {
         };
         match command {
             UserCommand::CreateUser(new) => {
+                // The first user is always an administrator.
                 Authorization::admin(Action::UserCreate, user(new.user, &new.name))
+                    .also_if(new.is_admin && self.has_users(), Action::UserAdmin)
             }
             UserCommand::ChangeUser(ChangeUser {
                 user: id,
@@ -64,7 +77,10 @@ impl Catalog {
                 ..Authorization::admin(Action::UserChange, user_id(*id))
             },
             UserCommand::ChangeUser(change) => {
+                let is_promoted = change.is_admin == Some(true)
+                    && self.user(change.user).is_some_and(|user| !user.is_admin);
                 of_member(change.user, Action::UserChange, Action::SealedUser)
+                    .also_if(is_promoted, Action::UserAdmin)
             }
             UserCommand::RemoveUser { user: id } => {
                 of_member(*id, Action::UserRemove, Action::SealedUser)
@@ -75,6 +91,7 @@ impl Catalog {
             UserCommand::Recover(link) => Authorization {
                 needs: Requirement::Node,
                 ..of_member(link.user, Action::UserRecover, Action::SealedRecover)
+                    .also_if(self.recovery_resets_totp(link.user), Action::UserTotpReset)
             },
             UserCommand::PutGroup { group } => of_group(group.id, Action::GroupChange, &group.name),
             UserCommand::RemoveGroup { group } => {
@@ -122,7 +139,7 @@ impl Catalog {
                 }
                 TotpCommand::Remove { user: id } => own(*id, Action::UserTotpRemove),
                 TotpCommand::Reset { user: id } => {
-                    of_member(*id, Action::UserTotpReset, Action::SealedUser)
+                    of_member(*id, Action::UserTotpReset, Action::SealedTotpReset)
                 }
             },
             UserCommand::CreateProject(new) => Authorization {
@@ -134,6 +151,33 @@ impl Catalog {
             UserCommand::SetMember(set) => project(set.project, Action::ProjectMember),
             UserCommand::MoveVideos(moved) => self.on_move(moved),
         }
+    }
+
+    fn recovery_resets_totp(&self, id: UserId) -> bool {
+        !self.settings().sign_in.disable_passwords
+            && self.user(id).is_some_and(|user| user.totp.is_some())
+    }
+
+    /// The entry of a settings change lists the sign-in settings that get a new value.
+    pub(super) fn on_settings_change(&self, new: SignInPolicy) -> Authorization {
+        let old = self.settings().sign_in;
+        let mut changes = Vec::new();
+        if new.require_totp != old.require_totp {
+            let value = match new.require_totp {
+                RequireTotp::None => "none",
+                RequireTotp::Administrators => "administrators",
+                RequireTotp::All => "all",
+            };
+            changes.push(format!("auth.require_totp = {value}"));
+        }
+        if new.disable_passwords != old.disable_passwords {
+            changes.push(format!(
+                "auth.disable_passwords = {}",
+                new.disable_passwords
+            ));
+        }
+
+        Authorization::admin(Action::SettingsChange, changes.join(", "))
     }
 
     /// Whether a single sign-on changes the administrator role or the groups of a known user.

@@ -137,7 +137,7 @@ impl Authorization {
         }
     }
 
-    fn admin(action: Action, subject: impl Into<String>) -> Self {
+    pub(super) fn admin(action: Action, subject: impl Into<String>) -> Self {
         Self {
             needs: Requirement::Admin,
             action: Some(action),
@@ -367,9 +367,7 @@ impl Catalog {
             Command::SyncedAudio(AudioSyncCommand::Settle(settle)) => {
                 self.on_audio_sync_choice(settle)
             }
-            Command::SetSettings { .. } => {
-                Authorization::admin(Action::SettingsChange, String::new())
-            }
+            Command::SetSettings { settings } => self.on_settings_change(settings.sign_in),
             Command::Cluster(command) => on_cluster(self, command),
             Command::Pool(command) => self.on_pool(command),
             Command::Archive(command) => self.on_archive(command),

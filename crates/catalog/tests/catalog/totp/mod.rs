@@ -94,6 +94,34 @@ pub(crate) fn check_records(golden: &mut Golden) {
     golden.check("command_sign_in_policy", &Command::SetSettings { settings });
 }
 
+#[test]
+fn a_restore_revokes_links_and_is_logged() {
+    let link = |number| Invite {
+        user: user(0),
+        invitation: Invitation {
+            hash: blob(number),
+            valid_until: at_ms(1000),
+        },
+    };
+    let mut catalog = Catalog::at_level(FormatLevel::NEWEST);
+    for command in [
+        create(0, true),
+        UserCommand::Recover(link(1)),
+        UserCommand::Invite(link(2)),
+    ] {
+        assert_eq!(rejection(&mut catalog, command), None);
+    }
+
+    let mut restored = catalog.for_new_cluster().restored_at(at_ms(0));
+    let admin = restored.user(user(0)).unwrap();
+    assert_eq!((admin.invitation, admin.recovery_link), (None, None));
+    let newest = restored.audit_entries_before(None).next().unwrap();
+    assert_eq!(newest.action, "backup.restore");
+
+    // The only administrator has no password yet, and can be invited again.
+    assert_eq!(rejection(&mut restored, UserCommand::Invite(link(3))), None);
+}
+
 fn rejection(catalog: &mut Catalog, command: UserCommand) -> Option<Rejection> {
     catalog
         .apply(Stamp::new(1, at_ms(0)), Command::Users(command))

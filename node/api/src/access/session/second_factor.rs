@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use catalog::access::caller::Caller;
 use catalog::access::sign_in_log::Method;
 use catalog::access::users::{Code, Totp, TotpCommand, UseCode, User, UserCommand};
+use catalog::cluster::node::Role;
 use catalog::rejection::Reason;
 use catalog::upload::offline::{Item, ItemId, UsedCode};
 use catalog::{Catalog, Command, Rejection};
@@ -172,9 +173,13 @@ async fn identify(api: &Api, user: UserId, factor: &Totp, text: &str) -> Result<
     let id = factor.id;
     let store = Store::new(&api.data_dir);
     let secret = blocking(move || store.get(id)).await.ok_or_else(|| {
-        Error::totp_unavailable(
-            "This node doesn't have the secret of your authenticator app. Try again in a moment, or use another node or a recovery code.",
-        )
+        let me = api.catalog.node();
+        let role = api.catalog.read(|catalog| catalog.node(me).map(|node| node.role));
+        Error::totp_unavailable(if role == Some(Role::Worker) {
+            "A render-only node can't verify codes. Sign in at another node."
+        } else {
+            "This node doesn't have the secret of your authenticator app. Try again in a moment, or use another node or a recovery code."
+        })
     })?;
 
     // This is the voters' time, so one node with a wrong clock makes no difference.

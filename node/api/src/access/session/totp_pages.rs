@@ -146,8 +146,11 @@ impl Attempt<'_> {
 fn recovery_codes(codes: &[String], next: &str) -> Response {
     let body = format!(
         "<p>If you lose your authenticator app, each of these codes signs you in once. Store them in a safe place, because they won't be shown again.</p>\n\
-         <ul><li><code>{}</code></li></ul>\n<a class=\"company\" href=\"{}\">Continue</a>",
+         <ul><li><code>{}</code></li></ul>\n\
+         <p><a download=\"reelmesh-recovery-codes.txt\" href=\"data:text/plain,{}%0A\">Download</a></p>\n\
+         <a class=\"company\" href=\"{}\">Continue</a>",
         codes.join("</code></li><li><code>"),
+        codes.join("%0A"),
         escaped(next)
     );
     uncached_page(StatusCode::OK, "Save your recovery codes", &body)

@@ -115,8 +115,47 @@ async fn recovery_removes_the_second_factor_unless_passwords_are_off() {
     for are_disabled in [true, false] {
         set_passwords_disabled(&node, are_disabled).await;
         let link: Invitation = recover(&node, "admin").await.json();
-        assert_eq!(link.user.has_totp, are_disabled);
+        assert_eq!(link.user.has_totp, Some(are_disabled));
+        let newest = node.catalog.read(|catalog| {
+            catalog
+                .audit_entries_before(None)
+                .next()
+                .unwrap()
+                .action
+                .clone()
+        });
+        assert_eq!(newest == "person.totp_reset", !are_disabled);
     }
+}
+
+#[tokio::test]
+async fn a_full_name_does_not_hide_the_username() {
+    let (node, _) = Node::studio().await;
+    node.by("editor", "PATCH", "/api/v1/me", r#"{"full_name":"admin"}"#)
+        .await;
+
+    let page: Page<AuditEntry> = node.by("admin", "GET", "/api/v1/trail", "").await.json();
+    let entry = &page.items[0];
+    assert_eq!(entry.who, "admin");
+    assert_eq!(entry.username.as_deref(), Some("editor"));
+    assert_eq!(entry.user_id, Some(user("editor")));
+}
+
+#[tokio::test]
+async fn the_audit_log_names_changed_sign_in_settings() {
+    let (node, _) = Node::studio().await;
+    let mut settings = node.catalog.read(|catalog| catalog.settings().clone());
+    settings.sign_in.disable_passwords = true;
+    let caller = Caller::machine(node.catalog.node());
+    node.catalog
+        .propose(caller, Command::SetSettings { settings })
+        .await
+        .unwrap();
+
+    let newest = node
+        .catalog
+        .read(|catalog| catalog.audit_entries_before(None).next().cloned());
+    assert_eq!(newest.unwrap().subject, "auth.disable_passwords = true");
 }
 
 #[tokio::test]

@@ -355,7 +355,9 @@ async fn only_administrators_see_and_reset_factors() {
         let list = studio
             .call(token, Method::GET, "/api/v1/people", &Value::Null)
             .await;
-        assert_eq!(list.json::<Value>()["items"][1]["has_totp"], is_shown);
+        let list: Value = list.json();
+        assert_eq!(list["items"][0]["has_totp"].is_boolean(), is_shown);
+        assert_eq!(list["items"][1]["has_totp"], true);
     }
 
     for (token, name, status) in [
