@@ -162,9 +162,7 @@ impl Catalog {
         self.write_entry(context, who, &authorization, authorization.project, action);
         if self.level.has_detailed_audit_log() {
             for (project, action) in &authorization.also {
-                if action.since() <= self.level {
-                    self.write_entry(context, who, &authorization, *project, *action);
-                }
+                self.write_entry(context, who, &authorization, *project, *action);
             }
         }
     }

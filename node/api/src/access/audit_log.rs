@@ -191,13 +191,6 @@ fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
         .map(|details| sign_in_log::shown(catalog, details));
     let text = match (&sign_in, Action::named(&entry.action)) {
         (Some(sign_in), _) => sign_in_log::sentence(&who, sign_in),
-        (None, Some(Action::UserPassword)) if username.as_ref() == Some(&subject) => {
-            format!("{who} set their password")
-        }
-        // The node writes this entry on behalf of the user's browser.
-        (None, Some(Action::UserSso)) => {
-            format!("{subject} used single sign-on for the first time")
-        }
         (None, Some(action)) => action.sentence(&who, &subject),
         (None, None) => format!("{who} {} {subject}", entry.action),
     };

@@ -27,6 +27,11 @@ impl Authorization {
 }
 
 impl Catalog {
+    fn logs_promotions(&self) -> bool {
+        // The first user is always an administrator.
+        self.has_users() && Action::UserAdmin.since() <= self.level()
+    }
+
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
         // Store the id, so that removing the user also removes the name from the audit log.
         let user = |id: UserId, name: &str| {
@@ -62,9 +67,8 @@ impl Catalog {
         };
         match command {
             UserCommand::CreateUser(new) => {
-                // The first user is always an administrator.
                 Authorization::admin(Action::UserCreate, user(new.user, &new.name))
-                    .also_if(new.is_admin && self.has_users(), Action::UserAdmin)
+                    .also_if(new.is_admin && self.logs_promotions(), Action::UserAdmin)
             }
             UserCommand::ChangeUser(ChangeUser {
                 user: id,
@@ -80,7 +84,7 @@ impl Catalog {
                 let is_promoted = change.is_admin == Some(true)
                     && self.user(change.user).is_some_and(|user| !user.is_admin);
                 of_member(change.user, Action::UserChange, Action::SealedUser)
-                    .also_if(is_promoted, Action::UserAdmin)
+                    .also_if(is_promoted && self.logs_promotions(), Action::UserAdmin)
             }
             UserCommand::RemoveUser { user: id } => {
                 of_member(*id, Action::UserRemove, Action::SealedUser)
