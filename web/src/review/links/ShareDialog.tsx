@@ -9,7 +9,8 @@ import { REVIEW_LINKS as S } from "./strings";
 import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { CopyButton, CreatedLink } from "./CreatedLink";
 import { enteredShare, ShareFields } from "./ShareFields";
-import { createShare, useHasOptions, useShares } from "./api";
+import { idsOf, isActiveFor } from "./activeLinks";
+import { createShare, useHasOptions, useShares, useStringoutsWith } from "./api";
 
 interface ShareDialogProps {
   /** Name of what the link shows. */
@@ -52,21 +53,18 @@ export default function ShareDialog({ name, items, stringouts, onClose }: ShareD
       onSubmit={create}
       onClose={() => isCreated.current || onClose()}
     >
-      <ActiveLinks ids={[...idsOf(items), ...(stringouts ?? [])]} />
+      <ActiveLinks items={items} stringouts={stringouts ?? []} />
       <ShareFields title={name} items={items} share={null} hasOptions={hasOptions} />
     </FormDialog>
   );
 }
 
-const idsOf = (items: readonly ShareItem[]): string[] =>
-  items.flatMap(({ video, newest_of, clip, bin }) => video ?? newest_of ?? clip ?? bin ?? []);
-
-/** The links that already show all of these items. */
-function ActiveLinks({ ids }: { ids: readonly string[] }) {
-  const links = (useShares().data?.items ?? []).filter(({ is_open, items, stringouts = [] }) => {
-    const shown = new Set([...idsOf(items), ...stringouts]);
-    return is_open && ids.every((id) => shown.has(id));
-  });
+/** The links that already show all of these items. For a single video, they include links to its string-outs. */
+function ActiveLinks({ items, stringouts }: { items: readonly ShareItem[]; stringouts: readonly string[] }) {
+  const ids = [...idsOf(items), ...stringouts];
+  const video = ids.length === 1 ? (items[0]?.video ?? items[0]?.newest_of) : undefined;
+  const containing = useStringoutsWith(video ?? undefined).data?.items ?? [];
+  const links = (useShares().data?.items ?? []).filter((link) => isActiveFor(link, ids, containing));
   if (links.length === 0) return null;
   return (
     <section className="share-active" aria-label={S.existing}>

@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import { usePolling } from "../../api/queries";
-import type { NewShare, Page, Share, ShareChange } from "../../api/types";
+import type { NewShare, Page, Share, ShareChange, Stringout } from "../../api/types";
 import { useLevel } from "../../cluster/queries";
 
 export function useShares() {
@@ -11,6 +11,16 @@ export function useShares() {
     queryKey: ["shares"],
     queryFn: ({ signal }) => request<Page<Share>>("GET", "/shares", { signal }),
     refetchInterval: usePolling(),
+  });
+}
+
+/** The string-outs that show frames of a video. */
+export function useStringoutsWith(video: string | undefined) {
+  return useQuery({
+    queryKey: ["stringouts", "with", video],
+    queryFn: ({ signal }) => request<Page<Stringout>>("GET", "/stringouts", { query: { video }, signal }),
+    enabled: video !== undefined,
+    staleTime: 0,
   });
 }
 
