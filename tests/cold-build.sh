@@ -101,11 +101,11 @@ for target in "${targets[@]}"; do
   fi
 
   SECONDS=0
-  # The default /tmp is too small for the tests, and the default filter denies Landlock.
+  # The default /tmp is too small for the tests, and the default filter denies Landlock and mlock.
   # Installing tzdata fails if the host's time zone is mounted.
   SYSTEMD_NSPAWN_TMPFS_TMP=0 systemd-nspawn --quiet --pipe --register=no --keep-unit --as-pid2 --timezone=off \
     --directory "$root" --machine "cold-build-$version" --bind-ro "$(rustc --print sysroot):/opt/rust" \
-    --system-call-filter="landlock_create_ruleset landlock_add_rule landlock_restrict_self" \
+    --system-call-filter="@memlock landlock_create_ruleset landlock_add_rule landlock_restrict_self" \
     /usr/sbin/runuser --user builder -- /cold-build.sh --inside "$target" </dev/null 2>&1 |
     tee "target/test-logs/cold-build-$version-$target.log" ||
     fail "make $target on Debian $version. Commit a fix, and run again with --resume."
