@@ -36,9 +36,9 @@ if [ "${1:-}" = --short ]; then
   mv "$work"/context/reelmesh_*.deb "$work/context/reelmesh.deb"
   build_arguments=("$work/context")
 else
-  # Cargo and npm trust the same CAs as on the host, which may be behind a proxy.
+  # The package managers trust the same CAs as on the host, which may be behind a proxy.
   cp /etc/ssl/certs/ca-certificates.crt "$root/etc/host-ca.crt"
-  buildah config --env CARGO_HTTP_CAINFO=/etc/host-ca.crt --env NODE_EXTRA_CA_CERTS=/etc/host-ca.crt "$base"
+  buildah config --env={SSL_CERT_FILE,CARGO_HTTP_CAINFO,NODE_EXTRA_CA_CERTS,PIP_CERT}=/etc/host-ca.crt "$base"
   path+=:/opt/rust/bin
   build_arguments=(--volume "$(rustc --print sysroot):/opt/rust:ro" .)
 fi
