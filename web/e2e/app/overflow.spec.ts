@@ -22,6 +22,9 @@ const OPENED_ELSEWHERE = [
   "RecordingDialog",
   // The only node can't be removed: see `cluster/nodes.spec.ts`.
   "NodeActions",
+  // The recovery codes and the reset need an enrolled user: see `access/totp.spec.ts`.
+  "TwoFactor",
+  "UsersPage",
 ];
 
 /** The name of a file, once for each dialog that it renders. */
@@ -236,7 +239,8 @@ for (const locale of ["en", "de", "fr"])
         await dialog("SaveDialog", T.IMPORT.save);
         await check("imported timeline");
 
-        for (const path of ["/subclips", "/inbox", "/sound", "/history", "/branding"]) await visit(path);
+        for (const path of ["/subclips", "/inbox", "/sound", "/branding", "/history"]) await visit(path);
+        await dialog("Verification", T.ACTIVITY.verifyLog);
         await visit("/jobs?state=done", ".work-row");
         await dialog("JobLog", click(".work-row [aria-expanded]"), click(".job [aria-haspopup]"), T.JOBS.log);
         await page.setViewportSize({ width: 390, height: 900 });
@@ -291,6 +295,7 @@ for (const locale of ["en", "de", "fr"])
         await dialog("WebhooksPage", T.WEBHOOKS.add);
         await visit("/account");
         await dialog("AccountPage", T.ACCOUNT.password);
+        await dialog("TwoFactor", T.TWO_FACTOR.setUp);
         await navigate(page, `/videos/${videos.main.id}`);
         await page.locator(".thread").first().waitFor();
         await dialog("DropDialog", () => dropFiles(page, [[`${UNBROKEN}.mov`, "video"]]));
