@@ -198,31 +198,39 @@ fn very_detailed_frames_are_decoded_in_full() {
     assert_eq!((info.width(), info.height()), SIZE);
 }
 
+/// In GStreamer 1.26, `avdec_prores` replaces the header's colours with defaults, so it is the
+/// reference only for the other tags.
 #[test]
-fn tags_are_those_of_libavcodec() {
+fn tags_come_from_the_container_and_then_the_frame_header() {
     let mut frame = encoded("I422_10LE", KS);
-    for (container, header) in [
-        ("", [1, 1, 1]),
-        ("", [2, 2, 2]),
-        (",pixel-aspect-ratio=4/3", [9, 16, 9]),
-        (",colorimetry=bt601", [9, 18, 9]),
-        (",colorimetry=(string)0:3:0:0", [9, 18, 9]),
+    for (container, header, expected) in [
+        ("", [1, 1, 1], "bt709"),
+        ("", [2, 2, 2], "2:0:0:0"),
+        (",pixel-aspect-ratio=4/3", [9, 16, 9], "bt2100-pq"),
+        (",colorimetry=bt601", [9, 18, 9], "bt601"),
+        (",colorimetry=(string)0:3:0:0", [9, 18, 9], "2:3:15:7"),
     ] {
         frame[22..25].copy_from_slice(&header);
-        let tags = |decoder: &str| {
+        let caps = |decoder: &str| {
             let samples = run(&format!("{CAPS}{container}"), &[frame.clone()], decoder);
-            let info = gst_video::VideoInfo::from_caps(samples[0].caps().unwrap()).unwrap();
+            samples[0].caps_owned().unwrap()
+        };
+        let other_tags = |caps: &gst::Caps| {
+            let info = gst_video::VideoInfo::from_caps(caps).unwrap();
             (
-                info.colorimetry(),
                 info.chroma_site(),
                 info.par(),
                 info.fps(),
                 info.interlace_mode(),
             )
         };
+
+        let own = caps(&half(VideoFormat::I42210le));
+        let colorimetry: &str = own.structure(0).unwrap().get("colorimetry").unwrap();
+        assert_eq!(colorimetry, expected, "{container} {header:?}");
         assert_eq!(
-            tags(&half(VideoFormat::I42210le)),
-            tags("avdec_prores"),
+            other_tags(&own),
+            other_tags(&caps("avdec_prores")),
             "{container} {header:?}"
         );
     }
