@@ -64,7 +64,11 @@ impl<K: Key> Index<K> {
             _ => DirBuilder::new().mode(0o700).create(folder)?,
         }
         let (_, schema) = Fields::with_schema();
-        let settings = IndexSettings::default();
+        let settings = IndexSettings {
+            // That thread would need its own copy of each document.
+            docstore_compress_dedicated_thread: false,
+            ..IndexSettings::default()
+        };
         Self::of(tantivy::Index::create(
             Folder::open(folder)?,
             schema,

@@ -6,6 +6,7 @@
 mod directory;
 mod index;
 mod phrase;
+mod plural;
 mod query;
 mod snapshot;
 mod text;

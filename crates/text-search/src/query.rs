@@ -1,5 +1,6 @@
 //! Parses search text into terms: words, and phrases in quotes.
 
+use crate::plural::other_forms;
 use crate::token::words;
 
 /// The terms that a document contains are reported as the bits of a `u128`.
@@ -12,6 +13,8 @@ pub struct Query {
     terms: Vec<String>,
     /// The folded tokens of each term.
     pub(crate) phrases: Vec<Vec<String>>,
+    /// The phrases that match each term: its own, and the other forms of a word without quotes.
+    pub(crate) forms: Vec<Vec<Vec<String>>>,
 }
 
 impl Query {
@@ -32,13 +35,30 @@ impl Query {
             }
         }
         let phrases = terms.iter().map(|term| words(term)).collect();
-        Self { terms, phrases }
+        let forms = terms.iter().map(|term| forms_of(term)).collect();
+        Self {
+            terms,
+            phrases,
+            forms,
+        }
     }
 
     /// The terms as they were typed, with their quotes. There are at most 128.
     pub fn terms(&self) -> &[String] {
         &self.terms
     }
+}
+
+fn forms_of(term: &str) -> Vec<Vec<String>> {
+    let phrase = words(term);
+    let others = match phrase.as_slice() {
+        [word] if !term.starts_with(QUOTES) => other_forms(word),
+        _ => Vec::new(),
+    };
+
+    let mut forms = vec![phrase];
+    forms.extend(others.into_iter().map(|word| vec![word]));
+    forms
 }
 
 #[cfg(test)]

@@ -95,7 +95,10 @@ impl<K: Key> Snapshot<K> {
         let mut masks = Vec::new();
         for segment in self.searcher.segment_readers() {
             let mut found = vec![0_u128; segment.max_doc() as usize];
-            for (term, words) in query.phrases.iter().enumerate() {
+            let terms = query.forms.iter().enumerate();
+            let forms =
+                terms.flat_map(|(term, forms)| forms.iter().map(move |words| (term, words)));
+            for (term, words) in forms {
                 let Some(mut phrase) = Phrase::open(segment, self.fields.content, words)? else {
                     continue;
                 };
@@ -129,8 +132,10 @@ impl<K: Key> Snapshot<K> {
     /// are its occurrences. Otherwise they are those of the longest and rarest terms.
     pub fn hits(&self, query: &Query, keys: &[K], limit: usize) -> Result<Vec<Hit<K>>, Error> {
         let whole = [query.phrases.concat()];
-        let attempts = [&whole[..], &query.phrases[..]];
-        for phrases in attempts.into_iter().take(query.phrases.len()) {
+        let forms: Vec<Vec<String>> = query.forms.concat();
+        let attempts = [&whole[..], &forms[..]];
+        let is_one_term = query.phrases.len() == 1;
+        for phrases in attempts.into_iter().skip(usize::from(is_one_term)) {
             for key in keys {
                 let Ok(index) = self.entries.binary_search_by_key(key, |it| it.key) else {
                     continue;

@@ -55,6 +55,19 @@ fn words_and_phrases_are_found_across_cues() {
 }
 
 #[test]
+fn a_word_finds_its_plural_and_singular_unless_it_is_quoted() {
+    let (_folder, index) = index_of(vec![
+        put(1, &["Boats, ferries, boxes, bateaux"]),
+        put(2, &["His princess cares for a boat"]),
+    ]);
+    assert_eq!(search(&index, "boat boats"), [(1, 0b11), (2, 0b11)]);
+    assert_eq!(search(&index, "ferry box bateau"), [(1, 0b111)]);
+    assert_eq!(search(&index, "\"boat\""), [(2, 1)]);
+    assert!(search(&index, "hi princes car").is_empty());
+    assert_eq!(hits(&index, "boat")[0].text, "Boats");
+}
+
+#[test]
 fn hits_have_context_and_prefer_the_whole_phrase() {
     let filler = "and so on ".repeat(30);
     let (_folder, index) = index_of(vec![

@@ -24,11 +24,14 @@ const AFTER_CHARS: usize = 80;
 #[derive(Debug, Clone, Default)]
 pub struct Text {
     content: String,
-    /// Offsets in `content`, with the time at which the words from there on start.
-    times: Vec<(u64, u64)>,
-    /// Offsets in `content` at which the speaker changes. An unknown speaker has an empty name.
-    speakers: Vec<(u64, String)>,
-    speakers_bytes: usize,
+    /// Offsets in `content`, and the time at which the words from each of them on start.
+    time_offsets: Deltas,
+    times: Deltas,
+    /// Offsets in `content` at which the speaker changes, and a line with each new name. An unknown
+    /// speaker has an empty name.
+    speaker_offsets: Deltas,
+    speakers: String,
+    current_speaker: String,
     is_truncated: bool,
 }
 
@@ -40,10 +43,11 @@ impl Text {
 
         self.content.push('\n');
         let speaker = speaker.unwrap_or_default();
-        if self.speakers.last().map_or("", |(_, name)| name.as_str()) != speaker {
-            self.speakers_bytes += speaker.len();
-            let offset = self.content.len() as u64;
-            self.speakers.push((offset, speaker.replace('\n', " ")));
+        if self.current_speaker != speaker {
+            speaker.clone_into(&mut self.current_speaker);
+            self.speaker_offsets.push(self.content.len() as u64);
+            self.speakers.push_str(&speaker.replace('\n', " "));
+            self.speakers.push('\n');
         }
     }
 
@@ -52,7 +56,8 @@ impl Text {
         let kept = &words[..words.floor_char_boundary(self.free_bytes())];
         self.is_truncated |= kept.len() < words.len();
         if !kept.is_empty() {
-            self.times.push((self.content.len() as u64, start_ms));
+            self.time_offsets.push(self.content.len() as u64);
+            self.times.push(start_ms);
             self.content.push_str(kept);
         }
     }
@@ -63,7 +68,7 @@ impl Text {
     }
 
     const fn free_bytes(&self) -> usize {
-        INDEXED_MAX_BYTES.saturating_sub(self.content.len() + self.speakers_bytes)
+        INDEXED_MAX_BYTES.saturating_sub(self.content.len() + self.speakers.len())
     }
 
     pub const fn size_bytes(&self) -> usize {
@@ -106,19 +111,26 @@ impl Fields {
     }
 
     pub(crate) fn document(&self, key: &str, revision: u64, text: &Text) -> TantivyDocument {
+        let mut checkpoints = Deltas::default();
+        for token in Tokens::new(&text.content, 0).step_by(TOKENS_PER_CHECKPOINT) {
+            checkpoints.push(token.start as u64);
+        }
+        let lists = [
+            (self.checkpoints, &checkpoints.bytes),
+            (self.time_offsets, &text.time_offsets.bytes),
+            (self.times, &text.times.bytes),
+            (self.speaker_offsets, &text.speaker_offsets.bytes),
+        ];
+
         let mut document = TantivyDocument::new();
         document.add_text(self.key, key);
         document.add_text(self.label, format!("{revision} {key}"));
+        for (field, bytes) in lists {
+            document.add_bytes(field, bytes);
+        }
+        document.add_text(self.speakers, &text.speakers);
+        // The largest field goes last, because a further one would make the buffer grow by copying.
         document.add_text(self.content, &text.content);
-        let checkpoints = Tokens::new(&text.content, 0).step_by(TOKENS_PER_CHECKPOINT);
-        let checkpoints = encode(checkpoints.map(|token| token.start as u64));
-        document.add_bytes(self.checkpoints, &checkpoints);
-        document.add_bytes(self.time_offsets, &encode(text.times.iter().map(|it| it.0)));
-        document.add_bytes(self.times, &encode(text.times.iter().map(|it| it.1)));
-        let offsets = encode(text.speakers.iter().map(|it| it.0));
-        document.add_bytes(self.speaker_offsets, &offsets);
-        let names: Vec<&str> = text.speakers.iter().map(|it| it.1.as_str()).collect();
-        document.add_text(self.speakers, names.join("\n"));
         document
     }
 
@@ -180,21 +192,26 @@ fn after(text: &str) -> String {
     format!("{}…", one_line(words))
 }
 
-/// Encodes the differences between consecutive numbers as LEB128.
-fn encode(numbers: impl Iterator<Item = u64>) -> Vec<u8> {
-    let (mut bytes, mut previous) = (Vec::new(), 0);
-    for number in numbers {
-        let mut delta = number.wrapping_sub(previous);
-        while delta >= 0x80 {
-            bytes.push(delta.to_le_bytes()[0] | 0x80);
-            delta >>= 7;
-        }
-        bytes.push(delta.to_le_bytes()[0]);
-        previous = number;
-    }
-    bytes
+/// A list of numbers, as the differences between consecutive ones in LEB128.
+#[derive(Debug, Clone, Default)]
+struct Deltas {
+    bytes: Vec<u8>,
+    last: u64,
 }
 
+impl Deltas {
+    fn push(&mut self, number: u64) {
+        let mut delta = number.wrapping_sub(self.last);
+        while delta >= 0x80 {
+            self.bytes.push(delta.to_le_bytes()[0] | 0x80);
+            delta >>= 7;
+        }
+        self.bytes.push(delta.to_le_bytes()[0]);
+        self.last = number;
+    }
+}
+
+/// Reads the bytes of [`Deltas`].
 fn decode(bytes: &[u8]) -> impl Iterator<Item = u64> {
     let deltas = bytes.split_inclusive(|byte| *byte < 0x80).map(|bytes| {
         let groups = bytes.iter().rev();
