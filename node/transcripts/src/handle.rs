@@ -1,7 +1,7 @@
 //! Returns the text of transcripts, from a cache if possible.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use catalog::Catalog;
 use catalog::library::video::Video;
@@ -18,6 +18,7 @@ use quick_cache::Weighter;
 use quick_cache::sync::Cache;
 
 use crate::Error;
+use crate::large::LargeText;
 use crate::search::{Published, Search};
 use crate::service::searchable;
 use crate::source::{Parsed, Sources};
@@ -33,6 +34,9 @@ const PARTLY_SEARCHABLE: &str = "Search finds only part of this transcript, beca
 
 type SharedCache<K, V> = Arc<Cache<K, Arc<V>, Weight>>;
 
+/// A transcript with its [`fingerprint`].
+pub(crate) type TextKey = (VideoId, TranscriptId, u64);
+
 /// A parsed source, or the reason why a subtitle file is invalid.
 type Loaded = Result<Arc<Parsed>, Error>;
 
@@ -43,10 +47,26 @@ pub struct Text {
     /// The chosen or detected language.
     pub language: Option<String>,
     pub cues: Vec<Cue>,
-    /// Signs that the text doesn't fit its video, its corrections or the search index.
-    pub warnings: Vec<String>,
+    warnings: Vec<String>,
+    /// Computed on demand, because that tokenises the whole text.
+    is_fully_searchable: OnceLock<bool>,
     /// Why the subtitle file is invalid, if this is the text of a file that it replaced.
     pub fallback_reason: Option<Error>,
+}
+
+impl Text {
+    /// Signs that the text doesn't fit its video, its corrections or the search index.
+    pub async fn warnings(self: Arc<Self>) -> Vec<String> {
+        blocking(move || {
+            let check = || searchable(&self.cues).is_fully_searchable();
+            let mut warnings = self.warnings.clone();
+            if !*self.is_fully_searchable.get_or_init(check) {
+                warnings.push(PARTLY_SEARCHABLE.to_owned());
+            }
+            warnings
+        })
+        .await
+    }
 }
 
 /// Cheap to clone.
@@ -56,7 +76,8 @@ pub struct Handle {
     /// Parsed sources by their language, so that a correction needs no read.
     parsed: SharedCache<(Source, Option<String>), Loaded>,
     /// Corrected texts by their [`fingerprint`].
-    texts: SharedCache<(VideoId, TranscriptId, u64), Text>,
+    texts: SharedCache<TextKey, Text>,
+    pub(crate) large: Arc<LargeText>,
     pub(crate) index: Arc<Published>,
 }
 
@@ -88,6 +109,7 @@ impl Handle {
             },
             parsed: Arc::new(Cache::with_weighter(CACHE_ITEMS, CACHE_BYTES, Weight)),
             texts: Arc::new(Cache::with_weighter(CACHE_ITEMS, CACHE_BYTES, Weight)),
+            large: Arc::default(),
             index: Arc::default(),
         }
     }
@@ -109,19 +131,39 @@ impl Handle {
             }
             let records = self.records(video, id)?;
             let key = (video, id, records.fingerprint);
-            self.texts
-                .get_or_insert_async(&key, self.build(records))
-                .await
+            let load = async {
+                if let Some(text) = self.large.get(key) {
+                    return Ok::<_, Error>(text);
+                }
+
+                let text = self.build(records).await?;
+                if size_bytes(&text.cues) > CACHE_BYTES / 2 {
+                    self.large.set(key, Arc::clone(&text));
+                }
+                Ok(text)
+            };
+            self.texts.get_or_insert_async(&key, Box::pin(load)).await
         })
     }
 
     /// Fails if `id` is a subtitle file that can't be read, whether or not it is attached.
     pub async fn check_file(&self, id: VideoId) -> Result<(), Error> {
         let source = self.catalog().read(|it| file_source(it.video(id)?));
-        match source {
-            Some(source) => Box::pin(self.parse(source, None)).await.map(drop),
-            None => Ok(()),
+        let Some(source) = source else {
+            return Ok(());
+        };
+
+        // A new transcript is being read for the index anyway, so share that work.
+        let shown = self.catalog().read(|catalog| {
+            catalog
+                .attachments_of_file(id)
+                .find_map(|attachment| catalog.transcript(attachment.video, TranscriptId::File(id)))
+        });
+        if let Some(info) = shown {
+            let text = self.text(info.video, info.id).await?;
+            return text.fallback_reason.clone().map_or(Ok(()), Err);
         }
+        Box::pin(self.parse(source, None)).await.map(drop)
     }
 
     /// Prepares a search for `text`; `None` if this node has no index.
@@ -193,15 +235,13 @@ impl Handle {
             if !records.corrections.is_empty() {
                 cues = transcript::correct(&cues, &records.corrections);
             }
-            if !searchable(&cues).is_fully_searchable() {
-                warnings.push(PARTLY_SEARCHABLE.to_owned());
-            }
 
             let chosen = records.info.language.clone();
             Text {
                 language: chosen.or(parsed.detected_language),
                 cues,
                 warnings,
+                is_fully_searchable: OnceLock::new(),
                 fallback_reason,
                 info: records.info,
             }

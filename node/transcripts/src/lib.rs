@@ -4,6 +4,7 @@
 //! from the blob store or the origin, and [`Service`] keeps this node's index up to date.
 
 mod handle;
+mod large;
 mod search;
 mod service;
 mod source;

@@ -183,6 +183,7 @@ impl Service {
                     Err(error) => return std::io::Error::other(error).into(),
                 },
                 _ = ticks.tick() => {
+                    self.handle.large.release_if_idle();
                     if self.handle.index.take_failure() {
                         return text_search::Error::Damaged;
                     }

@@ -82,7 +82,17 @@ impl Sources {
             std::future::ready(Ok(bytes))
         });
         let bytes = bytes.await.map_err(unavailable)?;
-        let parsed = blocking(move || transcript::parse(&bytes, language.as_deref()));
+
+        let has_limits = self
+            .catalog
+            .read(|catalog| catalog.has_subtitle_limits(file));
+        let parsed = blocking(move || {
+            if has_limits {
+                transcript::parse_limited(bytes, language.as_deref())
+            } else {
+                transcript::parse(&bytes, language.as_deref())
+            }
+        });
         parsed.await.map_err(|error| invalid(filename, error))
     }
 

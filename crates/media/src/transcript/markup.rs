@@ -77,6 +77,15 @@ impl Part {
 
 /// Converts the text of a cue to one cue for each speaker that has text.
 pub(super) fn read(text: &str, range_ms: &Range<u64>) -> Vec<Cue> {
+    if is_plain(text) {
+        return vec![Cue {
+            start_ms: range_ms.start,
+            end_ms: range_ms.end,
+            text: text.to_owned(),
+            ..Cue::default()
+        }];
+    }
+
     let (mut parts, mut part) = (Vec::new(), Part::default());
     for token in tokens(text) {
         match token {
@@ -104,6 +113,21 @@ pub(super) fn read(text: &str, range_ms: &Range<u64>) -> Vec<Cue> {
         ..Cue::default()
     };
     parts.into_iter().map(cue).collect()
+}
+
+/// Whether `text` has letters, and neither markup nor spaces to collapse, like most cues.
+fn is_plain(text: &str) -> bool {
+    let mut is_after_space = true;
+    for letter in text.chars() {
+        let is_space = letter.is_whitespace();
+        let is_special =
+            matches!(letter, '<' | '&' | '{') || (letter.is_control() && letter != '\n');
+        if is_special || (is_space && is_after_space) {
+            return false;
+        }
+        is_after_space = is_space;
+    }
+    !is_after_space
 }
 
 /// Replaces the SubStation codes for a no-break space and a line break, which converters leave in

@@ -14,6 +14,7 @@ mod cut;
 mod markup;
 mod parse;
 mod recognised;
+mod replace;
 #[cfg(test)]
 mod tests;
 mod warnings;
@@ -23,8 +24,9 @@ mod write;
 use crate::hls::language;
 pub use correct::correct;
 pub use cut::{Edge, align_to_video, excerpt, with_cut_points};
-pub use parse::{Error, check_file, parse, parse_segments};
+pub use parse::{Error, check_file, parse, parse_limited, parse_segments};
 pub use recognised::from_pieces;
+pub use replace::{Replaced, Replacer};
 pub use warnings::warnings;
 pub use write::{Format, ParseFormatError, write};
 

@@ -94,6 +94,12 @@ impl Block<'_> {
     }
 
     fn cues(&self) -> Vec<Cue> {
+        if let [line] = self.lines[..]
+            && !line.contains('\\')
+        {
+            return markup::read(line, &self.range_ms);
+        }
+
         let lines: Vec<String> = self.lines.iter().copied().map(markup::unescape).collect();
         markup::read(&lines.join("\n"), &self.range_ms)
     }
@@ -110,32 +116,24 @@ struct Line<'a> {
 
 /// Parses an SRT or WebVTT file in any encoding. `language` helps to detect a code page.
 ///
-/// It has none of the limits of [`check_file`], because a stored file must stay readable.
+/// It has no limits, because a file that an earlier release has accepted must stay readable.
 pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
-    let mut cues = Vec::new();
-    for_each_cue(&decode(bytes, language)?, usize::MAX, &mut |cue| {
-        cues.push(cue);
-        Ok(())
-    })?;
-    Ok(merge(cues))
+    File::scan(&decode(bytes, language)?, false)?.cues()
 }
 
-/// Fails if [`parse`] would, or if the file exceeds the limits of an import.
-pub fn check_file(bytes: &[u8], language: Option<&str>) -> Result<(), Error> {
-    let text = decode(bytes, language)?;
-    text::check_size(&text, DECODED_MAX_BYTES)?;
-    text::check_lines(&text, LINES_MAX)?;
-    check(text.matches('<').count(), TAGS_MAX, "tags")?;
-    let times = lines(&text).filter(|line| line.is_times);
-    check(times.take(CUES_MAX + 1).count(), CUES_MAX, "subtitles")?;
+/// Like [`parse`], with the limits that bound its time and memory.
+pub fn parse_limited(bytes: Vec<u8>, language: Option<&str>) -> Result<Vec<Cue>, Error> {
+    let mut text = decode(&bytes, language)?.into_owned();
+    // Make room for the cues. The decoder of a code page reserves three times the file's size.
+    drop(bytes);
+    text.shrink_to_fit();
 
-    let (mut cues, mut words) = (0, 0);
-    for_each_cue(&text, CUE_MAX_BYTES, &mut |cue| {
-        cues += 1;
-        words += cue.words.len();
-        check(cues, CUES_MAX, "subtitles")?;
-        check(words, TIMED_WORDS_MAX, "words with their own times")
-    })
+    File::scan(&text, true)?.cues()
+}
+
+/// Fails if [`parse_limited`] would, without keeping the cues in memory.
+pub fn check_file(bytes: &[u8], language: Option<&str>) -> Result<(), Error> {
+    File::scan(&decode(bytes, language)?, true)?.for_each_cue(&mut drop)
 }
 
 fn decode<'a>(bytes: &'a [u8], language: Option<&str>) -> Result<Cow<'a, str>, Error> {
@@ -149,47 +147,80 @@ fn decode<'a>(bytes: &'a [u8], language: Option<&str>) -> Result<Cow<'a, str>, E
     Ok(text::decode(bytes, legacy)?)
 }
 
-fn for_each_cue(
-    text: &str,
-    cue_max_bytes: usize,
-    visit: &mut dyn FnMut(Cue) -> Result<(), Error>,
-) -> Result<(), Error> {
-    let is_rolling = is_rolling(text, cue_max_bytes)
-        .map_err(|error| other_format(text).map_or(error, Error::OtherFormat))?;
-
-    let mut is_empty = true;
-    let mut last_line = None;
-    for_each_block(text, &mut |mut block| {
-        if is_rolling {
-            block.unroll(&mut last_line);
-        }
-        for cue in block.cues() {
-            is_empty = false;
-            visit(cue)?;
-        }
-        Ok(())
-    })?;
-    if is_empty {
-        return Err(Error::Empty);
-    }
-    Ok(())
+/// A decoded file whose structure is valid.
+#[derive(Debug)]
+struct File<'a> {
+    text: &'a str,
+    has_limits: bool,
+    blocks: usize,
+    is_rolling: bool,
 }
 
-/// Checks the structure of a file, and returns whether it has rolling cues.
-fn is_rolling(text: &str, cue_max_bytes: usize) -> Result<bool, Error> {
-    let mut previous: Option<Block<'_>> = None;
-    let mut is_rolling = false;
-    for_each_block(text, &mut |block| {
-        let bytes = block.lines.iter().map(|line| line.len() + 1).sum();
-        check(bytes, cue_max_bytes, "bytes in one subtitle")?;
-        is_rolling = is_rolling
-            || previous
-                .as_ref()
-                .is_some_and(|it| block.is_transition_from(it));
-        previous = Some(block);
+impl<'a> File<'a> {
+    fn scan(text: &'a str, has_limits: bool) -> Result<Self, Error> {
+        if has_limits {
+            text::check_size(text, DECODED_MAX_BYTES)?;
+            text::check_lines(text, LINES_MAX)?;
+            check(text.matches('<').count(), TAGS_MAX, "tags")?;
+        }
+
+        let mut previous: Option<Block<'a>> = None;
+        let mut blocks = 0;
+        let mut is_rolling = false;
+        let scanned = for_each_block(text, &mut |block| {
+            blocks += 1;
+            if has_limits {
+                let bytes = block.lines.iter().map(|line| line.len() + 1).sum();
+                check(bytes, CUE_MAX_BYTES, "bytes in one subtitle")?;
+                check(blocks, CUES_MAX, "subtitles")?;
+            }
+            is_rolling = is_rolling
+                || previous
+                    .as_ref()
+                    .is_some_and(|it| block.is_transition_from(it));
+            previous = Some(block);
+            Ok(())
+        });
+        scanned.map_err(|error| other_format(text).map_or(error, Error::OtherFormat))?;
+
+        Ok(Self {
+            text,
+            has_limits,
+            blocks,
+            is_rolling,
+        })
+    }
+
+    fn cues(&self) -> Result<Vec<Cue>, Error> {
+        let mut cues = Vec::with_capacity(self.blocks);
+        self.for_each_cue(&mut |cue| cues.push(cue))?;
+        Ok(merge(cues))
+    }
+
+    fn for_each_cue(&self, visit: &mut dyn FnMut(Cue)) -> Result<(), Error> {
+        let (mut cues, mut words) = (0, 0);
+        let mut last_line = None;
+        for_each_block(self.text, &mut |mut block| {
+            if self.is_rolling {
+                block.unroll(&mut last_line);
+            }
+            for cue in block.cues() {
+                cues += 1;
+                words += cue.words.len();
+                if self.has_limits {
+                    check(cues, CUES_MAX, "subtitles")?;
+                    check(words, TIMED_WORDS_MAX, "words with their own times")?;
+                }
+                visit(cue);
+            }
+            Ok(())
+        })?;
+
+        if cues == 0 {
+            return Err(Error::Empty);
+        }
         Ok(())
-    })?;
-    Ok(is_rolling)
+    }
 }
 
 const fn check(count: usize, most: usize, what: &'static str) -> Result<(), Error> {
@@ -319,6 +350,13 @@ fn split_arrow(line: &str) -> Option<(&str, &str)> {
 
 /// Whether `line` is meant as a line of times, even if it has a mistake.
 pub(super) fn looks_like_times(line: &str) -> bool {
+    if standard_times(line).is_some() {
+        return true;
+    }
+    if !line.contains(':') {
+        return false;
+    }
+
     let is_time = |text: &str| {
         text.contains(':')
             && !text.contains('<')
@@ -354,19 +392,7 @@ fn has_unpadded_times(text: &str) -> bool {
 }
 
 fn times(line: &Line<'_>, is_unpadded: bool) -> Result<Range<u64>, Error> {
-    let parsed = split_arrow(line.text).and_then(|(start, rest)| {
-        let (end, settings) = rest.split_at(rest.find(char::is_alphabetic).unwrap_or(rest.len()));
-        // Coordinates and cue settings have the form `name:value`. Other text must not be lost.
-        let are_settings = settings.split_whitespace().all(|it| it.contains(':'));
-        let time = |text: &str| {
-            let text = text.replace(char::is_whitespace, "");
-            match text.split_once([',', '.']) {
-                Some((clock, ms)) if is_unpadded => time(&format!("{clock}.{ms:0>3}")),
-                _ => time(&text),
-            }
-        };
-        time(start).zip(time(end)).filter(|_| are_settings)
-    });
+    let parsed = standard_times(line.text).or_else(|| irregular_times(line.text, is_unpadded));
     match parsed {
         None => Err(Error::InvalidTimes(line.number)),
         Some((start, end)) if end < start => Err(Error::EndsBeforeStart(line.number)),
@@ -374,8 +400,52 @@ fn times(line: &Line<'_>, is_unpadded: bool) -> Result<Range<u64>, Error> {
     }
 }
 
+/// The fast path for exactly `00:01:02,500 --> 00:01:04,000`, which nearly all files use.
+fn standard_times(line: &str) -> Option<(u64, u64)> {
+    let (start, rest) = line.split_at_checked("00:00:00,000".len())?;
+    let end = rest.strip_prefix(" --> ")?;
+    standard_time(start).zip(standard_time(end))
+}
+
+fn standard_time(text: &str) -> Option<u64> {
+    let bytes = text.as_bytes();
+    if !matches!(bytes, [_, _, b':', _, _, b':', _, _, b',' | b'.', _, _, _]) {
+        return None;
+    }
+
+    let number = |digits: &[u8]| {
+        digits.iter().try_fold(0_u64, |number, digit| {
+            let digit = char::from(*digit).to_digit(10)?;
+            Some(number * 10 + u64::from(digit))
+        })
+    };
+    let hours = number(&bytes[..2])?;
+    let minutes = number(&bytes[3..5]).filter(|minutes| *minutes < 60)?;
+    let seconds = number(&bytes[6..8]).filter(|seconds| *seconds < 60)?;
+    Some(((hours * 60 + minutes) * 60 + seconds) * 1000 + number(&bytes[9..])?)
+}
+
+fn irregular_times(line: &str, is_unpadded: bool) -> Option<(u64, u64)> {
+    let (start, rest) = split_arrow(line)?;
+    let (end, settings) = rest.split_at(rest.find(char::is_alphabetic).unwrap_or(rest.len()));
+    // Coordinates and cue settings have the form `name:value`. Other text must not be lost.
+    let are_settings = settings.split_whitespace().all(|it| it.contains(':'));
+    let time = |text: &str| {
+        let text = text.replace(char::is_whitespace, "");
+        match text.split_once([',', '.']) {
+            Some((clock, ms)) if is_unpadded => time(&format!("{clock}.{ms:0>3}")),
+            _ => time(&text),
+        }
+    };
+    time(start).zip(time(end)).filter(|_| are_settings)
+}
+
 /// Parses `[HOURS:]MINUTES:SECONDS[,FRACTION]` as milliseconds.
 pub(super) fn time(text: &str) -> Option<u64> {
+    standard_time(text).or_else(|| irregular_time(text))
+}
+
+fn irregular_time(text: &str) -> Option<u64> {
     let (clock, fraction) = match (text.split_once([',', '.']), text.rsplit_once(':')?) {
         (Some(parts), _) => parts,
         // Two digits after a third colon could be frames, so they are refused below.
@@ -446,10 +516,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn limits_apply_to_imports_but_not_to_stored_files() {
+    fn the_fast_path_reads_times_like_the_general_one() {
+        for text in [
+            "12:34:56,789",
+            "99:59:59.000",
+            "00:60:00,000",
+            "00:00:60,000",
+            "0a:00:00,000",
+            "é:00:00,000",
+        ] {
+            assert_eq!(standard_time(text), irregular_time(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn limits_apply_to_new_files_but_not_to_earlier_ones() {
         let line = "a".repeat(CUE_MAX_BYTES / 2);
         let file = format!("0:01 --> 0:02\n{line}\n{line}\n");
         let error = Error::TooMany(CUE_MAX_BYTES, "bytes in one subtitle");
+        assert_eq!(
+            parse_limited(file.clone().into_bytes(), None).unwrap_err(),
+            error
+        );
         assert_eq!(check_file(file.as_bytes(), None), Err(error));
         assert_eq!(parse(file.as_bytes(), None).unwrap().len(), 1);
     }
