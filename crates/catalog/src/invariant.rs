@@ -162,6 +162,11 @@ fn transcripts_are_consistent(catalog: &Catalog, found: &mut Violations) {
                 "an attachment's video and file exist",
                 it.file,
             ),
+            TranscriptRecord::Language(video, ..) => found.require(
+                catalog.original(video).is_some(),
+                "the video of a transcript's language exists",
+                video,
+            ),
             TranscriptRecord::Correction(video, id, _) => found.require(
                 match id {
                     TranscriptId::File(id) => catalog.attachments(video).any(|it| it.series == id),

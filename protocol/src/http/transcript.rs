@@ -168,6 +168,30 @@ pub struct CueChange {
     pub revert: bool,
 }
 
+/// The result of a find and replace, which has not been applied yet.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TranscriptReplacement {
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    pub transcript: TranscriptId,
+    /// Number of matches that `change` replaces.
+    pub matches: u64,
+    /// Number of cues that contain the text, but are or would become too long for a correction.
+    pub skipped_cues: u64,
+    pub change: TranscriptChange,
+    pub undo: TranscriptChange,
+}
+
+/// Sets the language of a transcript.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TranscriptLanguage {
+    /// A language such as `pt-BR` or `French`. `null` goes back to the language of the file, the
+    /// track or the recognised speech.
+    pub language: Option<String>,
+}
+
 /// A subtitle file that has no video yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -35,6 +35,9 @@ pub struct Attachment {
     pub basis: Basis,
     /// Whether a user has removed it. The record keeps the file from being attached by name again.
     pub is_removed: bool,
+    /// See [`Catalog::has_subtitle_limits`].
+    #[since(5)]
+    pub has_limits: bool,
 }
 
 /// Why a file is attached to a video, from the weakest reason to the strongest.
@@ -95,6 +98,15 @@ impl Catalog {
         let pairs = tables.by_file.range((file, VideoId::LEAST)..);
         let pairs = pairs.take_while(move |(of, _)| *of == file);
         pairs.filter_map(move |(_, video)| tables.attachments.get(&(*video, file)))
+    }
+
+    /// Whether the limits on the contents of subtitle files apply to `file`. A file that was
+    /// attached before they existed must stay readable.
+    pub fn has_subtitle_limits(&self, file: VideoId) -> bool {
+        self.level().limits_subtitle_files()
+            && self
+                .attachments_of_file(file)
+                .all(|attachment| attachment.has_limits)
     }
 
     /// Whether a video has `file`, even if a newer file has replaced it.
@@ -227,6 +239,7 @@ impl Catalog {
             number: numbers.max().map_or(0, |last| last + 1),
             basis,
             is_removed: false,
+            has_limits: self.has_subtitle_limits(file),
         };
         self.transcripts.put(attachment);
         context.wake(Effect::VideoChanged(video));
@@ -303,6 +316,10 @@ impl Catalog {
             return;
         };
         self.transcripts.by_file.remove(&(file, video));
+        if self.attachments(video).all(|it| it.series != old.series) {
+            let key = (video, TranscriptId::File(old.series));
+            self.transcripts.languages.remove(&key);
+        }
         if self.holds_corrections(&old) {
             let key = (video, TranscriptId::File(old.series));
             self.transcripts.corrections.remove(&key);

@@ -89,7 +89,11 @@ impl Catalog {
         all.map_while(move |((of, id), it)| (*of == video).then_some((*id, it)))
     }
 
-    fn corrections_key(&self, video: VideoId, id: TranscriptId) -> (VideoId, TranscriptId) {
+    pub(super) fn corrections_key(
+        &self,
+        video: VideoId,
+        id: TranscriptId,
+    ) -> (VideoId, TranscriptId) {
         let attachment = match id {
             TranscriptId::File(file) => self.transcripts.attachments.get(&(video, file)),
             TranscriptId::Track(_) | TranscriptId::Speech => None,

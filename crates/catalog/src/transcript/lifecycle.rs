@@ -110,6 +110,7 @@ impl Catalog {
         for (video, file) in all.map(|it| (it.video, it.file)).collect::<Vec<_>>() {
             self.forget_attachment(context, video, file);
         }
+        self.forget_transcript_languages(id);
         let corrected = self.corrected_transcripts(id).map(|(it, _)| it);
         for transcript in corrected.collect::<Vec<_>>() {
             self.transcripts.corrections.remove(&(id, transcript));

@@ -4,6 +4,7 @@
 
 mod attachment;
 mod correction;
+mod language;
 mod lifecycle;
 mod matching;
 mod project;
@@ -82,6 +83,13 @@ pub enum TranscriptCommand {
     } = 1,
     /// Removes a subtitle file or the recognised speech, and keeps the corrections.
     Remove { video: VideoId, id: TranscriptId } = 2,
+    #[since(5)]
+    SetLanguage {
+        video: VideoId,
+        id: TranscriptId,
+        /// `None` goes back to the language of the source.
+        language: Option<String>,
+    } = 3,
 }
 
 /// One record of a snapshot. Append only.
@@ -91,6 +99,9 @@ pub enum TranscriptRecord {
     Attachment(Attachment) = 0,
     /// For a subtitle file, the ID is that of its [`Attachment::series`].
     Correction(VideoId, TranscriptId, Correction) = 1,
+    /// The language that a user has set. The ID is the same as for a correction.
+    #[since(5)]
+    Language(VideoId, TranscriptId, String) = 2,
 }
 
 /// The records stay here while their video or file is in the trash.
@@ -101,6 +112,7 @@ pub(crate) struct TranscriptTables {
     /// The file and the video of each attachment.
     by_file: OrdSet<(VideoId, VideoId)>,
     corrections: OrdMap<(VideoId, TranscriptId), Corrections>,
+    languages: OrdMap<(VideoId, TranscriptId), String>,
 }
 
 impl TranscriptTables {
@@ -110,9 +122,13 @@ impl TranscriptTables {
             all.values()
                 .map(move |it| TranscriptRecord::Correction(video, id, it.clone()))
         });
+        let languages = self.languages.iter().map(|(&(video, id), language)| {
+            TranscriptRecord::Language(video, id, language.clone())
+        });
         attachments
             .map(TranscriptRecord::Attachment)
             .chain(corrections)
+            .chain(languages)
     }
 
     pub(crate) fn load(&mut self, record: TranscriptRecord) {
@@ -120,6 +136,9 @@ impl TranscriptTables {
             TranscriptRecord::Attachment(it) => self.put(it),
             TranscriptRecord::Correction(video, id, it) => {
                 self.corrections.entry((video, id)).or_default().put(it);
+            }
+            TranscriptRecord::Language(video, id, language) => {
+                self.languages.insert((video, id), language);
             }
         }
     }
@@ -189,6 +208,10 @@ impl Catalog {
                 ..self.transcript_info(video, TranscriptId::Speech, source)
             });
         }
+
+        for info in &mut all {
+            self.override_language(info);
+        }
         all
     }
 
@@ -257,7 +280,19 @@ impl Catalog {
                 video,
                 file,
                 language,
-            } => self.attach_on_request(context, video, file, language),
+            } => {
+                let has_language = language.is_some();
+                let reply = self.attach_on_request(context, video, file, language)?;
+                // This language replaces one that a user has set earlier.
+                let is_reset = has_language
+                    && self.put_language(context, video, TranscriptId::File(file), None);
+                Ok(if is_reset { Reply::Done } else { reply })
+            }
+            TranscriptCommand::SetLanguage {
+                video,
+                id,
+                language,
+            } => self.set_transcript_language(context, video, id, language),
             TranscriptCommand::Correct { video, id, changes } => {
                 self.correct_transcript(context, video, id, changes)
             }

@@ -203,6 +203,7 @@ impl Catalog {
         };
         self.recognition.removed.remove(&id);
         self.queue_recognition(context, &video, recognition);
+        self.reset_speech_language(context, id);
         Ok(Reply::Done)
     }
 

@@ -1,4 +1,4 @@
-//! Corrects the text of transcripts, and names their speakers.
+//! Corrects the text of transcripts, names their speakers and sets their language.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,25 @@ use axum::extract::State;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::transcript::{Change, TranscriptCommand};
+use protocol::codec;
 use protocol::http::problem::Problem;
-use protocol::http::transcript::{CueChange, TranscriptChange, TranscriptText};
+use protocol::http::transcript::{
+    CueChange, Transcript, TranscriptChange, TranscriptLanguage, TranscriptText,
+};
 use protocol::id::VideoId;
 use protocol::transcript::{Correction, Cue};
 
-use super::{TranscriptPath, find, with_text};
+use super::{TranscriptPath, find, parse_language, summary, with_text};
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
+
+/// Enough for a replacement in as many ordinary cues as can have corrections.
+pub(crate) const BODY_MAX_BYTES: usize = 6 << 20;
+
+/// Size of the changes in one command. It is half of what a transaction accepts.
+const BATCH_BYTES: usize = 128 << 10;
 
 /// Correct a transcript
 ///
@@ -42,14 +51,62 @@ pub(crate) async fn change_transcript(
     // A retry would fail on its own result.
     if repeated.is_none() {
         let changes = merge(&text.cues, &stored, change.cues)?;
-        if !changes.is_empty() {
-            let command = TranscriptCommand::Correct { video, id, changes };
-            api.catalog
-                .propose(caller, Command::Transcript(command))
-                .await?;
-        }
+        let commands: Vec<Command> = batches(changes)
+            .into_iter()
+            .map(|changes| Command::Transcript(TranscriptCommand::Correct { video, id, changes }))
+            .collect();
+        api.catalog.propose_all(caller, commands).await?;
     }
     with_text(&api, video, id).await
+}
+
+/// Set the language of a transcript
+///
+/// Players and exports use it. Speech is not transcribed again.
+#[utoipa::path(put, path = "/api/v1/videos/{id}/transcripts/{transcript}/language", tag = "transcripts",
+    params(("id" = VideoId, Path), ("transcript" = String, Path)), request_body = TranscriptLanguage,
+    responses(
+        (status = 200, body = Transcript),
+        (status = 400, body = Problem),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem)))]
+pub(crate) async fn set_transcript_language(
+    State(api): State<Api>,
+    caller: Caller,
+    TranscriptPath(video, id): TranscriptPath,
+    Json(TranscriptLanguage { language }): Json<TranscriptLanguage>,
+) -> Result<Json<Transcript>, Error> {
+    find(&api, video, id)?;
+    let language = language.as_deref().map(parse_language).transpose()?;
+
+    let command = TranscriptCommand::SetLanguage {
+        video,
+        id,
+        language,
+    };
+    api.catalog
+        .propose(caller, Command::Transcript(command))
+        .await?;
+
+    let info = find(&api, video, id)?;
+    Ok(Json(summary(&api, &info).await))
+}
+
+/// Divides changes among as few commands as possible, because each has an entry in the audit log.
+fn batches(changes: Vec<Change>) -> Vec<Vec<Change>> {
+    let mut batches: Vec<Vec<Change>> = Vec::new();
+    let mut used_bytes = 0;
+    for change in changes {
+        let size_bytes = codec::encode(&change).map_or(BATCH_BYTES, |bytes| bytes.len());
+        used_bytes += size_bytes;
+        if let Some(batch) = batches.last_mut().filter(|_| used_bytes <= BATCH_BYTES) {
+            batch.push(change);
+        } else {
+            batches.push(vec![change]);
+            used_bytes = size_bytes;
+        }
+    }
+    batches
 }
 
 /// The changes that apply `requested` to the `stored` corrections, of which `cues` are the result.

@@ -45,7 +45,8 @@ pub(crate) struct ExportQuery {
 pub(crate) struct StringoutExportQuery {
     /// `srt` (the default), `vtt`, or `txt` for text with timecodes.
     format: Option<String>,
-    /// Uses only transcripts in this language, such as `en` or `French`.
+    /// Uses the transcripts in this language, such as `en` or `French`. A video without one uses a
+    /// transcript whose language is unknown.
     language: Option<String>,
 }
 
@@ -151,7 +152,11 @@ pub(crate) async fn export_stringout_transcript(
             return Err(error.into());
         }
     }
-    let cues = sources.cues(choice(language.as_deref()), Edge::Overlapping);
+    let cues = if sources.has_text(choice(language.as_deref())) {
+        sources.cues(choice(language.as_deref()), Edge::Overlapping)
+    } else {
+        Vec::new()
+    };
     check_has_text(&cues, || {
         let tracks = sources.subtitles(Edge::Overlapping);
         match &language {

@@ -4,6 +4,7 @@ pub(crate) mod correction;
 pub(crate) mod export;
 pub(crate) mod import;
 pub(crate) mod recognition;
+pub(crate) mod replacement;
 pub(crate) mod subtitles;
 pub(crate) mod timeline;
 
@@ -157,7 +158,7 @@ async fn with_text(
     check_exists(api, video)?;
     let text = api.transcripts.text(video, id).await?;
     let (rate, frames) = timing(api, video)?;
-    let mut warnings = text.warnings.clone();
+    let mut warnings = Arc::clone(&text).warnings().await;
     warnings.extend(fallback_warning(&text));
     Ok(Json(TranscriptText {
         transcript: describe_text(api, &text).await,

@@ -47,6 +47,15 @@ impl Choice<'_> {
         let id = default_among(infos, code)?.id;
         texts.iter().find(|text| text.info.id == id)
     }
+
+    /// Like [`Self::among`], but a transcript in an unknown language fills a gap in a timeline.
+    fn for_item(self, texts: &[Arc<Text>]) -> Option<&Arc<Text>> {
+        self.among(texts).or_else(|| {
+            Self::Language(None)
+                .among(texts)
+                .filter(|text| language(text).is_none() && !text.info.is_flight_data)
+        })
+    }
 }
 
 fn language(text: &Text) -> Option<String> {
@@ -107,7 +116,14 @@ impl Sources {
         }
     }
 
-    /// The videos that contribute no words, because `choice` finds no readable transcript.
+    /// Whether `choice` finds a transcript of any video, apart from those that only fill gaps.
+    pub(super) fn has_text(&self, choice: Choice<'_>) -> bool {
+        self.texts
+            .values()
+            .any(|texts| choice.among(texts).is_some())
+    }
+
+    /// The videos for which `choice` finds no readable transcript.
     pub(super) fn videos_without_text(&self, choice: Choice<'_>) -> Vec<VideoId> {
         let videos = self.texts.iter();
         let videos = videos.filter(|(_, texts)| choice.among(texts).is_none());
@@ -117,7 +133,7 @@ impl Sources {
     pub(crate) fn cues(&self, choice: Choice<'_>, edge: Edge) -> Vec<Cue> {
         let mut cues = Vec::new();
         for item in &self.items {
-            if let Some(text) = choice.among(&self.texts[&item.video]) {
+            if let Some(text) = choice.for_item(&self.texts[&item.video]) {
                 cues.extend(excerpt(
                     &text.cues,
                     item.source_ms.clone(),
@@ -136,7 +152,20 @@ impl Sources {
             .values()
             .flatten()
             .filter(|it| !it.cues.is_empty());
-        let languages: BTreeSet<Option<String>> = texts.map(|it| language(it)).collect();
+        let mut languages: BTreeSet<Option<String>> = texts.map(|it| language(it)).collect();
+        let cues_in = |tag: Option<&str>| self.cues(Choice::Language(tag), edge);
+        // The track without a language is redundant if it only repeats another one.
+        if languages.contains(&None) {
+            let unknown = cues_in(None);
+            if languages
+                .iter()
+                .flatten()
+                .any(|tag| cues_in(Some(tag.as_str())) == unknown)
+            {
+                languages.remove(&None);
+            }
+        }
+
         let tracks = languages.iter().filter_map(|tag| {
             let choice = Choice::Language(tag.as_deref());
             let mut chosen = self.texts.values().filter_map(|texts| choice.among(texts));

@@ -2,6 +2,7 @@
 
 mod create;
 mod export;
+mod replace;
 mod setup;
 mod text;
 
@@ -77,6 +78,14 @@ enum Action {
     /// Correct the text of a subtitle, or name its speaker.
     #[command(after_help = examples!("transcripts correct interview.mov --at 01:00:10:00 --text \"We left at dawn.\"", "transcripts correct interview.mov --at 12s --speaker Ana"))]
     Correct(text::CorrectArgs),
+    /// Find and replace text in a transcript.
+    ///
+    /// Matches whole words within a subtitle, and ignores case. The changes are stored as corrections.
+    #[command(after_help = examples!("transcripts replace interview.mov Martha Marta --dry-run", "transcripts replace interview.mov --undo replaced.json"))]
+    Replace(replace::Args),
+    /// Set the language of a transcript.
+    #[command(after_help = examples!("transcripts set interview.mov --language en"))]
+    Set(text::SetArgs),
     /// Remove a subtitle file or the automatic transcript from a video.
     #[command(after_help = examples!("transcripts rm interview.mov speech"))]
     Rm {
@@ -115,6 +124,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         } => attach(shared, client, &video, file, language).await,
         Action::Export(args) => export::run(shared, client, args).await,
         Action::Correct(args) => text::correct(shared, client, args).await,
+        Action::Replace(args) => replace::run(shared, client, args).await,
+        Action::Set(args) => text::set(shared, client, args).await,
         Action::Rm { video, transcript } => remove(shared, client, &video, &transcript).await,
         Action::Rule(args) => create::set_rule(shared, client, args).await,
         Action::Setup(args) => Box::pin(setup::run(shared, args)).await,

@@ -1,9 +1,10 @@
-//! `reelmesh transcripts show` and `correct`: read and change the text of a transcript.
+//! `reelmesh transcripts show`, `correct` and `set`: read and change a transcript.
 
 use protocol::http::Page;
 use protocol::http::library::video::Video;
 use protocol::http::transcript::{
-    CueChange, Transcript, TranscriptChange, TranscriptCue, TranscriptText, frame_at,
+    CueChange, Transcript, TranscriptChange, TranscriptCue, TranscriptLanguage, TranscriptText,
+    frame_at,
 };
 use protocol::subclip::Clock;
 use reqwest::Method;
@@ -44,9 +45,21 @@ pub(crate) struct CorrectArgs {
     revert: bool,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct SetArgs {
+    /// Name or ID of the video.
+    video: String,
+    /// ID or file name of the transcript [default: the one that `reelmesh transcripts ls` marks].
+    #[arg(long, value_name = "ID")]
+    transcript: Option<String>,
+    /// New language, such as `pt-BR` or `French`. `auto` goes back to the original one.
+    #[arg(long)]
+    language: String,
+}
+
 impl Selection {
-    /// Returns the video, and the API path and the text of the transcript.
-    async fn fetch(&self, client: &Client) -> Result<(Video, String, TranscriptText), Error> {
+    /// Returns the video, and the API path of the transcript.
+    pub(super) async fn locate(&self, client: &Client) -> Result<(Video, String), Error> {
         let video = client.video(&self.video).await?;
         let path = format!("/videos/{}/transcripts", video.id);
         let id = if let Some(name) = &self.transcript {
@@ -61,7 +74,12 @@ impl Selection {
                     .hint("add one with `reelmesh transcripts create` or `import`")
             })?
         };
-        let path = format!("{path}/{id}");
+        Ok((video, format!("{path}/{id}")))
+    }
+
+    /// Like [`Self::locate`], with the text.
+    async fn fetch(&self, client: &Client) -> Result<(Video, String, TranscriptText), Error> {
+        let (video, path) = self.locate(client).await?;
         let text = client.fetch(&path, &[]).await?;
         Ok((video, path, text))
     }
@@ -124,11 +142,33 @@ pub(super) async fn correct(
     Ok(())
 }
 
+pub(super) async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Error> {
+    let selection = Selection {
+        video: args.video,
+        transcript: args.transcript,
+        language: None,
+    };
+    let (video, path) = selection.locate(client).await?;
+
+    let language = (args.language != "auto").then_some(args.language);
+    let body = TranscriptLanguage { language };
+    let path = format!("{path}/language");
+    let transcript: Transcript = client.send_json(Method::PUT, &path, &body).await?;
+
+    print(shared, &transcript, || {
+        let (name, label) = (&video.filename, &transcript.label);
+        table::printable(&format!(
+            "The transcript of {name} is now listed as {label}."
+        ))
+    });
+    Ok(())
+}
+
 fn frame(video: &Video, ms: u64) -> u64 {
     video.frame_rate.map_or(0, |rate| frame_at(rate, ms))
 }
 
-fn timecode(video: &Video, ms: u64) -> String {
+pub(super) fn timecode(video: &Video, ms: u64) -> String {
     let start = video.start_timecode.as_deref().unwrap_or("00:00:00:00");
     let clock = video
         .frame_rate

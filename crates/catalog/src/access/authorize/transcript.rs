@@ -12,7 +12,8 @@ impl Catalog {
     pub(super) fn on_transcript(&self, command: &TranscriptCommand) -> Authorization {
         let (video, action) = match command {
             TranscriptCommand::Attach { video, .. } => (video, Action::TranscriptAttach),
-            TranscriptCommand::Correct { video, .. } => (video, Action::TranscriptCorrect),
+            TranscriptCommand::Correct { video, .. }
+            | TranscriptCommand::SetLanguage { video, .. } => (video, Action::TranscriptCorrect),
             TranscriptCommand::Remove { video, .. } => (video, Action::TranscriptRemove),
         };
         self.on_video(*video, Permission::Edit, action)

@@ -1,5 +1,6 @@
 //! Tests of transcripts: their routes, and their subtitles in HLS and on review links.
 
+mod editing;
 mod hls;
 mod text;
 
