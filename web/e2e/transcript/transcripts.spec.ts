@@ -64,6 +64,18 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     await expect(page.locator(".upload-row")).toHaveCount(0);
   });
 
+  await test.step("a replacement is previewed and undone", async () => {
+    await button(page, "Transcript actions").click();
+    await page.getByRole("menuitem", { name: "Find and replace" }).click();
+    await page.getByLabel("Find", { exact: true }).fill("noon");
+    await page.getByLabel("Replace with").fill("dawn");
+    await expect(page.getByRole("dialog")).toContainText("We sail at dawn.");
+    await button(page, "Replace all").click();
+    await expect(text).toContainText("We sail at dawn.");
+    await button(page, "Undo").click();
+    await expect(text).toContainText("We sail at noon.");
+  });
+
   await test.step("a search opens the video at the words", async () => {
     await poll(() => api.countVideos("q=lighthouse")).toBe(1);
     await navigate(page, "/?q=lighthouse");
@@ -159,6 +171,14 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     await expect(page.locator(".match-spoken mark")).toBeInViewport({ ratio: 0.95 });
     await page.locator(".match-spoken mark").click();
     await expect(text.locator("[aria-current]")).toHaveText(CORRECTED);
+  });
+
+  await test.step("a subtitle file without a video needs attention", async () => {
+    await navigate(page, "/");
+    await expect(page.locator("a.card").first()).toBeVisible();
+    await dropFiles(page, [["unmatched.srt", SRT.replace("noon", "six")]]);
+    await expectText(page, "1 needs attention");
+    await expectText(page, "To attach it, drop the file");
   });
 
   await test.step("a guest turns subtitles on", async () => {

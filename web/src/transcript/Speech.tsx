@@ -87,16 +87,31 @@ export function SetupNote() {
   );
 }
 
-function LanguageField(props: ComponentProps<"select">) {
+interface LanguageFieldProps extends ComponentProps<"select"> {
+  label?: string;
+  /** The name of the option without a language. */
+  unset?: string;
+}
+
+/** `Intl` refuses some tags that files can have, such as `zh-cmn`. */
+function languageName(names: Intl.DisplayNames, code: string): string {
+  try {
+    return names.of(code) ?? code;
+  } catch {
+    return code;
+  }
+}
+
+export function LanguageField({ label = T.language, unset = T.detect, ...props }: LanguageFieldProps) {
   const locale = document.documentElement.lang || "en";
   const names = new Intl.DisplayNames(locale, { type: "language" });
   const languages = [...new Set([...LANGUAGES.split(" "), String(props.value || "en")])]
-    .map((code) => ({ code, name: names.of(code) ?? code }))
+    .map((code) => ({ code, name: languageName(names, code) }))
     .sort((a, b) => a.name.localeCompare(b.name, locale));
   return (
-    <Field label={T.language}>
+    <Field label={label}>
       <Select {...props}>
-        <option value="">{T.detect}</option>
+        <option value="">{unset}</option>
         {languages.map(({ code, name }) => (
           <option key={code} value={code}>
             {name}

@@ -24,6 +24,8 @@ import {
   videoPath,
 } from "./api";
 import { chooseFiles, importFiles } from "./importFiles";
+import { LanguageDialog } from "./LanguageDialog";
+import { ReplaceDialog } from "./ReplaceDialog";
 import { SetupNote, TranscribeDialog } from "./Speech";
 import { TRANSCRIPT as T } from "./strings";
 import { Text } from "./Text";
@@ -37,7 +39,7 @@ export default function Tab(props: TabProps) {
   const client = useQueryClient();
   const query = useTranscripts(video.id);
   const { run } = useChange();
-  const [dialog, setDialog] = useState<"transcribe" | "remove" | null>(null);
+  const [dialog, setDialog] = useState<"transcribe" | "replace" | "language" | "remove" | null>(null);
   if (!query.data)
     return (
       query.error && <Failed what={T.loadFailed} error={query.error} onRetry={() => void query.refetch()} />
@@ -70,13 +72,19 @@ export default function Tab(props: TabProps) {
       ? [{ key: "remove", name: T.remove, run: () => setDialog("remove") }]
       : []),
   ].filter(() => editor.can.edit);
+  const edits = [
+    { key: "replace", name: T.findAndReplace, run: () => setDialog("replace") },
+    { key: "language", name: T.setLanguage, run: () => setDialog("language") },
+  ].filter(() => editor.can.edit);
   const exports = (shown?.is_ready ? TRANSCRIPT_FORMATS : []).map((format) => ({
     key: format,
     name: T.exportAs(T.formats[format]),
     run: () =>
       void run(() => downloadTranscript(videoPath(video.id), format, { transcript: shown?.id ?? null })),
   }));
-  const menu = <ActionMenu label={T.more} text="" icon="dots" down items={[...exports, ...actions]} />;
+  const menu = (
+    <ActionMenu label={T.more} text="" icon="dots" down items={[...edits, ...exports, ...actions]} />
+  );
   const buttons = (
     <div className="transcript-actions">
       {actions.map(({ key, name, run }) => (
@@ -121,6 +129,10 @@ export default function Tab(props: TabProps) {
           onStart={editor.showTranscript}
           onClose={close}
         />
+      )}
+      {dialog === "replace" && shown && <ReplaceDialog video={video.id} transcript={shown} onClose={close} />}
+      {dialog === "language" && shown && (
+        <LanguageDialog video={video.id} transcript={shown} onClose={close} />
       )}
       {dialog === "remove" && shown && (
         <FormDialog

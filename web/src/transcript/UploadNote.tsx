@@ -2,19 +2,11 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../api/client";
-import type { Body, Page } from "../api/types";
+import { useUnattached } from "../upload/useUnattached";
 import { TRANSCRIPT as T } from "./strings";
 
-/** The file is attached without an event when its video arrives. */
-const POLL_MS = 5000;
-
 export function UploadNote({ id }: { id: string }) {
-  const { data, isFetchedAfterMount } = useQuery({
-    queryKey: ["subtitle-files"],
-    queryFn: ({ signal }) => request<Page<Body<"UnattachedSubtitles">>>("GET", "/subtitle-files", { signal }),
-    refetchInterval: POLL_MS,
-    staleTime: 0,
-  });
+  const { data, isFetchedAfterMount } = useUnattached();
   // This request fails with the line number if the file is invalid.
   const check = useQuery({
     queryKey: ["subtitle-file-check", id],

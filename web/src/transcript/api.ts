@@ -43,15 +43,28 @@ export function useTranscriptText(video: string, transcript: Transcript) {
   });
 }
 
-export async function changeCue(client: QueryClient, video: string, id: string, change: CueChange) {
+export const changeCue = (client: QueryClient, video: string, id: string, change: CueChange) =>
+  changeCues(client, video, id, [change]);
+
+export async function changeCues(client: QueryClient, video: string, id: string, cues: readonly CueChange[]) {
   try {
-    const body = { cues: [change] };
+    const body = { cues };
     const text = await request<TranscriptText>("PATCH", `${listPath(video)}/${encode(id)}`, { body });
     client.setQueryData(textKey(video, text.transcript), text);
   } finally {
     await refreshTranscripts(client, video);
   }
 }
+
+export type ReplacementQuery = { find: string; replace: string; match_case: boolean; partial_words: boolean };
+
+/** Returns the corrections that make a replacement, and those that undo it. It changes nothing. */
+export const planReplacement = (video: string, id: string, query: ReplacementQuery) =>
+  request<Body<"TranscriptReplacement">>("GET", `${listPath(video)}/${encode(id)}/replacement`, { query });
+
+/** `null` goes back to the original language. */
+export const setLanguage = (video: string, id: string, language: string | null) =>
+  request<Transcript>("PUT", `${listPath(video)}/${encode(id)}/language`, { body: { language } });
 
 /** The video has the revision of the player's subtitles. */
 export function refreshTranscripts(client: QueryClient, video: string) {

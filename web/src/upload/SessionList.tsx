@@ -19,7 +19,7 @@ interface SessionListProps {
 }
 
 export function SessionList({ sessions, showsDone }: SessionListProps) {
-  const { problems, running, queued, done } = grouped(sessions, useRejected());
+  const { problems, running, queued, done } = grouped(sessions, useRejected(sessions));
   const uploads = useActiveUploads(running.length > 0);
   const rows = (group: readonly Session[]) =>
     group

@@ -20,7 +20,7 @@ import { useSkipped } from "./skipped";
 export default function UploadPanel({ startsFolded }: { startsFolded: boolean }) {
   const { sessions } = useQueue();
   const skipped = useSkipped().size;
-  const rejected = useRejected();
+  const rejected = useRejected(sessions);
   const [chosen, setChosen] = useState<boolean | null>(null);
   const ingests = useIngests();
   const isShown = sessions.length + ingests.length > 0;

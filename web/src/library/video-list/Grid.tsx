@@ -32,8 +32,8 @@ export function useTileSize() {
 export function Grid({ size, showsBytes, ...listing }: ListingProps & { size: number; showsBytes: boolean }) {
   const minimumPx = TILE_SIZES_PX[size] ?? 250;
   const options = useMemo(() => ({ minimumPx, showsBytes }), [minimumPx, showsBytes]);
-  // A search result can have a second line of matches.
-  const belowPx = listing.q.trim() ? 104 : 80;
+  // A search result can have three more lines for spoken words.
+  const belowPx = listing.q.trim() ? 144 : 80;
   const layoutFor = useCallback(
     (width: number, text: number) =>
       width < 480
