@@ -1,6 +1,6 @@
 //! The media worker: a child process that probes and renders media.
 //!
-//! It is the only user of GStreamer. Each process runs one task: it reads a request from standard
+//! It is the only user of GStreamer. For each task, a process reads a request from standard
 //! input, writes events to standard output, and writes files to the folder given in the request.
 
 pub mod audio;
@@ -76,7 +76,7 @@ pub fn prepare() -> Result<(), gst::glib::Error> {
     gst::init()
 }
 
-/// Runs the task that it reads from standard input, and writes events to standard output.
+/// Runs the tasks that it reads from standard input, and writes events to standard output.
 pub fn main() -> ExitCode {
     let mut events = match claim_stdout() {
         Ok(events) => events,
@@ -85,21 +85,30 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let result = catch_unwind(AssertUnwindSafe(|| serve(&mut events)));
-    let last = match result {
-        Ok(Ok(output)) => Event::Done(output),
-        Ok(Err(failure)) => Event::Failed(failure),
-        Err(panic) => Event::Failed(panic_failure(panic.as_ref())),
-    };
-    let failed = matches!(last, Event::Failed(_));
-    if let Err(error) = worker::write_frame(&mut events, &last) {
-        log(&format!("the parent process has exited: {error}"));
-        return ExitCode::FAILURE;
-    }
-    if failed {
-        ExitCode::FAILURE
-    } else {
-        ExitCode::SUCCESS
+
+    loop {
+        let result = catch_unwind(AssertUnwindSafe(|| serve(&mut events)));
+        let (last, exit_code) = match result {
+            Ok(Ok((output, true))) => (Event::Done(output), None),
+            Ok(Ok((output, false))) => (Event::Done(output), Some(ExitCode::SUCCESS)),
+            Ok(Err(failure)) => (Event::Failed(failure), Some(ExitCode::FAILURE)),
+            Err(panic) => (
+                Event::Failed(panic_failure(panic.as_ref())),
+                Some(ExitCode::FAILURE),
+            ),
+        };
+
+        if let Err(error) = worker::write_frame(&mut events, &last) {
+            log(&format!("the parent process has exited: {error}"));
+            return ExitCode::FAILURE;
+        }
+        if let Some(exit_code) = exit_code {
+            return exit_code;
+        }
+
+        // Each job's log gets its own first errors and warnings.
+        verify::decoder_errors::reset_count();
+        pipeline::WARNINGS.store(0, Ordering::Relaxed);
     }
 }
 
@@ -111,13 +120,15 @@ fn claim_stdout() -> io::Result<File> {
     Ok(File::from(events))
 }
 
-fn serve(events: &mut File) -> Result<Output, Failure> {
+/// Runs one task. Also returns whether another can follow.
+fn serve(events: &mut File) -> Result<(Output, bool), Failure> {
     let request: Request = worker::read_frame(&mut io::stdin().lock())
         .map_err(|error| pipeline::internal(&error.to_string()))?
         .ok_or_else(|| pipeline::internal("no request was received"))?;
     let broken = |error: &dyn std::fmt::Display| pipeline::internal(&error.to_string());
     let supply = worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
     let shared_events = || events.try_clone().map_err(|error| broken(&error));
+    let is_shared = matches!(supply, Some(Supply::Requests));
     let _sequence = match supply {
         Some(Supply::Chunks(here)) => {
             input::original::expect_chunks(&span::paths(&request), here, shared_events()?)
@@ -127,6 +138,10 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
         Some(Supply::Frames { lut }) => {
             let pipe = sequence::Pipe::new(shared_events()?, io::stdin());
             Some(sequence::mount(&request.input, pipe, lut)?)
+        }
+        Some(Supply::Requests) => {
+            thumbnails::poster::first_frame::enable();
+            None
         }
         None => None,
     };
@@ -145,7 +160,7 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
     };
     send_event(events, &started)?;
     let mut throttle = ProgressThrottle::new();
-    render(&request, &mut |progress| {
+    let output = render(&request, &mut |progress| {
         // Only log a failed progress event. If the parent is gone, writing the final event fails
         // too.
         if throttle.allows(progress)
@@ -153,7 +168,8 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
         {
             log(&failure.detail);
         }
-    })
+    })?;
+    Ok((output, is_shared))
 }
 
 /// Initialises GStreamer if that has not happened yet.

@@ -29,8 +29,8 @@ use node_base::config::YieldPolicy;
 use node_render::gpu::pool::Sizing;
 use node_render::process::fork_server::{self, Role};
 use node_render::process::{
-    End, FORK_SERVER_FLAG, Frames, Launcher, Options, PREPARE_FLAG, Parts, SUBCOMMAND, Supplier,
-    TimeLimits,
+    End, FORK_SERVER_FLAG, Frames, Launcher, Mode, Options, PREPARE_FLAG, Parts, SUBCOMMAND,
+    Sharing, Supplier, TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use node_storage::blob;
@@ -40,7 +40,7 @@ use protocol::cluster::settings::Settings;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
-use protocol::job::{Progress, Unit};
+use protocol::job::{Priority, Progress, Unit};
 use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Still};
 use protocol::media::probe::Probe;
@@ -88,6 +88,11 @@ fn main() -> ExitCode {
             "an_engine_is_confined",
             || Box::pin(an_engine_is_confined()),
         ),
+        ("workers_are_shared", || Box::pin(workers_are_shared())),
+        ("sharing_has_bounds", || Box::pin(sharing_has_bounds())),
+        ("shared_jobs_end_separately", || {
+            Box::pin(shared_jobs_end_separately())
+        }),
         ("level", || Box::pin(level())),
         ("landlock_refused", || {
             Box::pin(async { landlock_refused() })
@@ -417,6 +422,114 @@ async fn forked_workers() {
         let _ = rustix::process::kill_process(child.expect("an ID"), Signal::KILL);
     }
     assert!(!is_forked().await);
+}
+
+fn sharing(video: u64) -> Sharing {
+    Sharing {
+        video: testkit::world::video_id(video),
+        priority: Priority::Normal,
+        is_short: true,
+        keep_for: Some(Duration::from_hours(1)),
+    }
+}
+
+impl Fixture {
+    /// Runs a job in a new folder, and stops it at its first progress. Also returns the ID of the
+    /// process that ran it.
+    async fn share(&self, sharing: Sharing, change: fn(&mut Request)) -> (End, String) {
+        let output = tempfile::tempdir_in(self.dir.path())
+            .expect("a folder")
+            .keep();
+        let mut request = Request {
+            output: output.to_str().expect("UTF-8").to_owned(),
+            ..request(self.dir.path(), "shares")
+        };
+        change(&mut request);
+
+        let stop = CancellationToken::new();
+        let on_progress = |_: Progress| stop.cancel();
+        let mode = Mode::Shared(sharing);
+        let run = self
+            .launcher
+            .run_in(&request, mode, LONG, on_progress, |_| {}, &stop);
+        let end = run.await;
+        (
+            end,
+            std::fs::read_to_string(output.join("pid")).expect("written"),
+        )
+    }
+
+    async fn worker_of(&self, sharing: Sharing, change: fn(&mut Request)) -> String {
+        let (end, process) = self.share(sharing, change).await;
+        assert_eq!(end, End::Done(Output::Manifest));
+        process
+    }
+}
+
+async fn workers_are_shared() {
+    let fixture = fixture(Limits::default());
+    fixture.launcher.stand_by();
+    let last = Sharing {
+        keep_for: None,
+        ..sharing(1)
+    };
+
+    let first = fixture.worker_of(sharing(1), |_| {}).await;
+    assert_eq!(fixture.worker_of(sharing(1), |_| {}).await, first);
+    assert_eq!(fixture.worker_of(last, |_| {}).await, first);
+    process_ends(&first).await;
+
+    let unused = fixture.worker_of(sharing(1), |_| {}).await;
+    skip(Duration::from_hours(2)).await;
+    process_ends(&unused).await;
+}
+
+/// Another video, priority, readable file or niceness gets another worker.
+async fn sharing_has_bounds() {
+    let fixture = fixture(Limits::default());
+    let first = fixture.worker_of(sharing(1), |_| {}).await;
+
+    let same = Sharing {
+        keep_for: None,
+        ..sharing(1)
+    };
+    let other_video = Sharing {
+        video: sharing(2).video,
+        ..same
+    };
+    let urgent = Sharing {
+        priority: Priority::High,
+        ..same
+    };
+    let reads_more = |request: &mut Request| request.parts.push(format!("{}2", request.input));
+    let is_nicer = |request: &mut Request| request.task = Task::Signatures;
+
+    assert_ne!(fixture.worker_of(other_video, |_| {}).await, first);
+    assert_ne!(fixture.worker_of(urgent, |_| {}).await, first);
+    assert_ne!(fixture.worker_of(same, reads_more).await, first);
+    assert_ne!(fixture.worker_of(same, is_nicer).await, first);
+    assert_eq!(fixture.worker_of(same, |_| {}).await, first);
+}
+
+async fn shared_jobs_end_separately() {
+    let fixture = fixture(Limits::default());
+
+    // The job starts again in a worker that is neither reused nor kept.
+    let first = fixture.worker_of(sharing(1), |_| {}).await;
+    let crashes = |request: &mut Request| request.filename.push_str(", crashes if reused");
+    let second = fixture.worker_of(sharing(1), crashes).await;
+    assert_ne!(second, first);
+    process_ends(&second).await;
+
+    let third = fixture.worker_of(sharing(1), |_| {}).await;
+    let hangs = |request: &mut Request| request.filename.push_str(", hangs");
+    let (end, cancelled) = fixture.share(sharing(1), hangs).await;
+    assert_eq!((end, &cancelled), (End::Stopped, &third));
+    process_ends(&third).await;
+
+    let fourth = fixture.worker_of(sharing(1), |_| {}).await;
+    fixture.launcher.discard_workers(sharing(1).video);
+    process_ends(&fourth).await;
 }
 
 /// Only a worker with an NVIDIA GPU can do what CUDA needs, and no worker reaches the test's sockets.
@@ -1132,6 +1245,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
             }
             say(&Event::Done(Output::Manifest));
         }
+        "shares" | "shares, crashes if reused" => serve_requests(request.clone()),
         "wants 1 2" | "wants 1 9" => request_chunks(what),
         "reads 1 2 3" | "reads 1 9" => read_frames(what),
         "fails" => {
@@ -1277,6 +1391,30 @@ fn webp(size: Resolution) -> Vec<u8> {
     bytes.extend(side(size.height).to_le_bytes());
     bytes.extend([7, 0]);
     bytes
+}
+
+/// Runs jobs until the node ends the process. It panics if it can reach an earlier job's result.
+fn serve_requests(mut request: Request) {
+    let mut stdin = std::io::stdin();
+    loop {
+        let supply: Option<Supply> = read_frame(&mut stdin).expect("whole");
+        let output = PathBuf::from(&request.output);
+        assert_eq!(std::fs::read_dir(&output).expect("listed").count(), 0);
+        publish(&output, "pid", std::process::id());
+        if request.filename.ends_with("hangs") {
+            say(&Event::Progress(Progress { done: 1, total: 9 }));
+            sleep();
+        }
+
+        say(&Event::Done(Output::Manifest));
+        if supply.is_none() {
+            return;
+        }
+
+        request = read_frame(&mut stdin).expect("whole").expect("a request");
+        assert!(std::fs::write(output.join("pid"), b"changed").is_err());
+        assert!(!request.filename.ends_with("crashes if reused"));
+    }
 }
 
 /// Requests the chunks that follow the first word of `what`, and waits for them.

@@ -255,7 +255,11 @@ impl Decoding {
     pub(super) fn next_frame(&self) -> Result<gst::Sample, String> {
         let mut timeout = Timeout::after(TIMEOUT);
         loop {
-            if let Some(sample) = self.sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
+            // Most frames arrive within this time. A frame doesn't end the wait for the bus below.
+            if let Some(sample) = self
+                .sink
+                .try_pull_sample(gst::ClockTime::from_mseconds(200))
+            {
                 return Ok(sample);
             }
             if let Err(failure) = self.running.poll_bus() {

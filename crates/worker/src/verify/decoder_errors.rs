@@ -51,6 +51,11 @@ pub(crate) fn listen() {
     LISTEN.call_once(add_log_function);
 }
 
+/// Restarts [`count`] at zero. No decoder may be running.
+pub(crate) fn reset_count() {
+    ERRORS.store(0, Ordering::Relaxed);
+}
+
 /// The number of libav's errors.
 pub(super) fn count() -> u64 {
     ERRORS.load(Ordering::Relaxed)

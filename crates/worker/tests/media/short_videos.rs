@@ -1,4 +1,4 @@
-//! The quality of a frame doesn't depend on how many frames follow it.
+//! Short videos get the same quality and the same posters as long ones.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use protocol::subclip::Mode;
 use protocol::worker::Task;
 use testkit_base::samples;
 
-use super::render::{ffmpeg, joined, probe, rendered};
+use super::render::{ffmpeg, joined, probe, rendered, stills};
 use super::subclips::cut;
 
 const DETAILED_STILL: &str = "mandelbrot=s=640x360:r=24,trim=end_frame=1,noise=alls=25,gblur=sigma=0.7,crop=320:180:100:80,format=yuv420p,loop=30:1";
@@ -23,6 +23,37 @@ fn last_psnr(file: &Path, source: &Path) -> f64 {
     let squares = pairs.map(|(a, b)| u32::from(a.abs_diff(*b)).pow(2));
     let error: u32 = squares.take(PIXELS as usize).sum();
     10.0 * (255.0 * 255.0 * f64::from(PIXELS) / f64::from(error)).log10()
+}
+
+#[test]
+fn posters_reuse_the_frame_that_the_ladder_has_decoded() {
+    gst::init().expect("GStreamer is installed");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let input = folder.path().join("input.mp4");
+    let write = |pattern: &str| {
+        let options = "-y -frames:v 3 -pix_fmt yuv420p -c:v libx264 -preset ultrafast";
+        ffmpeg(&["-f", "lavfi", "-i", pattern], options, &input);
+    };
+    let run = |name: &str, task: &Task| {
+        rendered(&input, &folder.path().join(name), task).expect("rendered")
+    };
+
+    write("testsrc2=s=320x180");
+    let source = probe(&input).expect("readable");
+    let posters = stills(&source);
+    let alone = run("alone", &posters);
+
+    worker::thumbnails::poster::first_frame::enable();
+    let renditions = vec![samples::rendition("full", source.video.display, 800)];
+    let frames = FrameRange { start: 0, end: 3 };
+    run(
+        "piece",
+        &Task::Ladder(samples::ladder_task(source, frames, renditions, 24)),
+    );
+
+    // A second decode would now give other posters.
+    write("smptebars=s=320x180");
+    assert_eq!(run("shared", &posters).stills, alone.stills);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! The child is this binary, started with the hidden subcommand [`SUBCOMMAND`]. It reads one
 //! request from standard input and writes events to standard output. The tail of its standard error
-//! is kept for the log. Afterwards, its whole process group is killed.
+//! is kept for the log. Afterwards, its whole process group is killed, unless [`reuse`] keeps it.
 //!
 //! The child decodes untrusted files, so the parent does not trust it either. All sizes are
 //! limited, as are the total time and the time without progress. An exit without a result or a
@@ -16,6 +16,7 @@ pub mod fork_server;
 mod group;
 mod parts;
 mod pipes;
+mod reuse;
 mod spawner;
 mod starvation;
 mod task_profile;
@@ -31,9 +32,11 @@ use std::time::Duration;
 use ::worker::cpu_wait::SAMPLE_EVERY;
 use node_base::runtime::blocking;
 use protocol::failure::{Failure, FailureClass};
+use protocol::id::VideoId;
 use protocol::job::Progress;
-use protocol::worker::{self, Event, Output, Request, Task};
+use protocol::worker::{self, Event, Output, Request, Supply, Task};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::unix::pipe;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, Sleep};
 use tokio_util::sync::CancellationToken;
@@ -43,12 +46,14 @@ use self::contention::{Contender, Contention};
 use self::exit::Exit;
 use self::group::{Ended, Group};
 use self::parts::Item;
-use self::pipes::StderrTail;
+use self::pipes::{Events, StderrTail};
+use self::reuse::IdleWorkers;
 use self::spawner::{Child, Spawner};
 use self::starvation::Monitor;
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
 pub use self::parts::{Frames, Parts, Supplier};
+pub use self::reuse::Sharing;
 pub(crate) use self::starvation::is_cpu_busy;
 pub use self::task_profile::TimeLimits;
 
@@ -71,6 +76,35 @@ pub struct Options {
     pub registry: PathBuf,
     pub enforcement: Enforcement,
     pub limits: Limits,
+}
+
+/// Which worker runs a request.
+#[derive(Debug, Clone, Copy)]
+pub enum Mode<'a> {
+    /// A worker of its own, which may get media from the node while it runs.
+    Alone(Option<Supplier<'a>>),
+    /// A worker that can run other jobs of the same video before and after it.
+    Shared(Sharing),
+}
+
+/// A worker process and its pipes. Dropping it kills the process.
+#[derive(Debug)]
+struct Worker {
+    group: Group,
+    /// `None` once it is closed.
+    stdin: Option<pipe::Sender>,
+    events: Events<pipe::Receiver>,
+    stderr: StderrTail,
+    /// Its memory after its first job; `None` until then.
+    first_resident_bytes: Option<u64>,
+}
+
+/// How one worker's run of a request ended.
+#[derive(Debug)]
+enum Run {
+    Ended(End),
+    /// The request must start again in a new worker. The text is for the job's log.
+    Restart(String),
 }
 
 /// How an attempt ended.
@@ -112,6 +146,7 @@ const OUTPUT_MAX: u64 = 8 << 10;
 #[derive(Debug)]
 pub struct Launcher {
     options: Options,
+    idle: IdleWorkers,
     spawner: Spawner,
     contention: watch::Sender<Contention>,
     gstreamer: OnceLock<String>,
@@ -130,6 +165,7 @@ impl Launcher {
         let spawner = Spawner::new().map_err(Error::Thread)?;
         Ok(Self {
             options,
+            idle: IdleWorkers::default(),
             spawner,
             contention: watch::Sender::default(),
             gstreamer: OnceLock::new(),
@@ -145,6 +181,11 @@ impl Launcher {
     pub fn hold(&self, pause: bool) {
         self.contention
             .send_if_modified(|all| std::mem::replace(&mut all.is_paused, pause) != pause);
+    }
+
+    /// Ends the workers that are waiting for another job of `video`.
+    pub fn discard_workers(&self, video: VideoId) {
+        self.idle.discard(video);
     }
 
     /// Makes GStreamer write its plug-in registry. Fast if the registry is up to date.
@@ -231,28 +272,41 @@ impl Launcher {
         request: &Request,
         supplier: Option<Supplier<'_>>,
         clocks: TimeLimits,
+        on_progress: impl FnMut(Progress),
+        on_stderr: impl FnMut(&str) + Clone + Send + 'static,
+        stop: &CancellationToken,
+    ) -> End {
+        let mode = Mode::Alone(supplier);
+        self.run_in(request, mode, clocks, on_progress, on_stderr, stop)
+            .await
+    }
+
+    /// Like [`Launcher::run_with`], but a shared worker can outlive an attempt that succeeds.
+    pub async fn run_in(
+        &self,
+        request: &Request,
+        mut mode: Mode<'_>,
+        clocks: TimeLimits,
         mut on_progress: impl FnMut(Progress),
         mut on_stderr: impl FnMut(&str) + Clone + Send + 'static,
         stop: &CancellationToken,
     ) -> End {
         let error = loop {
             let log = on_stderr.clone();
-            let run = self.try_run(request, supplier, clocks, &mut on_progress, log, stop);
+            let run = self.try_run(request, mode, clocks, &mut on_progress, log, stop);
             match Box::pin(run).await {
-                Ok(Some(end)) => {
-                    if matches!(&end, End::Failed(it) if it.class != FailureClass::Input) {
-                        // Crashes must not help to find the workers' memory layout, and the
-                        // server's libraries may no longer match the installed plug-ins.
-                        self.spawner.stop_fork_server();
-                    }
-                    return end;
-                }
-                Ok(None) => {}
+                Ok(Run::Ended(end)) => return end,
+                Ok(Run::Restart(reason)) => on_stderr(&reason),
                 Err(error) => break error.to_string(),
             }
-            info!("other programs are using the CPU; restarting a worker at a higher priority");
-            on_stderr("Other programs are using the CPU. Restarting at a higher priority.");
-            let (output, input) = (request.output.clone(), request.input.clone());
+
+            if matches!(mode, Mode::Shared(_)) {
+                mode = Mode::Alone(None);
+            }
+            let (output, input) = (
+                PathBuf::from(&request.output),
+                PathBuf::from(&request.input),
+            );
             if let Err(error) = blocking(move || clear_output(&output, &input)).await {
                 break error.to_string();
             }
@@ -265,20 +319,38 @@ impl Launcher {
         ))
     }
 
-    /// Starts a worker, and returns it with the bytes for its standard input.
+    /// Starts or resumes a worker, and returns it with the bytes for its standard input.
     async fn start(
         &self,
         policy: &Policy,
         request: &Request,
-        supplier: Option<Supplier<'_>>,
-    ) -> Result<(Child, Vec<u8>), Error> {
+        mode: Mode<'_>,
+        on_stderr: impl FnMut(&str) + Send + 'static,
+    ) -> Result<(Worker, Vec<u8>), Error> {
         let failed = |error: worker::Error| Error::Ended {
             reason: error.to_string(),
         };
         let mut input = worker::frame(request).map_err(failed)?;
-        if let Some(supplier) = supplier {
-            input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
+        let supply = match mode {
+            Mode::Alone(supplier) => supplier.map(Supplier::announcement),
+            Mode::Shared(_) => Some(Supply::Requests),
+        };
+        if let Some(supply) = supply {
+            input.append(&mut worker::frame(&supply).map_err(failed)?);
         }
+
+        if let Mode::Shared(sharing) = mode
+            && let Some(resumed) = self.idle.take(sharing, policy).await
+        {
+            let mut log = on_stderr;
+            log("Reusing the render process of this video's previous job.");
+            resumed.stderr.redirect(log);
+            return Ok((resumed, input));
+        }
+        if !matches!(request.task, Task::Probe | Task::Audio(_) | Task::Stills(_)) {
+            self.idle.free_slot();
+        }
+
         // GStreamer creates a context on every visible GPU, and names its elements by those that
         // work. A forked worker can't hide the others, because it has its environment already.
         let device = task_profile::cuda_device(request);
@@ -290,41 +362,59 @@ impl Launcher {
             let first = worker::frame(&self.policy_json(policy)?).map_err(failed)?;
             input.splice(..0, first);
         }
-        Ok((child, input))
+
+        let is_engine = policy.program.is_some();
+        let (events, stderr) = pipes::follow(child.stdout, child.stderr, is_engine, on_stderr);
+        let started = Worker {
+            group: child.group,
+            stdin: Some(child.stdin),
+            events,
+            stderr,
+            first_resident_bytes: None,
+        };
+        Ok((started, input))
     }
 
-    /// Runs one worker. Returns `None` if it was starved, and must start again.
+    /// Runs `request` in one worker.
     async fn try_run(
         &self,
         request: &Request,
-        supplier: Option<Supplier<'_>>,
+        mode: Mode<'_>,
         clocks: TimeLimits,
         mut on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
-    ) -> Result<Option<End>, Error> {
-        let policy = self.policy_for(request);
+    ) -> Result<Run, Error> {
+        let policy = self.policy_for(request, mode);
         let urgency = task_profile::urgency(&request.task);
         let mut contender = Contender::new(&self.contention, urgency);
-        let (child, input) = self.start(&policy, request, supplier).await?;
-        let (group, mut stdin) = (child.group, child.stdin);
+        let (mut process, input) = self.start(&policy, request, mode, on_stderr).await?;
+        let is_reused = process.first_resident_bytes.is_some();
         let is_engine = policy.program.is_some();
-        let (mut events, stderr) = pipes::follow(child.stdout, child.stderr, is_engine, on_stderr);
+        let Worker {
+            group,
+            stdin,
+            events,
+            ..
+        } = &mut process;
 
         // Sending the request blocks if the child does not read its input, but the time limits
         // still apply.
         let (request_sender, mut requests) = mpsc::unbounded_channel::<Vec<Item>>();
         let arrived = Notify::new();
-        let send = async {
-            drop(stdin.write_all(&input).await);
-            if let Some(supplier) = supplier {
-                parts::serve(supplier, &mut requests, &mut stdin, &arrived).await;
-                return;
+        let mut send = Box::pin(async {
+            let open = stdin.as_mut().expect("a shared worker's input stays open");
+            drop(open.write_all(&input).await);
+            match mode {
+                Mode::Alone(Some(supplier)) => {
+                    parts::serve(supplier, &mut requests, open, &arrived).await;
+                    return;
+                }
+                Mode::Alone(None) => *stdin = None,
+                Mode::Shared(_) => {}
             }
-            drop(stdin);
             std::future::pending::<()>().await;
-        };
-        tokio::pin!(send);
+        });
         let wall = tokio::time::sleep(clocks.wall);
         tokio::pin!(wall);
         let stall = tokio::time::sleep(clocks.stall);
@@ -389,9 +479,51 @@ impl Launcher {
             }
         };
         monitor.finish();
-        let is_starved = matches!(exit_reason, ExitReason::Starved);
-        let end = exit_reason.finish(group, clocks, stderr).await;
-        Ok((!is_starved).then_some(end))
+        drop(send);
+
+        if let (Mode::Shared(sharing), ExitReason::Done(output)) = (mode, &exit_reason) {
+            let Some(refused) = self.idle.keep(process, sharing, &policy).await else {
+                return Ok(Run::Ended(End::Done(output.clone())));
+            };
+            process = refused;
+        }
+        Ok(self.finish(process, exit_reason, clocks, is_reused).await)
+    }
+
+    /// Ends a worker, and decides whether its request starts again.
+    async fn finish(
+        &self,
+        process: Worker,
+        reason: ExitReason,
+        clocks: TimeLimits,
+        is_reused: bool,
+    ) -> Run {
+        let is_starved = matches!(reason, ExitReason::Starved);
+        let is_overdue = matches!(reason, ExitReason::Stalled | ExitReason::TimedOut);
+        let end = reason.finish(process.group, clocks, process.stderr).await;
+
+        if matches!(&end, End::Failed(it) if it.class != FailureClass::Input) {
+            // Crashes must not help to find the workers' memory layout, and the server's libraries
+            // may no longer match the installed plug-ins.
+            self.spawner.stop_fork_server();
+        }
+
+        match end {
+            // An earlier job may have caused this, or the original may have been replaced.
+            End::Failed(failure) if is_reused && !is_overdue => {
+                let code = failure.code;
+                warn!(%code, "a reused worker failed; restarting its job in a new one");
+                Run::Restart(format!(
+                    "The reused process failed ({code}). Restarting in a new one."
+                ))
+            }
+            _ if is_starved => {
+                info!("other programs are using the CPU; restarting a worker at a higher priority");
+                let text = "Other programs are using the CPU. Restarting at a higher priority.";
+                Run::Restart(text.to_owned())
+            }
+            end => Run::Ended(end),
+        }
     }
 
     fn worker_started(&self, gstreamer: String) {
@@ -433,9 +565,10 @@ impl Launcher {
     }
 
     /// The sandbox policy for the worker that runs `request`.
-    fn policy_for(&self, request: &Request) -> Policy {
+    fn policy_for(&self, request: &Request, mode: Mode<'_>) -> Policy {
         let mut policy = self.policy();
-        let nice = policy.limits.nice + task_profile::niceness(&request.task);
+        let is_short = matches!(mode, Mode::Shared(sharing) if sharing.is_short);
+        let nice = policy.limits.nice + task_profile::niceness(&request.task, is_short);
         policy.limits.nice = starvation::niceness(nice);
         if !request.input.is_empty() {
             policy = policy.reading(&request.input);
@@ -490,15 +623,15 @@ fn extend(clocks: [Pin<&mut Sleep>; 2], time: Duration) {
 }
 
 /// Removes what a worker has written to the folder `output`, which can also contain its `input`.
-fn clear_output(output: &str, input: &str) -> io::Result<()> {
-    if output.is_empty() {
+fn clear_output(output: &Path, input: &Path) -> io::Result<()> {
+    if output.as_os_str().is_empty() {
         return Ok(());
     }
     for entry in std::fs::read_dir(output)? {
         let entry = entry?;
         if entry.file_type()?.is_dir() {
             std::fs::remove_dir_all(entry.path())?;
-        } else if entry.path() != Path::new(input) {
+        } else if entry.path() != input {
             std::fs::remove_file(entry.path())?;
         }
     }

@@ -1,6 +1,6 @@
 //! Reads the standard output and the standard error of a worker.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
 use node_base::runtime::spawn;
@@ -80,10 +80,14 @@ impl<R: AsyncRead + Unpin> Events<R> {
     }
 }
 
+type OnText = Box<dyn FnMut(&str) + Send>;
+
 /// Drains standard error continuously, so that the worker never blocks on it, and keeps its tail.
 #[derive(Debug)]
 pub(super) struct StderrTail {
     kept: Arc<Mutex<Vec<u8>>>,
+    /// Holds at most one callback for each job of the worker.
+    redirects: mpsc::Sender<OnText>,
     task: tokio::task::JoinHandle<()>,
 }
 
@@ -91,13 +95,18 @@ impl StderrTail {
     /// `on_text` is called with all text as it arrives.
     pub(super) fn follow(
         mut pipe: impl AsyncRead + Unpin + Send + 'static,
-        mut on_text: impl FnMut(&str) + Send + 'static,
+        on_text: impl FnMut(&str) + Send + 'static,
     ) -> Self {
         let kept = Arc::new(Mutex::new(Vec::new()));
         let to = Arc::clone(&kept);
+        let (redirects, redirected) = mpsc::channel::<OnText>();
+        let mut on_text: OnText = Box::new(on_text);
         let task = spawn(async move {
             let mut chunk = [0; 4096];
             while let Ok(read @ 1..) = pipe.read(&mut chunk).await {
+                while let Ok(next) = redirected.try_recv() {
+                    on_text = next;
+                }
                 on_text(&String::from_utf8_lossy(&chunk[..read]));
                 let mut kept = to.lock().expect("no holder panics");
                 kept.extend_from_slice(&chunk[..read]);
@@ -105,7 +114,18 @@ impl StderrTail {
                 kept.drain(..surplus);
             }
         });
-        Self { kept, task }
+        Self {
+            kept,
+            redirects,
+            task,
+        }
+    }
+
+    /// Forgets the tail, and passes all further text to `on_text`.
+    pub(super) fn redirect(&self, on_text: impl FnMut(&str) + Send + 'static) {
+        self.kept.lock().expect("no holder panics").clear();
+        // This fails only if the pipe has ended.
+        drop(self.redirects.send(Box::new(on_text)));
     }
 
     /// The tail as printable text, truncated to fit into a [`Failure`].

@@ -73,8 +73,12 @@ fn machine() -> MutexGuard<'static, Machine> {
 
 impl Monitor {
     pub(super) fn new(process: u32, nice: i32) -> Self {
+        // The CPU time of the worker's earlier jobs has been counted already.
+        let mut meter = Meter::new(process);
+        meter.take_used();
+
         Self {
-            meter: Meter::new(process),
+            meter,
             nice,
             history: History::default(),
         }

@@ -115,15 +115,18 @@ pub(super) fn urgency(task: &Task) -> Urgency {
 /// unprivileged process can only raise its niceness.
 ///
 /// The steps are large, because the kernel divides CPU time by thread and background tasks have
-/// more threads.
-pub(super) fn niceness(task: &Task) -> i32 {
+/// more threads. The audio and posters of a video that `is_short` get the usual niceness of its
+/// piece, so that they can use the same worker.
+pub(super) fn niceness(task: &Task, is_short: bool) -> i32 {
+    const PREFETCH: i32 = -1;
     /// Background tasks that are short, or that playback needs soon after it has started.
     const NEXT: i32 = 7;
     const LATER: i32 = 9;
     match (urgency(task), task) {
+        (_, Task::Audio(_) | Task::Stills(_)) if is_short => PREFETCH,
         (Urgency::Requested, _) => -10,
         (Urgency::Opening, _) => -6,
-        (Urgency::Prefetch, _) => -1,
+        (Urgency::Prefetch, _) => PREFETCH,
         (_, Task::Ladder(task)) if task.frames.start < u64::from(task.segment_frames) => NEXT,
         // Updates of a sequence that users are watching must not get the idle policy.
         (_, Task::Ladder(task)) if task.probe.sequence().is_some() => NEXT,
@@ -206,7 +209,10 @@ mod tests {
             (audio(Urgency::Background), 17),
             (Task::Signatures, 19),
         ] {
-            assert_eq!(Limits::default().nice + niceness(&task), expected);
+            assert_eq!(Limits::default().nice + niceness(&task, false), expected);
         }
+
+        let of_piece = niceness(&audio(Urgency::Prefetch), false);
+        assert_eq!(niceness(&audio(Urgency::Opening), true), of_piece);
     }
 }

@@ -29,12 +29,13 @@ use super::fetched_parts::FetchedParts;
 use super::gpu_lease::SharedPool;
 use super::joined_pcm;
 use super::processor::may_be_caused_by_gpu;
+use super::sharing;
 use crate::handover;
 use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, End, Launcher, Supplier, TimeLimits};
+use crate::process::{self, End, Launcher, Mode, Supplier, TimeLimits};
 use crate::speech_engine;
 use crate::speeds::Speeds;
 use crate::task::AttemptTask;
@@ -132,6 +133,10 @@ impl AttemptContext {
             report(progress);
         };
         let result = self.try_run(attempt, on_progress, stop).await;
+        if result.is_err() {
+            // A worker is kept before its result is verified.
+            self.launcher.discard_workers(attempt.video);
+        }
         self.logs.log_line(
             job,
             &match &result {
@@ -488,19 +493,17 @@ impl AttemptContext {
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
         self.logs.log_line(job, "Starting a render process.");
-        let supplier = match (&frames, parts) {
-            (Some(frames), _) => Some(Supplier::Frames(frames)),
-            (None, Some(parts)) => Some(Supplier::Parts(parts)),
-            (None, None) => None,
+        let mode = match (&frames, parts) {
+            (Some(frames), _) => Mode::Alone(Some(Supplier::Frames(frames))),
+            (None, Some(parts)) => Mode::Alone(Some(Supplier::Parts(parts))),
+            (None, None) => match self.catalogue.read(|all| sharing::of(all, attempt)) {
+                Some(sharing) => Mode::Shared(sharing),
+                None => Mode::Alone(None),
+            },
         };
-        let run = self.launcher.run_with(
-            &request,
-            supplier,
-            clocks,
-            on_progress,
-            on_stderr,
-            &stop_worker,
-        );
+        let run =
+            self.launcher
+                .run_in(&request, mode, clocks, on_progress, on_stderr, &stop_worker);
         tokio::pin!(run);
         let end = tokio::select! {
             end = &mut run => end,

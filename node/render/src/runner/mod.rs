@@ -20,6 +20,7 @@ mod joined_pcm;
 mod processor;
 mod reconcile;
 mod release;
+mod sharing;
 mod speech;
 mod subtitles;
 

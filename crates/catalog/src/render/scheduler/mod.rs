@@ -28,6 +28,7 @@ mod pool;
 mod publishing;
 pub mod reason;
 pub mod retry;
+pub mod short_videos;
 pub mod space;
 mod speed;
 mod stall;

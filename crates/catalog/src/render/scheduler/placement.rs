@@ -9,6 +9,8 @@
 //! runs more than its slots plus two. Audio uses at most half of the slots, because the many audio
 //! pieces of one video would otherwise leave no slot for its frames.
 //!
+//! The posters and audio of [`short_videos`] can wait for their piece, to share its worker.
+//!
 //! Speech recognition goes last. It takes a free render slot, up to [`Class::speech_limit`].
 //!
 //! After a failure that its file may have caused, a video goes to the back of the queue for a
@@ -26,8 +28,8 @@ use protocol::job::Priority;
 
 use super::node_choice::{Choice, Chooser, Wait};
 use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
-use super::on_demand;
 use super::view::{Load, NodeView, Project, View, WaitingJob};
+use super::{on_demand, short_videos};
 use crate::render::job::{Class, Placement, Work};
 
 /// A video whose next piece would add an encoder family counts as having this many more running
@@ -55,6 +57,7 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
             .collect(),
         running: Running::default(),
         tried: BTreeSet::new(),
+        defers_followers: short_videos::has_backlog(rules, &[]),
         planned: Planned {
             assigned: Vec::new(),
             waits: BTreeMap::new(),
@@ -85,6 +88,7 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
         let mut kept = BTreeMap::new();
         if class == Class::Speech {
             kept.append(&mut round.planned.waits);
+            round.release_followers(&waiting);
         }
         loop {
             let started = round.pass(&jobs);
@@ -112,6 +116,8 @@ struct Round<'a> {
     running: Running,
     /// Barred nodes that have been given a trial job.
     tried: BTreeSet<(NodeId, Work)>,
+    /// Whether the posters and audio of short videos follow their piece.
+    defers_followers: bool,
     planned: Planned,
 }
 
@@ -143,7 +149,10 @@ impl<'a> Round<'a> {
                 continue;
             }
             let job = jobs[position];
-            if !self.rules.has_source(job) || (!is_cpu_free && job.workload.is_none()) {
+            if self.is_deferred(job)
+                || !self.rules.has_source(job)
+                || (!is_cpu_free && job.workload.is_none())
+            {
                 continue;
             }
             match self.choose(job) {
@@ -177,11 +186,54 @@ impl<'a> Round<'a> {
         started
     }
 
+    /// Whether `job` waits for the worker that runs, or will run, another job of its video.
+    fn is_deferred(&self, job: &WaitingJob) -> bool {
+        let follower = self.rules.view.short_videos.followers.get(&job.id);
+        self.defers_followers
+            && follower.is_some_and(|node| {
+                node.is_none() || self.running.of_video.contains_key(&job.video)
+            })
+    }
+
+    /// Assigns the deferred jobs after all, if the backlog has ended or is waiting for other work.
+    fn release_followers(&mut self, waiting: &[&'a WaitingJob]) {
+        let view = self.rules.view;
+        let assigned = &self.planned.assigned;
+        let is_advancing = short_videos::has_backlog(self.rules, assigned)
+            && short_videos::is_rendering(view, assigned);
+        if !self.defers_followers || is_advancing {
+            return;
+        }
+
+        let started: BTreeSet<JobId> = assigned.iter().map(|(job, ..)| *job).collect();
+        let mut deferred = waiting.to_vec();
+        deferred.retain(|job| self.is_deferred(job) && !started.contains(&job.id));
+
+        self.defers_followers = false;
+        for jobs in deferred.chunk_by(|one, other| one.class == other.class) {
+            self.pass(jobs);
+        }
+    }
+
+    /// The node that has rendered the piece that `job` follows, if it can take the job now.
+    fn node_to_follow(&self, job: &WaitingJob) -> Option<&'a NodeView> {
+        let view = self.rules.view;
+        let id = view.short_videos.followers.get(&job.id)?.as_ref()?;
+        let node = view.nodes.get(id).filter(|_| self.defers_followers)?;
+
+        let load = load_of(&self.planned.loads, node);
+        let obstacle = self.rules.obstacle(node, load, job, Processor::Cpu);
+        obstacle.is_none().then_some(node)
+    }
+
     fn choose(&mut self, job: &'a WaitingJob) -> Option<Choice<'a>> {
-        if let Some(choice) = self.chooser.choose(&self.planned.loads, job) {
+        let followed = self.node_to_follow(job);
+        if followed.is_none()
+            && let Some(choice) = self.chooser.choose(&self.planned.loads, job)
+        {
             return Some(choice);
         }
-        let node = self.choose_for_trial(job)?;
+        let node = followed.or_else(|| self.choose_for_trial(job))?;
         Some(Choice::Start {
             slot: self.chooser.own_slot(&self.planned.loads, node, job),
             runner_up: None,

@@ -18,6 +18,7 @@ use protocol::worker::Encoder;
 
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
+use super::short_videos::ShortVideos;
 use super::{OnDemandView, duplicate, needs, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
@@ -74,6 +75,7 @@ pub struct View {
     /// The encoder families of the running and finished pieces of videos that have queued pieces.
     pub families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
     pub on_demand: OnDemandView,
+    pub short_videos: ShortVideos,
     /// The current bandwidth limits in bytes per second, by site.
     pub site_limits: BTreeMap<String, u64>,
     /// The sending and the receiving site of each attempt that runs at a site without its original.
@@ -499,6 +501,7 @@ impl View {
             view.waiting.insert(job.id, describe(job));
         }
         view.on_demand = OnDemandView::of(catalog, &view);
+        view.short_videos = ShortVideos::of(catalog, &view);
         view.families = families(catalog, &view.nodes, &view.waiting);
         if catalog.level().duplicates_slow_jobs() {
             view.duplicable = view

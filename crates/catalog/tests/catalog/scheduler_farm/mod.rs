@@ -5,6 +5,7 @@ mod elements;
 mod offline;
 mod pools;
 mod publishing;
+mod short_videos;
 mod transfers;
 
 use catalog::cluster::node::Role;

@@ -1,6 +1,7 @@
 //! Makes poster images from the first frame that is not blank.
 
 mod after_seek;
+pub mod first_frame;
 mod padding;
 pub mod pipeline;
 mod webp;
@@ -174,6 +175,10 @@ fn first_of(
     description: &Pipeline,
     frames: FrameRange,
 ) -> Result<Option<gst::Sample>, Failure> {
+    if let Some(sample) = first_frame::get(input).filter(|_| frames.start == 0) {
+        return Ok(Some(sample));
+    }
+
     let running = input.open_video(description, Some(frames))?;
     let sink = running.sink(0)?;
     running.play()?;
@@ -184,7 +189,8 @@ fn first_of(
 fn next_frame(running: &Running, sink: &gst_app::AppSink) -> Result<Option<gst::Sample>, Failure> {
     let mut timeout = Timeout::after(TIMEOUT);
     loop {
-        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(20)) {
+        // Most frames arrive within this time. A frame doesn't end the wait for the bus below.
+        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(200)) {
             return Ok(Some(sample));
         }
         if sink.is_eos() || timeout.has_expired() {
