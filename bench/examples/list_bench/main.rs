@@ -120,7 +120,7 @@ fn write_data_folder(folder: &Path, videos: u64) -> anyhow::Result<()> {
 fn load(videos: u64, name: fn(u64) -> String) -> Catalog {
     let catalog = Catalog::from_records(library::records(videos, name));
     let start = Instant::now();
-    let copy = catalog.without_indexes();
+    let copy = catalog.clone();
     let copied = start.elapsed().as_micros();
     drop(copy);
     println!("{videos} videos: copied for a snapshot in {copied} µs");

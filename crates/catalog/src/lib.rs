@@ -24,6 +24,7 @@ pub mod expectation;
 pub mod idempotency;
 pub mod invariant;
 pub mod limits;
+pub mod persistent;
 pub mod request_dedup;
 pub mod snapshot;
 pub mod sorted_set;
@@ -88,6 +89,7 @@ use library::saved_search::SavedSearch;
 use library::trash::{Bundle, ItemTable, Protected};
 use library::video::Video;
 use notify::NotifyTables;
+use persistent::Map;
 use playback::{PieceRequest, SigningKey};
 use render::generation::Generation;
 use render::job::{Job, Work};
@@ -105,7 +107,7 @@ use upload::card::Card;
 use upload::offline::OfflineTables;
 use upload::quota::Charge;
 
-/// The whole catalogue. Cheap to clone: records are shared until they change.
+/// The whole catalogue. Cheap to clone: records and indexes are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalog {
     /// The format level, which selects the layout of records and the rules of `apply`.
@@ -121,19 +123,19 @@ pub struct Catalog {
     clips: Protected<ClipId, Arc<Clip>>,
     stringouts: Protected<StringoutId, Arc<Stringout>>,
     jobs: OrdMap<JobId, Arc<Job>>,
-    nodes: BTreeMap<NodeId, Arc<Node>>,
-    pools: PoolTables,
+    nodes: Shared<BTreeMap<NodeId, Arc<Node>>>,
+    pools: Shared<PoolTables>,
     ca: Shared<CaState>,
     /// Edit proxies, presets and LUTs.
     proxy_tables: Shared<ProxyTables>,
     /// Join tokens. There are few, so they have no index.
-    tokens: BTreeMap<BlobHash, Token>,
+    tokens: Shared<BTreeMap<BlobHash, Token>>,
     /// Bins. There are at most a thousand, so they have no index.
-    bins: BTreeMap<BinId, Bin>,
+    bins: Map<BinId, Bin>,
     folder_table: library::folder::FolderTable,
-    searches: BTreeMap<SearchId, SavedSearch>,
+    searches: Shared<BTreeMap<SearchId, SavedSearch>>,
     /// Proxy rules. There are at most 500, so they have no index.
-    rules: BTreeMap<RuleId, Rule>,
+    rules: Shared<BTreeMap<RuleId, Rule>>,
     cards: OrdMap<CardId, Arc<Card>>,
     manifests: upload::manifest::ManifestTable,
     /// Folders on external storage.
@@ -155,13 +157,13 @@ pub struct Catalog {
     /// Pieces that viewers are waiting for, oldest first.
     piece_requests: Vec<PieceRequest>,
     /// Requests already applied, by session.
-    sessions: Shared<BTreeMap<SessionId, Session>>,
+    sessions: Map<SessionId, Session>,
     /// Client requests with an idempotency key.
-    stored_replies: Shared<BTreeMap<BlobHash, StoredReplies>>,
+    stored_replies: Map<BlobHash, StoredReplies>,
     /// Chunks of transactions that are waiting for their commit.
     staged: Staged,
-    strikes: BTreeMap<(NodeId, Work), Strikes>,
-    accounts: BTreeMap<BlobHash, Account>,
+    strikes: Shared<BTreeMap<(NodeId, Work), Strikes>>,
+    accounts: Map<BlobHash, Account>,
     /// The account and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
     users: Shared<UserTables>,
@@ -184,16 +186,6 @@ pub struct Catalog {
 }
 
 impl Catalog {
-    /// Returns a copy without indexes, for writing a snapshot. Copying blocks `apply`, and the
-    /// indexes would account for three quarters of the time.
-    #[must_use]
-    pub fn without_indexes(&self) -> Self {
-        Self {
-            index: Shared::default(),
-            ..self.clone()
-        }
-    }
-
     /// Applies a command. Every command yields an outcome, however stale it is. Never panics or
     /// blocks.
     pub fn apply(&mut self, stamp: Stamp, command: Command) -> Outcome {
@@ -204,7 +196,10 @@ impl Catalog {
     /// lacks permission, and records it in the audit log if it changes anything.
     pub fn apply_by(&mut self, stamp: Stamp, by: Option<Actor>, command: Command) -> Outcome {
         self.advance_time(stamp.at);
-        self.proxy_tables.luts.forget_unfinished(self.at);
+        // Mutable access would copy the tables if a clone shares them.
+        if self.proxy_tables.luts.has_abandoned(self.at) {
+            self.proxy_tables.luts.forget_unfinished(self.at);
+        }
         self.expire_chunks();
         let mut context = Context::new(self.at, stamp, by);
         match self.execute_guarded(&mut context, command) {
@@ -221,26 +216,26 @@ impl Catalog {
         command: Command,
     ) -> Result<Reply, Rejection> {
         let by = context.by.filter(|_| self.level.guards_review_links());
-        let Some(links) = self.guard_links(by, self.level) else {
+        let Some(guard) = self.guard_links(by, self.level) else {
             return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.
         self.atomically(|catalog| {
             let reply = catalog.execute(context, command);
-            catalog.check_links(&links).map(|()| reply)
+            catalog.check_links(&guard).map(|()| reply)
         })?
     }
 
     /// Runs `change`, and undoes all of it if it fails.
     ///
-    /// Success costs a copy of the tables that change. Undoing rebuilds the indexes, in time
-    /// proportional to the library, so reject what can be foreseen before calling this.
+    /// The earlier state is a clone, so no table or index needs code of its own to be undone.
+    /// Either outcome costs a copy of the parts that `change` has touched.
     fn atomically<T>(
         &mut self,
         change: impl FnOnce(&mut Self) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
-        let before = self.without_indexes();
-        change(self).inspect_err(|_| *self = Self::from_records(before.records()))
+        let before = self.clone();
+        change(self).inspect_err(|_| *self = before)
     }
 
     /// Authorises a command, applies it, and writes its entries in the audit log.

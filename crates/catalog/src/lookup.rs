@@ -1,6 +1,5 @@
 //! Pure: lookups of generations and originals.
 
-use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -9,6 +8,7 @@ use protocol::job::Unit;
 
 use super::Catalog;
 use crate::library::video::{Status, Video};
+use crate::persistent::Set;
 use crate::render::generation::{Generation, Stage, UnitState};
 
 impl Catalog {
@@ -61,7 +61,7 @@ impl Catalog {
     /// Number of videos with `blob` as their original; at zero the blob may be deleted.
     pub fn references(&self, blob: &BlobHash) -> usize {
         let in_trash = self.index.trash_by_hash.get(blob);
-        self.index.videos.with_hash(*blob).count() + in_trash.map_or(0, BTreeSet::len)
+        self.index.videos.with_hash(*blob).count() + in_trash.map_or(0, Set::len)
     }
 
     /// Finds a video, even if it is in the trash.

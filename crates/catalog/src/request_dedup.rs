@@ -269,7 +269,7 @@ mod tests {
             let done = world.ask(1, session(1), number, answered_below, rename(&name));
             assert_eq!(done, Ok(Reply::Done));
         }
-        let kept = &world.catalog.sessions[&session(1)];
+        let kept = world.catalog.sessions.get(&session(1)).unwrap();
         assert_eq!(kept.replies.keys().collect::<Vec<_>>(), [&3]);
         // A delayed duplicate of the request.
         let late = world.ask(1, session(1), 2, 1, rename("2"));
@@ -283,7 +283,7 @@ mod tests {
         for number in 1..=REPLIES_MAX as u64 + 5 {
             drop(world.ask(1, session(1), number, 0, rename("x")));
         }
-        let kept = &world.catalog.sessions[&session(1)];
+        let kept = world.catalog.sessions.get(&session(1)).unwrap();
         assert_eq!((kept.replies.len(), kept.answered_below), (REPLIES_MAX, 6));
         for start in 2..SESSIONS_MAX as u64 + 50 {
             drop(world.ask(2, session(start), 1, 0, rename("x")));

@@ -3,9 +3,16 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-/// Clones of a catalogue share the value until one of them changes it.
+/// Clones of a catalogue share the value until one of them changes it, which copies all of it.
+/// Anything in it that grows with the library must be a [persistent collection](crate::persistent).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Shared<T>(Arc<T>);
+
+impl<T> Shared<T> {
+    pub(crate) fn new(value: T) -> Self {
+        Self(Arc::new(value))
+    }
+}
 
 impl<T> Deref for Shared<T> {
     type Target = T;

@@ -16,8 +16,17 @@ impl<T: Ord> SortedSet<T> {
         self.0.binary_search(item).is_ok()
     }
 
+    pub fn insert(&mut self, item: T) {
+        if let Err(index) = self.0.binary_search(&item) {
+            self.0.reserve_exact(1);
+            self.0.insert(index, item);
+        }
+    }
+
     pub fn remove(&mut self, item: &T) {
-        self.0.retain(|other| other != item);
+        if let Ok(index) = self.0.binary_search(item) {
+            self.0.remove(index);
+        }
     }
 
     pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {

@@ -3,7 +3,6 @@
 //! The commands are encoded and cut into chunks that fit into a log entry. All but the last chunk
 //! are staged, which changes nothing that users see. The last one commits the transaction.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::Record;
@@ -15,12 +14,13 @@ use protocol::time::{Span, Timestamp};
 use crate::context::Context;
 use crate::limits::count;
 use crate::outcome::{Rejection, Reply};
+use crate::persistent::Map;
 use crate::rejection::Reason;
 use crate::{Catalog, Command};
 
 /// Maximum encoded size of a transaction. It has room for the largest timeline file.
 const TRANSACTION_MAX_BYTES: usize = 48 << 20;
-/// Maximum number of changes in a transaction, which blocks all readers while it is applied.
+/// Maximum number of changes in a transaction, which delays all other commands while it is applied.
 const CHANGES_MAX: usize = 40_000;
 /// Maximum encoded size of one command, which keeps its records well below their own limit.
 const COMMAND_MAX_BYTES: usize = 256 << 10;
@@ -32,7 +32,7 @@ const STAGED_MAX: usize = 2048;
 const STAGED_KEPT: Span = Span::from_secs(600);
 
 /// The staged chunks and when they arrived, by transaction and number.
-pub(crate) type Staged = BTreeMap<(BlobHash, u16), (Timestamp, Arc<Chunk>)>;
+pub(crate) type Staged = Map<(BlobHash, u16), (Timestamp, Arc<Chunk>)>;
 
 /// A piece of a transaction's commands, each of which is preceded by its length.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -187,7 +187,7 @@ impl Catalog {
                 match catalog.execute(context, command) {
                     Ok(reply) if first == Reply::Already => first = reply,
                     Ok(_) => {}
-                    // Undoing is slow, and there is nothing to undo yet.
+                    // There is nothing to undo yet.
                     Err(rejection) if first == Reply::Already => return Ok(Err(rejection)),
                     Err(rejection) => return Err(rejection),
                 }

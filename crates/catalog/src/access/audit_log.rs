@@ -4,7 +4,6 @@
 //! each has a seal, which is a hash of the entry and the previous seal. This makes a missing or
 //! altered entry detectable.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -20,6 +19,7 @@ use super::sign_in_log::SignInDetails;
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 
 /// Maximum number of sign-ins, and of other entries. The leader archives the oldest entries to the
 /// origin before this limit is reached.
@@ -55,13 +55,13 @@ pub struct Entry {
 /// The entries by number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AuditTable {
-    entries: BTreeMap<u64, Arc<Entry>>,
+    entries: Map<u64, Arc<Entry>>,
     /// Derived: how many of the entries are sign-ins.
     sign_ins: usize,
 }
 
 impl Deref for AuditTable {
-    type Target = BTreeMap<u64, Arc<Entry>>;
+    type Target = Map<u64, Arc<Entry>>;
 
     fn deref(&self) -> &Self::Target {
         &self.entries

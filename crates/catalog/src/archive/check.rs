@@ -3,7 +3,7 @@
 //! A check costs no money and loads no tape. It reads a file in a folder completely, but only asks
 //! a bucket for the file's size and entity tag.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocol::Record;
 use protocol::id::VideoId;
@@ -14,6 +14,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::index::{link, unlink};
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 
 /// Identifies the version of a file that a bucket had when the file was verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -35,8 +36,8 @@ pub(super) enum Inspection {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct CheckIndex {
     /// The intact copies, by the time of their last check.
-    intact: BTreeMap<String, BTreeSet<(Timestamp, VideoId)>>,
-    damaged: BTreeMap<String, BTreeSet<VideoId>>,
+    intact: Map<String, Set<(Timestamp, VideoId)>>,
+    damaged: Map<String, Set<VideoId>>,
 }
 
 impl StoreTag {
@@ -134,7 +135,7 @@ impl Catalog {
     /// The number of originals whose copy in an archive is damaged or missing.
     pub fn damaged_in_archive(&self, name: &str) -> usize {
         let damaged = &self.archive_index().checks.damaged;
-        damaged.get(name).map_or(0, BTreeSet::len)
+        damaged.get(name).map_or(0, Set::len)
     }
 
     /// The number of originals whose copy in an archive has another tag than when it was verified.

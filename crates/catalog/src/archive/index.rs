@@ -1,7 +1,5 @@
 //! Pure: index of the names and the outstanding work of the copies in archives.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::{BlobHash, VideoId};
 use protocol::name::folded;
 
@@ -9,20 +7,21 @@ use super::check::CheckIndex;
 use super::{FolderId, Local};
 use crate::index::{link, unlink};
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 
 /// Covers sidecar files and the trash too.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ArchiveIndex {
     /// Hashes of the names in each folder. A collision would only add a number to a name.
-    pub(super) names: BTreeMap<FolderId, BTreeSet<u128>>,
+    pub(super) names: Map<FolderId, Set<u128>>,
     /// The originals that have a copy in each folder.
-    pub(super) files: BTreeMap<FolderId, BTreeSet<VideoId>>,
+    pub(super) files: Map<FolderId, Set<VideoId>>,
     /// The number of copies below each subfolder, by the hash of its path.
-    pub(super) subfolders: BTreeMap<(FolderId, u128), u32>,
+    pub(super) subfolders: Map<(FolderId, u128), u32>,
     /// The originals that have a due copy in each folder.
-    pub(super) due: BTreeMap<FolderId, BTreeSet<VideoId>>,
+    pub(super) due: Map<FolderId, Set<VideoId>>,
     /// The originals whose copies on nodes may be removed, now or later.
-    pub(super) to_free: BTreeSet<VideoId>,
+    pub(super) to_free: Set<VideoId>,
     pub(super) checks: CheckIndex,
 }
 

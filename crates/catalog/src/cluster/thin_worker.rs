@@ -5,7 +5,7 @@
 //!
 //! A pool worker is trusted less, and gets only what its running jobs read.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::cluster::settings::Settings;
@@ -270,7 +270,7 @@ impl OwnWork {
             {
                 let video = Arc::make_mut(video);
                 video.labels = Labels::default();
-                video.slots = BTreeSet::new();
+                video.slots.clear();
                 video.rules = BTreeMap::new();
                 video.pairing = None;
                 video.fields = BTreeMap::default();

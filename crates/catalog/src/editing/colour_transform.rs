@@ -1,7 +1,5 @@
 //! Pure: colour transforms for log footage, set per video, camera or project.
 
-use std::collections::BTreeMap;
-
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 
@@ -10,6 +8,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 
 /// Maximum number of colour transform settings.
 const TRANSFORMS_MAX: usize = 20_000;
@@ -53,7 +52,7 @@ pub struct SetColourTransform {
 }
 
 /// The colour transforms that users have set.
-pub(crate) type ColourTransformTable = BTreeMap<TransformScope, ColourTransform>;
+pub(crate) type ColourTransformTable = Map<TransformScope, ColourTransform>;
 
 impl TransformScope {
     /// The camera scope of a video, if its metadata names a camera.

@@ -73,10 +73,15 @@ impl Luts {
 
     /// Drops unfinished LUTs whose last part is too old.
     pub(crate) fn forget_unfinished(&mut self, now: Timestamp) {
-        if !self.unfinished.is_empty() {
-            self.unfinished
-                .retain(|_, lut| lut.at + UNFINISHED_KEPT > now);
-        }
+        self.unfinished
+            .retain(|_, lut| lut.at + UNFINISHED_KEPT > now);
+    }
+
+    /// Whether [`Self::forget_unfinished`] would drop a LUT.
+    pub(crate) fn has_abandoned(&self, now: Timestamp) -> bool {
+        self.unfinished
+            .values()
+            .any(|lut| lut.at + UNFINISHED_KEPT <= now)
     }
 
     /// The snapshot records at format level `level`.

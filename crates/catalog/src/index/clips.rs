@@ -1,21 +1,20 @@
 //! Pure: index of subclips by video and by the generations that hold their files.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
 use crate::editing::subclip::Clip;
+use crate::persistent::{Map, Set};
 
 /// Subclips by video and by generation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ClipIndex {
     /// The subclips of each video in the order that a user chose. Subclips without a position
     /// follow, sorted by in point.
-    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<ClipSortKey>>,
-    pub(crate) by_generation: BTreeMap<GenerationId, ClipId>,
+    pub(crate) by_video: Map<VideoId, Set<ClipSortKey>>,
+    pub(crate) by_generation: Map<GenerationId, ClipId>,
 }
 
 /// Sort key of a subclip within its video.

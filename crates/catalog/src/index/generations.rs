@@ -1,30 +1,31 @@
 //! Pure: index of generations by stage and by video, and of on-demand renders.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
+use crate::persistent::{Map, Set};
 use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::on_demand::Stream;
 
 /// Generations by stage, by video, and by the nodes with finished units that are not published yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct GenerationIndex {
-    pub(crate) by_stage: BTreeMap<Stage, BTreeSet<GenerationId>>,
+    pub(crate) by_stage: Map<Stage, Set<GenerationId>>,
     /// The generations of each video. A deleted video stays here until its generations have been
     /// deleted from the origin.
-    by_video: BTreeSet<(VideoId, GenerationId)>,
-    rendered_on: BTreeSet<(NodeId, GenerationId)>,
+    by_video: Set<(VideoId, GenerationId)>,
+    rendered_on: Set<(NodeId, GenerationId)>,
     /// The on-demand renders that are not retired, by parent, stream and first segment.
-    pub(crate) on_demand: BTreeMap<(GenerationId, Stream, u32), GenerationId>,
+    pub(crate) on_demand: Map<(GenerationId, Stream, u32), GenerationId>,
     /// Those that have a job. Ids are ordered by time, so the oldest come first.
-    pub(crate) active_renders: BTreeSet<GenerationId>,
+    pub(crate) active_renders: Set<GenerationId>,
     /// Those that are published or were given up.
-    pub(crate) settled_renders: BTreeSet<(Timestamp, GenerationId)>,
+    pub(crate) settled_renders: Set<(Timestamp, GenerationId)>,
     /// The parts of string-outs that are not retired, by their recipe's key.
-    pub(crate) by_recipe: BTreeMap<BlobHash, GenerationId>,
+    pub(crate) by_recipe: Map<BlobHash, GenerationId>,
 }
 
 impl GenerationIndex {

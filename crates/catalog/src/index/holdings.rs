@@ -1,23 +1,22 @@
 //! Pure: index of originals by their project and the places that hold them.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::VideoId;
 
 use crate::archive::index::ArchiveIndex;
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 use crate::placement::Holding;
 
 /// All complete originals, including sidecar files and those in the trash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct HoldingIndex {
     /// The originals of each holding, and their total size.
-    groups: BTreeMap<Holding, (BTreeSet<VideoId>, u128)>,
+    groups: Map<Holding, (Set<VideoId>, u128)>,
     pub(crate) archived: ArchiveIndex,
 }
 
 impl HoldingIndex {
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>, u64)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Holding, &Set<VideoId>, u64)> {
         self.groups.iter().map(|(holding, (videos, bytes))| {
             (holding, videos, u64::try_from(*bytes).unwrap_or(u64::MAX))
         })

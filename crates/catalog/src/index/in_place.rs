@@ -1,20 +1,20 @@
 //! Pure: index of in-place files by folder and path, and by essence hash.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use protocol::id::{BlobHash, VideoId};
 
 use crate::library::in_place::Loss;
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct InPlaceIndex {
     /// Maps each file to the video that owns it. Videos whose file was replaced are not indexed.
-    by_path: BTreeMap<Box<str>, BTreeMap<Box<str>, VideoId>>,
-    by_essence: BTreeSet<(BlobHash, Option<VideoId>)>,
+    by_path: Map<Box<str>, Map<Box<str>, VideoId>>,
+    by_essence: Set<(BlobHash, Option<VideoId>)>,
     /// Pairs of a video that owns a file and a video that shares it.
-    followers: BTreeSet<(VideoId, Option<VideoId>)>,
+    followers: Set<(VideoId, Option<VideoId>)>,
 }
 
 impl InPlaceIndex {
@@ -104,7 +104,7 @@ impl InPlaceIndex {
 
 /// The videos that are paired with `key`. No pair contains `None`; it is the lower bound of the range.
 fn videos_with<K: Ord + Copy>(
-    pairs: &BTreeSet<(K, Option<VideoId>)>,
+    pairs: &Set<(K, Option<VideoId>)>,
     key: K,
 ) -> impl Iterator<Item = VideoId> {
     let pairs = pairs.range((key, None)..);

@@ -1,31 +1,34 @@
 //! Pure: index of jobs by video, unit, phase, due time, node and last failure.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{GenerationId, JobId, NodeId, ProjectId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
+use crate::persistent::{Map, Set};
 use crate::render::job::{Class, Job, Kind, Phase, State};
+use crate::shared::Shared;
+use crate::sorted_set::SortedSet;
 
 /// Jobs by video, unit, phase, due time (waiting), node (running) and last failed attempt.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct JobIndex {
-    pub(crate) by_created: BTreeSet<(Timestamp, JobId)>,
-    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, JobId)>>,
-    pub(crate) by_unit: BTreeMap<(GenerationId, Unit), JobId>,
-    pub(crate) by_phase: BTreeMap<Phase, BTreeSet<(Timestamp, JobId)>>,
+    pub(crate) by_created: Set<(Timestamp, JobId)>,
+    /// A queued video has one job, for which a `Set` would be too large.
+    pub(crate) by_video: Map<VideoId, Shared<SortedSet<(Timestamp, JobId)>>>,
+    pub(crate) by_unit: Map<(GenerationId, Unit), JobId>,
+    pub(crate) by_phase: Map<Phase, Set<(Timestamp, JobId)>>,
     /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
     /// and one project cannot crowd out the others. Each group is sorted by priority first.
-    pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<QueueKey>>,
+    pub(crate) waiting: Map<(Class, ProjectId), Set<QueueKey>>,
     /// Queued jobs that wait for an archive. They are not in `waiting`.
-    pub(crate) parked: BTreeSet<JobId>,
+    pub(crate) parked: Set<JobId>,
     /// A job with a duplicate attempt is listed under both nodes.
-    pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
+    pub(crate) running: Map<NodeId, Set<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
-    pub(crate) failed: BTreeSet<(Timestamp, JobId)>,
+    pub(crate) failed: Set<(Timestamp, JobId)>,
 }
 
 /// Sort key of a queued job.
@@ -47,7 +50,12 @@ impl JobIndex {
         if let Some(old) = old {
             let key = (old.created_at, old.id);
             self.by_created.remove(&key);
-            unlink(&mut self.by_video, &old.video, &key);
+            if let Some(jobs) = self.by_video.get_mut(&old.video) {
+                jobs.remove(&key);
+                if jobs.is_empty() {
+                    self.by_video.remove(&old.video);
+                }
+            }
             unlink(&mut self.by_phase, &old.state.phase(), &key);
             if let Some(at) = failed_since(old) {
                 self.failed.remove(&(at, old.id));
@@ -67,7 +75,7 @@ impl JobIndex {
         if let Some(new) = new {
             let key = (new.created_at, new.id);
             self.by_created.insert(key);
-            link(&mut self.by_video, new.video, key);
+            self.by_video.entry(new.video).or_default().insert(key);
             link(&mut self.by_phase, new.state.phase(), key);
             if let Some(at) = failed_since(new) {
                 self.failed.insert((at, new.id));

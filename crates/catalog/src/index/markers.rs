@@ -1,12 +1,11 @@
 //! Pure: index of comments by video, and of replies by comment.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
+use crate::persistent::{Map, Set};
 use crate::review::comment::{Comment, Marker};
 use crate::review::inbox::Post;
 
@@ -14,15 +13,15 @@ use crate::review::inbox::Post;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct MarkerIndex {
     /// The comments of each video, sorted by frame.
-    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(FrameRange, MarkerId)>>,
+    pub(crate) by_video: Map<VideoId, Set<(FrameRange, MarkerId)>>,
     /// Unresolved comments.
-    pub(crate) open: BTreeMap<VideoId, BTreeSet<MarkerId>>,
+    pub(crate) open: Map<VideoId, Set<MarkerId>>,
     /// Total size of comment and reply texts. Videos without any text have no entry.
-    pub(crate) bytes: BTreeMap<VideoId, u64>,
+    pub(crate) bytes: Map<VideoId, u64>,
     /// Replies, oldest first.
-    pub(crate) by_marker: BTreeMap<MarkerId, BTreeSet<(Timestamp, CommentId)>>,
+    pub(crate) by_marker: Map<MarkerId, Set<(Timestamp, CommentId)>>,
     /// All comments and replies, oldest first.
-    pub(crate) by_time: BTreeSet<(Timestamp, Post)>,
+    pub(crate) by_time: Set<(Timestamp, Post)>,
 }
 
 impl MarkerIndex {

@@ -2,6 +2,8 @@
 //!
 //! Loading a snapshot runs the same update hooks as `apply`, so a rebuilt index equals the
 //! incrementally updated one; a property test compares the two.
+//!
+//! Every index is a [persistent collection](crate::persistent), so undoing a command covers it.
 
 mod clips;
 mod facet;
@@ -18,13 +20,12 @@ mod tags;
 mod texts;
 mod videos;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 use crate::sequence::index::SequenceIndex;
 use crate::upload::sidecar::index::SidecarIndex;
 
@@ -47,9 +48,9 @@ pub(super) struct Index {
     pub(super) generations: GenerationIndex,
     pub(super) rendered: RenderedIndex,
     pub(super) clips: ClipIndex,
-    pub(super) voters_and_learners: BTreeSet<NodeId>,
+    pub(super) voters_and_learners: Set<NodeId>,
     /// Open uploads by file key.
-    pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
+    pub(super) uploads_by_key: Map<FileKey, UploadId>,
     pub(super) markers: MarkerIndex,
     /// In-place originals by folder and path.
     pub(super) in_place: InPlaceIndex,
@@ -57,13 +58,13 @@ pub(super) struct Index {
     pub(super) sequences: SequenceIndex,
     pub(super) sidecars: SidecarIndex,
     /// The clip metadata files that the leader has to read.
-    pub(super) unread_clip_metadata: BTreeSet<VideoId>,
+    pub(super) unread_clip_metadata: Set<VideoId>,
     /// Requests with an idempotency key, oldest first.
-    pub(super) stored_replies: BTreeSet<(Timestamp, BlobHash)>,
+    pub(super) stored_replies: Set<(Timestamp, BlobHash)>,
     /// Videos in the trash by their original.
-    pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
+    pub(super) trash_by_hash: Map<BlobHash, Set<VideoId>>,
     /// Image sequences and spanned recordings in the trash.
-    pub(super) trash_with_parts: BTreeSet<VideoId>,
+    pub(super) trash_with_parts: Set<VideoId>,
 }
 
 impl Index {
@@ -87,13 +88,13 @@ impl Index {
 }
 
 /// Adds `value` to the set under `key`.
-pub(crate) fn link<K: Ord, V: Ord>(map: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: V) {
+pub(crate) fn link<K: Ord + Clone, V: Ord + Clone>(map: &mut Map<K, Set<V>>, key: K, value: V) {
     map.entry(key).or_default().insert(value);
 }
 
 /// Removes `value` from the set under `key`, and an empty set too: a rebuilt index has no empty
 /// sets, and the two must compare equal.
-pub(crate) fn unlink<K: Ord, V: Ord>(map: &mut BTreeMap<K, BTreeSet<V>>, key: &K, value: &V) {
+pub(crate) fn unlink<K: Ord + Clone, V: Ord + Clone>(map: &mut Map<K, Set<V>>, key: &K, value: &V) {
     if let Some(set) = map.get_mut(key) {
         set.remove(value);
         if set.is_empty() {

@@ -1,9 +1,8 @@
 //! Pure: index of the size of each project's files in the origin.
 
-use std::collections::BTreeMap;
-
 use protocol::id::ProjectId;
 
+use crate::persistent::Map;
 use crate::render::generation::{Generation, Stage, UnitState};
 
 /// What a generation's files count as.
@@ -17,7 +16,7 @@ pub(crate) enum RenderedKind {
 
 /// Covers the videos in the library and in the trash, but not retired generations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct RenderedIndex(BTreeMap<(ProjectId, RenderedKind), u128>);
+pub(crate) struct RenderedIndex(Map<(ProjectId, RenderedKind), u128>);
 
 impl RenderedIndex {
     pub(crate) fn iter(&self) -> impl Iterator<Item = (ProjectId, RenderedKind, u64)> {

@@ -1,22 +1,21 @@
 //! Pure: index of subtitle files by the names of the videos that they can belong to.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::transcript::name;
 
 use super::{link, unlink};
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SubtitleIndex {
     /// Complete subtitle files.
-    pub(crate) files: BTreeSet<VideoId>,
+    pub(crate) files: Set<VideoId>,
     /// The same files, under each reading of their name.
-    by_video_name: BTreeMap<(ProjectId, String), BTreeSet<VideoId>>,
+    by_video_name: Map<(ProjectId, String), Set<VideoId>>,
     /// Videos with embedded text tracks.
-    pub(crate) with_tracks: BTreeSet<VideoId>,
+    pub(crate) with_tracks: Set<VideoId>,
 }
 
 impl SubtitleIndex {

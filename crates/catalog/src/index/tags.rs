@@ -7,10 +7,11 @@ use protocol::id::ProjectId;
 
 use super::videos::folded;
 use crate::library::video::Video;
+use crate::persistent::Map;
 
 /// Spellings of the tags in use and how many videos have each, by folded tag and project.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TagIndex(BTreeMap<Arc<str>, BTreeMap<ProjectId, Spellings>>);
+pub(crate) struct TagIndex(Map<Arc<str>, BTreeMap<ProjectId, Spellings>>);
 
 type Spellings = BTreeMap<String, u64>;
 

@@ -2,10 +2,10 @@
 //!
 //! A search scans all texts, at about ten megabytes per millisecond.
 
-use std::collections::BTreeMap;
-
 use protocol::id::{ClipId, CommentId, MarkerId, VideoId};
 use protocol::name::fold_for_search;
+
+use crate::persistent::Map;
 
 /// The record that a text comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +21,7 @@ pub(crate) enum TextSource {
 
 /// Texts by video, normalised for searching.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct TextIndex(BTreeMap<(VideoId, TextSource), Box<str>>);
+pub(crate) struct TextIndex(Map<(VideoId, TextSource), Box<str>>);
 
 impl TextIndex {
     pub(crate) fn put(&mut self, video: VideoId, source: TextSource, text: &str) {

@@ -1,6 +1,5 @@
 //! Pure: index of videos by name, original, upload, card and tag.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::id::{BlobHash, CardId, ProjectId, UploadId, VideoId};
@@ -12,6 +11,8 @@ use super::names::{NameEntry, NameIndex};
 use super::subtitles::SubtitleIndex;
 use super::tags::TagIndex;
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
+use crate::shared::Shared;
 use crate::upload::card::Slot;
 use crate::upload::duplicate::index::{DuplicateIndex, Key};
 
@@ -19,27 +20,29 @@ use crate::upload::duplicate::index::{DuplicateIndex, Key};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct VideoIndex {
     /// The videos that refer to a blob.
-    pub(crate) by_hash: BTreeSet<(BlobHash, VideoId)>,
+    pub(crate) by_hash: Set<(BlobHash, VideoId)>,
     /// Originals by size. This lets a client skip hashing a file for deduplication when no original
     /// has the same size.
-    pub(crate) by_size: BTreeSet<(u64, VideoId)>,
+    pub(crate) by_size: Set<(u64, VideoId)>,
     /// Size of the originals in each project.
-    pub(crate) bytes: BTreeMap<ProjectId, u64>,
+    pub(crate) bytes: Map<ProjectId, u64>,
     /// The video that each upload created. Completed uploads stay here after their own records are
     /// deleted.
-    pub(crate) by_upload: BTreeMap<UploadId, VideoId>,
+    pub(crate) by_upload: Map<UploadId, VideoId>,
     /// Files of cards, grouped by card and sorted by path.
-    pub(crate) by_slot: BTreeMap<Slot, VideoId>,
+    pub(crate) by_slot: Map<Slot, VideoId>,
     /// The number of entries that each card has in `by_slot`.
-    pub(crate) files_on_card: BTreeMap<CardId, usize>,
+    pub(crate) files_on_card: Map<CardId, usize>,
+    /// Pairs of a camera proxy or a part of a spanned recording, and the video that shows it.
+    by_footage: Set<(VideoId, VideoId)>,
     /// Audio-only files.
-    pub(crate) recordings: BTreeSet<VideoId>,
+    pub(crate) recordings: Set<VideoId>,
     pub(crate) subtitles: SubtitleIndex,
     pub(crate) tags: TagIndex,
     pub(crate) holdings: HoldingIndex,
     pub(crate) duplicates: DuplicateIndex,
     /// The index for video lists and for substring search in names.
-    pub(crate) by_text: NameIndex,
+    pub(crate) by_text: Shared<NameIndex>,
 }
 
 /// Index entries collected during a bulk load and not sorted yet.
@@ -66,6 +69,7 @@ impl VideoIndex {
             .extend(new.upload.map(|upload| (upload, new.id)));
         self.update_card_paths(None, Some(new));
         self.update_recordings(None, Some(new));
+        self.update_footage(None, Some(new));
         self.subtitles.updated(None, Some(new));
         self.tags.updated(None, Some(new));
         self.holdings.updated(None, Some(new));
@@ -88,6 +92,13 @@ impl VideoIndex {
         same.map(|(_, id)| *id)
     }
 
+    /// The other videos that show the frames of `file`.
+    pub(crate) fn with_footage(&self, file: VideoId) -> impl Iterator<Item = VideoId> {
+        self.by_footage
+            .range((file, VideoId::LEAST)..)
+            .map_while(move |(other, video)| (*other == file).then_some(*video))
+    }
+
     /// Updates the index when `old` is replaced by `new`.
     pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
         // Sidecar files of cards appear in no list of videos.
@@ -96,6 +107,7 @@ impl VideoIndex {
         self.update_card_paths(old, new);
         self.update_references(old, new);
         self.update_recordings(old, new);
+        self.update_footage(old, new);
         self.subtitles.updated(old, new);
         self.tags.updated(old, new);
         self.holdings.updated(old, new);
@@ -204,6 +216,14 @@ impl VideoIndex {
         }
     }
 
+    fn update_footage(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        for key in old.into_iter().flat_map(footage_keys) {
+            self.by_footage.remove(&key);
+        }
+        self.by_footage
+            .extend(new.into_iter().flat_map(footage_keys));
+    }
+
     fn update_recordings(&mut self, old: Option<&Video>, new: Option<&Video>) {
         let recording = |video: Option<&Video>| {
             let video = video?;
@@ -218,6 +238,13 @@ impl VideoIndex {
             self.recordings.extend(new);
         }
     }
+}
+
+fn footage_keys(video: &Video) -> impl Iterator<Item = (VideoId, VideoId)> {
+    let parts = video.span().parts.iter().copied();
+    parts
+        .chain(video.shown_from)
+        .map(move |file| (file, video.id))
 }
 
 /// A name in the form used for sorting and searching.

@@ -1,6 +1,6 @@
 //! Pure: documents, such as PDFs, which are in the library but are never probed or rendered.
 
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::transcript::name::is_speech_model;
 use protocol::upload::document::{is_card_document, is_document};
 
@@ -98,5 +98,20 @@ impl Catalog {
             Some(file) if file.is_document() => Err(Reason::Document(file.filename.clone())),
             _ => Ok(()),
         }
+    }
+
+    /// Like [`Self::check_not_document`], for a file that only has to be in `project`. The caller
+    /// may not see a file in another project, so the check of the project has to refuse that one.
+    pub(crate) fn check_not_document_of(
+        &self,
+        project: Option<ProjectId>,
+        id: VideoId,
+    ) -> Result<(), Reason> {
+        let is_foreign = self.video(id).map(|file| file.project) != project;
+        if is_foreign && self.level().hides_foreign_documents() {
+            return Ok(());
+        }
+
+        self.check_not_document(id)
     }
 }

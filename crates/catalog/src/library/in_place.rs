@@ -21,6 +21,7 @@ use crate::archive::CopyState;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 use crate::render::job::{Job, Kind};
 use crate::sequence::Sequence;
 use crate::upload::duplicate::Incoming;
@@ -172,7 +173,7 @@ pub enum InPlaceRecord {
 pub(crate) struct InPlaceTables {
     folders: BTreeMap<String, Folder>,
     /// Ignored files, keyed by folder and path.
-    left_out: BTreeMap<String, BTreeMap<String, FileState>>,
+    left_out: Map<String, Map<String, FileState>>,
 }
 
 impl InPlaceTables {

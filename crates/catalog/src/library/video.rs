@@ -1,7 +1,7 @@
 //! Pure: the life cycle of a video: uploading, probing, rendering, ready or failed.
 
 use crate::command::RenameVideo;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use protocol::Record;
 use protocol::failure::Failure;
@@ -24,6 +24,7 @@ use crate::limits;
 use crate::outcome::{Rejection, Reply};
 use crate::sequence::Sequence;
 use crate::sequence::pack::Pack;
+use crate::sorted_set::SortedSet;
 use crate::upload::card::Slot;
 use crate::upload::duplicate::MergedUpload;
 use crate::upload::sidecar::Pairing;
@@ -57,7 +58,7 @@ pub struct Video {
     /// Its tags, and the bins it is in.
     pub labels: Labels,
     /// The video's paths on camera cards.
-    pub slots: BTreeSet<Slot>,
+    pub slots: SortedSet<Slot>,
     /// Whether the file is stored without being processed. See [`Video::kind`].
     pub is_stored_only: bool,
     /// Whether the client has terminated the finished upload, so that its upload URL no longer

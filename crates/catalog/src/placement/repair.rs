@@ -1,7 +1,5 @@
 //! Pure: handles the loss of an original, and repairs its videos when the file returns.
 
-use std::collections::BTreeSet;
-
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 use protocol::name::TAGS_PER_VIDEO_MAX;
@@ -14,6 +12,7 @@ use crate::library::video::Video;
 use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;
 use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
+use crate::sorted_set::SortedSet;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
 use crate::upload::quota::Charge;
 
@@ -94,7 +93,7 @@ impl Catalog {
         // alone. Deleting an unfinished upload can't fail.
         self.load_video(Video {
             upload: None,
-            slots: BTreeSet::new(),
+            slots: SortedSet::default(),
             ..upload.clone()
         });
         drop(self.delete_video(context, upload.id));

@@ -17,6 +17,7 @@ use crate::archive::{CopyState, Tier};
 use crate::cluster::node::Role;
 use crate::library::video::Video;
 use crate::limits::count;
+use crate::persistent::Set;
 
 /// Where an original is stored, and which rules apply to it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -131,13 +132,13 @@ impl Video {
 
 impl Catalog {
     /// All holdings, each with its videos, sidecar files and videos in the trash.
-    pub fn holdings(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>)> {
+    pub fn holdings(&self) -> impl Iterator<Item = (&Holding, &Set<VideoId>)> {
         self.holdings_with_sizes()
             .map(|(holding, videos, _)| (holding, videos))
     }
 
     /// Like [`Self::holdings`], with the size of one copy of each of the files, in bytes.
-    pub fn holdings_with_sizes(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>, u64)> {
+    pub fn holdings_with_sizes(&self) -> impl Iterator<Item = (&Holding, &Set<VideoId>, u64)> {
         self.index.videos.holdings.iter()
     }
 

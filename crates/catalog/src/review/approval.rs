@@ -5,7 +5,7 @@
 //! A decision on a string-out is stored under the ID that guests know it by, with the revision of
 //! its timeline. It counts only while the string-out has that revision.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocol::Record;
 use protocol::id::{BlobHash, CommentId, GuestId, StringoutId, UserId, VideoId};
@@ -27,6 +27,7 @@ use crate::limits::{self, count};
 use crate::notify::event::{Event, EventDetail};
 use crate::notify::mail::NoticeSubject;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
 /// Maximum number of approvals per video. Guests can use half of the limit.
@@ -87,7 +88,7 @@ pub(crate) const fn stringout_id(id: VideoId) -> StringoutId {
     StringoutId::from_uuid(*id.as_uuid())
 }
 
-pub(super) type ApprovalTable = BTreeMap<(VideoId, Reviewer), Approval>;
+pub(super) type ApprovalTable = Map<(VideoId, Reviewer), Approval>;
 
 impl Catalog {
     /// The reviewers' decisions on a version, oldest first.
@@ -245,11 +246,17 @@ impl Catalog {
         // timeline has.
         let videos = BTreeSet::from([video.id]);
         let showing: BTreeSet<_> = self.stringouts_showing(&videos).map(|it| it.id).collect();
-        for approval in self.reviews.approvals.values_mut() {
-            if approval.stringout().is_some_and(|id| showing.contains(&id)) {
-                approval.revision = Some(BlobHash::of(&[]));
-                context.wake(Effect::StringoutsChanged);
-            }
+        let outdated: Vec<Approval> = showing
+            .iter()
+            .flat_map(|id| of_video(&self.reviews.approvals, VideoId::from_uuid(*id.as_uuid())))
+            .filter(|approval| approval.stringout().is_some())
+            .cloned()
+            .collect();
+        for mut approval in outdated {
+            approval.revision = Some(BlobHash::of(&[]));
+            let key = (approval.video, approval.reviewer.clone());
+            self.reviews.approvals.insert(key, approval);
+            context.wake(Effect::StringoutsChanged);
         }
         let approvals = self.approvals(video.id).into_iter();
         let approvals = approvals.filter(|it| it.decision == Decision::Approved);
@@ -265,6 +272,9 @@ impl Catalog {
 
     /// Removes the approvals of a permanently deleted video or string-out.
     pub(crate) fn forget_approvals(&mut self, video: VideoId) {
-        self.reviews.approvals.retain(|(of, _), _| *of != video);
+        let first = (video, Reviewer::User(UserId::LEAST));
+        self.reviews
+            .approvals
+            .remove_while(first, |(of, _)| *of == video);
     }
 }

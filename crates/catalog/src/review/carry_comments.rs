@@ -4,8 +4,6 @@
 //! once both versions are rendered. The pending pair is stored here so that comments are carried
 //! exactly once.
 
-use std::collections::BTreeMap;
-
 use protocol::Record;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::media::FrameRange;
@@ -15,6 +13,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 use crate::review::comment::{Carried, Comment, MARKERS_PER_VIDEO_MAX, Marker};
 
 /// Maximum number of replies carried from one version, limited by the number of ids that one
@@ -52,7 +51,7 @@ pub struct CarriedComment {
 }
 
 /// Keyed by the new version.
-pub(super) type CarryTable = BTreeMap<VideoId, Carry>;
+pub(super) type CarryTable = Map<VideoId, Carry>;
 
 impl Catalog {
     /// The pending or completed carry-over to `video` from its previous version.

@@ -4,8 +4,6 @@
 //! Coordinates are relative to the displayed frame, not the player, so a drawing stays in place at
 //! every size.
 
-use std::collections::BTreeMap;
-
 use protocol::Record;
 use protocol::id::{MarkerId, StrokeId, VideoId};
 use protocol::marker::Colour;
@@ -16,6 +14,7 @@ use crate::access::caller::{Actor, AuthorId, Principal};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 
 /// Maximum number of strokes per comment, and of points in all of them: about 32 KiB in total.
 const STROKES_PER_MARKER_MAX: usize = 200;
@@ -48,7 +47,7 @@ pub struct Draw {
     pub points: Vec<Point>,
 }
 
-pub(super) type StrokeTable = BTreeMap<(MarkerId, StrokeId), Stroke>;
+pub(super) type StrokeTable = Map<(MarkerId, StrokeId), Stroke>;
 
 impl Catalog {
     /// The strokes of a comment, in the order in which they were started.

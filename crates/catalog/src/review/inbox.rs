@@ -18,6 +18,7 @@ use crate::access::users::Permissions;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
+use crate::persistent::Map;
 use crate::{Catalog, Command};
 
 /// Number of days that a comment stays in inboxes.
@@ -63,7 +64,7 @@ impl ReadState {
     }
 }
 
-pub(super) type InboxTable = BTreeMap<Reader, ReadState>;
+pub(super) type InboxTable = Map<Reader, ReadState>;
 
 /// Marks items as read or unread.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

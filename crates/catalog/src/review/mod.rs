@@ -6,6 +6,7 @@ mod audience;
 pub mod carry_comments;
 pub mod drawing;
 pub mod inbox;
+mod link_reach;
 mod link_timelines;
 pub mod pending_approval;
 pub mod review_link;

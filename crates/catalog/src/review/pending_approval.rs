@@ -17,6 +17,7 @@ use crate::access::users::{Permission, User};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
 /// Maximum number of requested reviewers per video.
@@ -33,7 +34,7 @@ pub struct RequestApproval {
     pub is_requested: bool,
 }
 
-pub(super) type ApprovalRequestTable = BTreeMap<(VideoId, Reviewer), RequestApproval>;
+pub(super) type ApprovalRequestTable = Map<(VideoId, Reviewer), RequestApproval>;
 
 /// A reviewer who has not yet decided on a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -219,7 +220,10 @@ impl Catalog {
 
     /// Removes the approval requests of a permanently deleted video.
     pub(crate) fn forget_awaited(&mut self, video: VideoId) {
-        self.reviews.requests.retain(|(of, _), _| *of != video);
+        let first = (video, Reviewer::User(UserId::LEAST));
+        self.reviews
+            .requests
+            .remove_while(first, |(of, _)| *of == video);
     }
 
     /// The users who can approve videos in a project.
@@ -265,7 +269,7 @@ impl Catalog {
 
 /// The entries of a table that belong to one video.
 pub(super) fn of_video<T>(
-    table: &BTreeMap<(VideoId, Reviewer), T>,
+    table: &Map<(VideoId, Reviewer), T>,
     video: VideoId,
 ) -> impl Iterator<Item = &T> {
     let from = (video, Reviewer::User(UserId::LEAST));

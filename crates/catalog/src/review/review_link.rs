@@ -12,12 +12,15 @@ use protocol::id::{BinId, ClipId, GuestId, ProjectId, ShareId, StringoutId, User
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
+use super::link_reach::Container;
 use crate::Catalog;
 use crate::access::caller::Principal;
 use crate::context::Context;
+use crate::index::{link, unlink};
 use crate::limits::{self, count};
 use crate::notify::event::{Event, EventDetail};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::{Map, Set};
 
 /// Maximum number of review links, including expired and disabled ones.
 const SHARES_MAX: usize = 50_000;
@@ -222,11 +225,13 @@ pub struct Lead {
 /// Review links, their guests, and their shared playback positions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ShareTables {
-    pub(super) shares: BTreeMap<ShareId, Share>,
-    pub(super) visits: BTreeMap<(ShareId, GuestId), Visit>,
-    pub(super) leading: BTreeMap<ShareId, Leading>,
+    pub(super) shares: Map<ShareId, Share>,
+    pub(super) visits: Map<(ShareId, GuestId), Visit>,
+    pub(super) leading: Map<ShareId, Leading>,
     /// An index of the links that list each video, either directly or as `NewestOf`.
-    pub(super) by_video: BTreeMap<VideoId, BTreeSet<ShareId>>,
+    pub(super) by_video: Map<VideoId, BTreeSet<ShareId>>,
+    /// An index of the links that list each subclip, bin and string-out.
+    pub(super) by_container: Map<Container, Set<ShareId>>,
 }
 
 impl ShareTables {
@@ -235,6 +240,9 @@ impl ShareTables {
         for video in named(&share) {
             self.by_video.entry(video).or_default().insert(share.id);
         }
+        for container in Container::all_of(&share) {
+            link(&mut self.by_container, container, share.id);
+        }
         self.shares.insert(share.id, share);
     }
 
@@ -242,6 +250,9 @@ impl ShareTables {
         let Some(share) = self.shares.remove(&id) else {
             return;
         };
+        for container in Container::all_of(&share) {
+            unlink(&mut self.by_container, &container, &id);
+        }
         for video in named(&share) {
             if let Some(shares) = self.by_video.get_mut(&video) {
                 shares.remove(&id);
@@ -379,7 +390,7 @@ impl Catalog {
         )?;
         for item in &command.items {
             if let ShareItem::Video(id) | ShareItem::NewestOf(id) = *item {
-                self.check_not_document(id)?;
+                self.check_not_document_of(Some(context.project()), id)?;
             }
         }
         let share = Share {
@@ -520,7 +531,9 @@ impl Catalog {
         let tables = &mut self.reviews.shares;
         tables.remove(id);
         tables.leading.remove(&id);
-        tables.visits.retain(|(share, _), _| *share != id);
+        tables
+            .visits
+            .remove_while((id, GuestId::LEAST), |(share, _)| *share == id);
     }
 
     /// Before `video` is permanently deleted, points the links and string-out items that show its
@@ -572,8 +585,10 @@ impl Catalog {
     /// Disables all links after a restore, because any of them may have been disabled since the
     /// backup.
     pub(crate) fn disable_all_shares(&mut self) {
-        for share in self.reviews.shares.shares.values_mut() {
+        let all: Vec<Share> = self.shares().cloned().collect();
+        for mut share in all {
             share.ended_at = share.ended_at.or(Some(self.at));
+            self.reviews.shares.put(share);
         }
         self.reviews.shares.leading.clear();
     }

@@ -33,15 +33,19 @@ use crate::rejection::Reason;
 use crate::transcript::TranscriptInfo;
 use crate::upload::link::is_link_account;
 
-/// The contents of the links that a caller must leave unchanged.
+/// The catalogue before a command, and which of its links the caller must leave unchanged.
 #[derive(Debug)]
 pub(crate) struct Guarded {
     /// The format level whose rules apply.
     level: FormatLevel,
-    links: Vec<(ShareId, Contents)>,
+    before: Catalog,
+    permissions: Permissions,
+    /// The projects that the caller can edit, but in which some links are beyond its permissions.
+    projects: BTreeSet<ProjectId>,
 }
 
 /// Everything that a link shows or offers, whether or not it has been rendered yet.
+/// [`super::link_reach`] must follow each table that this is read from.
 #[derive(Debug, PartialEq, Eq)]
 struct Contents {
     videos: Vec<SharedVideo>,
@@ -96,8 +100,8 @@ struct Outputs {
 }
 
 impl Catalog {
-    /// Records the contents of the active links that `by` could affect but not create. `None` if
-    /// there are none, which is the usual case.
+    /// Prepares to check the active links that `by` could affect but not create. `None` if there
+    /// can't be any, which is the usual case.
     pub(crate) fn guard_links(&self, by: Option<Actor>, level: FormatLevel) -> Option<Guarded> {
         let permissions = self.permissions(&authorize::account(&by?)?);
         let may = |act, project| self.permits(&permissions, act, project);
@@ -107,12 +111,14 @@ impl Catalog {
                 && !(may(Permission::Share, *id) && may(Permission::DownloadOriginal, *id))
         });
         projects.first()?;
-        let links = self.links_beyond(&permissions);
-        let links = links.filter(|link| projects.contains(&link.project));
-        let links: Vec<_> = links
-            .map(|link| (link.id, self.contents(link, level)))
-            .collect();
-        (!links.is_empty()).then_some(Guarded { level, links })
+        self.shares().next()?;
+
+        Some(Guarded {
+            level,
+            before: self.clone(),
+            permissions,
+            projects,
+        })
     }
 
     /// Refuses in advance a change to the frames, audio or subtitles of `video` that
@@ -124,7 +130,7 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         let permissions = self.permissions_of(by);
         let changed = self
-            .links_beyond(&permissions)
+            .links_beyond(&permissions, video)
             .find(|link| self.shows_frames_of(link, video));
         changed.map_or(Ok(()), |link| {
             let title = link.title.clone();
@@ -133,15 +139,42 @@ impl Catalog {
     }
 
     /// Refuses if a guarded link is still active, and has other contents than before.
-    pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
-        let changed = before.links.iter().find_map(|(id, contents)| {
-            self.open_share(*id, self.at)
-                .filter(|link| self.contents(link, before.level) != *contents)
-        });
+    pub(crate) fn check_links(&self, guard: &Guarded) -> Result<(), Rejection> {
+        let before = &guard.before;
+        let changed = self
+            .links_reached_since(before)
+            .into_iter()
+            .filter_map(|id| before.open_share(id, before.at))
+            .filter(|old| {
+                guard.projects.contains(&old.project) && !before.can_create(&guard.permissions, old)
+            })
+            .find_map(|old| {
+                self.open_share(old.id, self.at).filter(|new| {
+                    self.contents(new, guard.level) != before.contents(old, guard.level)
+                })
+            });
+
         changed.map_or(Ok(()), |link| {
             let title = link.title.clone();
             Err(Reason::ChangesReviewLink { title }.into())
         })
+    }
+
+    /// The links that have changed since `before`, but that the guard wouldn't compare. There must
+    /// be none. Reads all links, so it is meant for tests.
+    pub fn links_missed_by_guard(&self, before: &Self) -> Vec<ShareId> {
+        let reached = self.links_reached_since(before);
+        let level = FormatLevel::NEWEST;
+
+        self.active_links()
+            .filter(|new| !reached.contains(&new.id))
+            .filter(|new| {
+                before
+                    .share(new.id)
+                    .is_none_or(|old| before.contents(old, level) != self.contents(new, level))
+            })
+            .map(|link| link.id)
+            .collect()
     }
 
     /// Whether a user has to approve that `file` becomes part of the frames, audio or subtitles of `video`.
@@ -153,7 +186,7 @@ impl Catalog {
             return true;
         }
         let permissions = self.permissions(&account);
-        self.links_beyond(&permissions)
+        self.links_beyond(&permissions, video)
             .any(|link| self.shows_frames_of(link, video))
     }
 
@@ -192,7 +225,7 @@ impl Catalog {
                 })
         };
         let permissions = self.added_by(new).map(|account| self.permissions(&account));
-        permissions.is_some_and(|permissions| self.links_beyond(&permissions).any(follows))
+        permissions.is_some_and(|permissions| self.links_beyond(&permissions, newest).any(follows))
     }
 
     /// Whether a string-out of `link` follows the versions of `video`, whatever it shows now.
@@ -273,9 +306,16 @@ impl Catalog {
         file.added_by.or_else(|| self.owner(file.id))
     }
 
-    /// The active links that an account with these `permissions` couldn't create.
-    fn links_beyond(&self, permissions: &Permissions) -> impl Iterator<Item = &Share> {
-        self.active_links()
+    /// The active links that can reach `video`, and that an account with these `permissions`
+    /// couldn't create.
+    fn links_beyond(
+        &self,
+        permissions: &Permissions,
+        video: VideoId,
+    ) -> impl Iterator<Item = &Share> {
+        self.links_reaching(&BTreeSet::from([video]))
+            .into_iter()
+            .filter_map(|id| self.open_share(id, self.at))
             .filter(move |link| !self.can_create(permissions, link))
     }
 

@@ -58,7 +58,7 @@ impl ReviewTables {
             .values()
             .cloned()
             .map(ReviewRecord::ApprovalRequest);
-        let inboxes = self.inboxes.clone().into_iter();
+        let inboxes = self.inboxes.iter();
         let guests = self.private_guests.iter().copied();
         links
             .chain(visits)
@@ -68,7 +68,9 @@ impl ReviewTables {
             .chain(strokes)
             .chain(carries)
             .chain(requests)
-            .chain(inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader, state)))
+            .chain(
+                inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader.clone(), state.clone())),
+            )
             .chain(guests.map(|(guest, link)| ReviewRecord::PrivateGuest(guest, link)))
     }
 

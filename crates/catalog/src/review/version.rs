@@ -3,7 +3,7 @@
 //! Each version is an ordinary video. A deleted version keeps its position in the stack for as long
 //! as it can be restored.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocol::Record;
 use protocol::id::{StackId, UserId, VideoId};
@@ -16,6 +16,7 @@ use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::Map;
 
 /// Maximum number of versions per stack.
 const VERSIONS_MAX: usize = 200;
@@ -38,12 +39,21 @@ pub struct AddVersion {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct StackTables {
-    stacks: BTreeMap<StackId, Stack>,
+    stacks: Map<StackId, Stack>,
     /// Derived: the stack of each video.
-    by_video: BTreeMap<VideoId, StackId>,
+    by_video: Map<VideoId, StackId>,
 }
 
 impl StackTables {
+    /// The videos whose versions differ in `after`.
+    pub(super) fn changed_videos(&self, after: &Self) -> Vec<VideoId> {
+        let stacks = self.stacks.differing(&after.stacks).into_iter();
+        stacks
+            .flat_map(|(_, stack)| &stack.videos)
+            .copied()
+            .collect()
+    }
+
     pub(super) fn all(&self) -> impl Iterator<Item = &Stack> {
         self.stacks.values()
     }
@@ -164,7 +174,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let AddVersion { video, onto, stack } = command;
         self.check_not_document(video)?;
-        self.check_not_document(onto)?;
+        self.check_not_document_of(self.video(video).map(|new| new.project), onto)?;
         let project = self.video_or_refuse(onto)?.project;
         if self.video_or_refuse(video)?.project != project {
             return Err(Rejection::WrongState {

@@ -1,7 +1,5 @@
 //! Pure: index of sequences, their packs, and the WAV files that can be their audio.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::{GenerationId, ProjectId, VideoId};
 use protocol::name::fold_for_search;
 use protocol::sequence::name::Pattern;
@@ -10,6 +8,7 @@ use protocol::time::Timestamp;
 use super::Origin;
 use super::pack::{MERGE_FROM, PackState, SMALL_BYTES};
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 use crate::render::generation::Generation;
 
 /// Where a folder and a pattern identify a sequence.
@@ -22,14 +21,14 @@ pub(crate) enum Scope {
 }
 
 /// Videos by project and name.
-type Names = BTreeSet<(ProjectId, String, VideoId)>;
+type Names = Set<(ProjectId, String, VideoId)>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SequenceIndex {
     /// A move or a restore can give several sequences one identity. The newest gets the frames.
-    identities: BTreeMap<(Scope, String, Pattern), BTreeSet<VideoId>>,
+    identities: Map<(Scope, String, Pattern), Set<VideoId>>,
     /// The folder of each sequence, normalised for searching.
-    folders: BTreeMap<VideoId, Box<str>>,
+    folders: Map<VideoId, Box<str>>,
     /// All sequences, by the name of their shot in lower case.
     pub(super) shots: Names,
     /// The sequences that have a version number, by what their versions have in common.
@@ -37,19 +36,19 @@ pub(crate) struct SequenceIndex {
     /// The published WAV files, by their name in lower case.
     pub(super) audio: Names,
     /// The sequences whose next generation or probe can start.
-    pub(super) due: BTreeSet<VideoId>,
+    pub(super) due: Set<VideoId>,
     /// The sequences without a frame list, by the time at which they were last opened.
-    pub(super) empty: BTreeSet<(Timestamp, VideoId)>,
+    pub(super) empty: Set<(Timestamp, VideoId)>,
     /// Packs by sequence and number.
-    packs: BTreeSet<(VideoId, u64, VideoId)>,
-    pub(super) pending: BTreeSet<(VideoId, u64, VideoId)>,
-    pub(super) merged: BTreeSet<VideoId>,
+    packs: Set<(VideoId, u64, VideoId)>,
+    pub(super) pending: Set<(VideoId, u64, VideoId)>,
+    pub(super) merged: Set<VideoId>,
     /// The number of small listed packs of each sequence.
-    small: BTreeMap<VideoId, usize>,
+    small: Map<VideoId, usize>,
     /// The sequences with enough of them for a merge.
-    pub(super) mergeable: BTreeSet<VideoId>,
+    pub(super) mergeable: Set<VideoId>,
     /// The generations with inherited units that haven't been copied.
-    pub(super) to_copy: BTreeSet<GenerationId>,
+    pub(super) to_copy: Set<GenerationId>,
 }
 
 impl SequenceIndex {
@@ -183,7 +182,7 @@ pub(super) fn named<'a>(
     starting_with(names, project, name).map_while(move |(other, id)| (other == name).then_some(id))
 }
 
-fn set<T: Ord>(items: &mut BTreeSet<T>, item: T, is_present: bool) {
+fn set<T: Ord + Clone>(items: &mut Set<T>, item: T, is_present: bool) {
     if is_present {
         items.insert(item);
     } else {

@@ -64,6 +64,7 @@ fn a_rejected_command_undoes_those_before_it() {
     let reply = world.apply(at_ms(0), commit).reply;
     assert!(matches!(reply, Err(Rejection::Limit { given: 501, .. })));
     assert_eq!(world.catalog, before);
+    world.assert_invariants();
 }
 
 #[test]

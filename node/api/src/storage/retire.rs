@@ -202,7 +202,7 @@ fn assess_removal(api: &Api, access: &Access, name: &str) -> Result<ArchiveRemov
     Ok(removal)
 }
 
-/// Visits the originals in an archive in batches, because reading the catalogue blocks `apply`.
+/// Visits the originals in an archive in batches, because reading the catalogue blocks a thread.
 fn for_each_original(
     api: &Api,
     name: &str,

@@ -1,6 +1,6 @@
 //! Finds the videos, cards and files that an [`OriginalSelection`] names.
 //!
-//! A selection can have a million files, and reading the catalogue blocks `apply`, so everything
+//! A selection can have a million files, and reading the catalogue blocks a thread, so everything
 //! here reads in batches.
 
 use std::collections::BTreeSet;

@@ -20,7 +20,7 @@ use tracing::debug;
 use super::service::POLL_EVERY;
 use crate::blob::replicate::reachable_nodes;
 
-/// Parked jobs that are inspected at once. Reading the catalogue blocks `apply`.
+/// Parked jobs that are inspected at once. Reading the catalogue blocks a thread.
 const JOBS_AT_ONCE: usize = 100;
 /// No more renditions are requested while this many jobs are queued.
 const QUEUED_MAX: u64 = 200;

@@ -30,7 +30,7 @@ use crate::origin::Origin;
 
 /// Interval between checks, and the delay after a failed fetch.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Maximum number of videos in one check. Reading the catalogue blocks `apply`.
+/// Maximum number of videos in one check. Reading the catalogue blocks a thread.
 const BATCH: usize = 2_000;
 /// Interval between full scans. Installing a snapshot, and another node finishing its copy, cause no
 /// events.

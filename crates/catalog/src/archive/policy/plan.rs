@@ -15,7 +15,7 @@ use crate::library::video::{FileKind, Video};
 use crate::sequence::pack::PackState;
 use crate::{Catalog, Command};
 
-/// The number of files that are inspected in one read, which blocks `apply`.
+/// The number of files that are inspected in one read, which blocks a thread.
 pub const SCAN_AT_ONCE: usize = 1_000;
 /// An image sequence counts as growing for this long after its frames changed.
 const SEQUENCE_GROWS_FOR: Span = Span::from_secs(24 * 3600);

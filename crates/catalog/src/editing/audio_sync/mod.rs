@@ -11,8 +11,6 @@ mod name;
 mod precedence;
 mod take;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::Record;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
@@ -23,6 +21,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::{Map, Set};
 
 /// Maximum number of videos in one command from the leader.
 pub const AT_ONCE: usize = 200;
@@ -135,14 +134,20 @@ pub enum AudioSyncRecord {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AudioSyncTables {
     /// Keyed by video and recording.
-    pairs: BTreeMap<(VideoId, VideoId), SyncedAudio>,
+    pairs: Map<(VideoId, VideoId), SyncedAudio>,
     /// The same pairs by recording and video.
-    by_recording: BTreeSet<(VideoId, VideoId)>,
+    by_recording: Set<(VideoId, VideoId)>,
     /// For each recording, the last video that it was compared with.
-    until: BTreeMap<VideoId, VideoId>,
+    until: Map<VideoId, VideoId>,
 }
 
 impl AudioSyncTables {
+    /// The videos whose recordings differ in `after`.
+    pub(crate) fn changed_videos(&self, after: &Self) -> Vec<VideoId> {
+        let pairs = self.pairs.differing(&after.pairs).into_iter();
+        pairs.map(|(_, pair)| pair.video).collect()
+    }
+
     pub(crate) fn records(&self) -> impl Iterator<Item = AudioSyncRecord> {
         let pairs = self.pairs.values().copied().map(AudioSyncRecord::Pair);
         let until = self.until.iter();

@@ -25,6 +25,7 @@ use crate::access::users::Project;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::{Map, differing};
 use crate::render::job::{Job, Kind, Phase};
 
 /// An edit proxy.
@@ -133,11 +134,17 @@ pub(crate) struct ProxyTables {
     /// PNG files by their hash.
     logos: BTreeMap<BlobHash, Arc<[u8]>>,
     /// The edit proxies of each video, oldest first.
-    by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
-    by_generation: BTreeMap<GenerationId, ProxyId>,
+    by_video: Map<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
+    by_generation: Map<GenerationId, ProxyId>,
 }
 
 impl ProxyTables {
+    /// The videos whose edit proxies differ in `after`.
+    pub(crate) fn changed_videos(&self, after: &Self) -> Vec<VideoId> {
+        let proxies = differing(&self.proxies, &after.proxies).into_iter();
+        proxies.map(|(_, proxy)| proxy.video).collect()
+    }
+
     /// Updates the indexes when a proxy is replaced by `new` or removed.
     fn updated(&mut self, id: ProxyId, new: Option<Proxy>) -> Option<Arc<Proxy>> {
         let files = |proxy: &Proxy| [proxy.rendering, proxy.rendered].into_iter().flatten();

@@ -1,21 +1,21 @@
 //! Pure: bulk indexing of names, several times faster than inserting them one at a time.
 
-use std::collections::BTreeMap;
-
 use protocol::name::without_accents;
 use roaring::RoaringBitmap;
 
-use super::{NameEntry, Order, Slot, Sort, bigram_key, index};
+use super::{Entries, NameEntry, Order, Sets, Slot, Sort, bigram_key, index};
+use crate::shared::Shared;
 
 /// Batch size: the number of names whose slots are collected before they are added to their sets.
 const BATCH_SIZE: usize = if cfg!(test) { 7 } else { 1 << 16 };
 
 /// All slots in `sort` order.
-pub(super) fn order(named: &[Option<NameEntry>], sort: Sort) -> Order {
-    let mut all: Vec<_> = filled(named, 0)
+pub(super) fn order(named: &Entries, sort: Sort) -> Order {
+    let mut all: Vec<_> = named
+        .filled()
         .map(|(slot, named)| (prefix(named, sort), slot))
         .collect();
-    let key = |slot: Slot| named[index(slot)].as_ref().map(|named| named.key(sort));
+    let key = |slot: Slot| named.get(slot).map(|named| named.key(sort));
     all.sort_unstable_by(|(first, one), (second, other)| {
         first.cmp(second).then_with(|| key(*one).cmp(&key(*other)))
     });
@@ -49,9 +49,9 @@ fn text_prefix(text: &str) -> [u64; 3] {
 }
 
 /// For each byte value, the slots of the names that contain it.
-pub(super) fn by_byte(named: &[Option<NameEntry>]) -> BTreeMap<u8, RoaringBitmap> {
+pub(super) fn by_byte(named: &Entries) -> Sets<u8> {
     let mut sets = vec![Vec::<u8>::new(); 256];
-    for (slot, name) in filled(named, 0) {
+    for (slot, name) in named.filled() {
         for byte in without_accents(&name.name).bytes() {
             let bits = &mut sets[usize::from(byte)];
             if bits.is_empty() {
@@ -61,18 +61,19 @@ pub(super) fn by_byte(named: &[Option<NameEntry>]) -> BTreeMap<u8, RoaringBitmap
         }
     }
     let sets = (0..=u8::MAX).zip(sets).filter(|(_, bits)| !bits.is_empty());
-    sets.map(|(byte, bits)| (byte, RoaringBitmap::from_lsb0_bytes(0, &bits)))
+    sets.map(|(byte, bits)| (byte, Shared::new(RoaringBitmap::from_lsb0_bytes(0, &bits))))
         .collect()
 }
 
 /// For each positional bigram ([`bigram_key`]), the slots of the names that contain it.
-pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBitmap> {
+pub(super) fn by_bigram(named: &Entries) -> Sets<u64> {
     // Maps offset, first byte and second byte to an index into `sets` plus one. Zero means no set
     // yet.
     let mut numbers: Vec<[Option<Box<[usize; 256]>>; 256]> = Vec::new();
     let mut sets: Vec<(u64, Vec<Slot>, RoaringBitmap)> = Vec::new();
-    for (first, part) in (0..).step_by(BATCH_SIZE).zip(named.chunks(BATCH_SIZE)) {
-        for (slot, named) in filled(part, first) {
+    let mut filled = named.filled().peekable();
+    while filled.peek().is_some() {
+        for (slot, named) in filled.by_ref().take(BATCH_SIZE) {
             let text = without_accents(&named.name);
             if numbers.len() < text.len() {
                 numbers.resize(text.len(), [const { None }; 256]);
@@ -95,11 +96,5 @@ pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBit
         }
     }
     let sets = sets.into_iter();
-    sets.map(|(key, _, set)| (key, set)).collect()
-}
-
-/// The occupied slots with their videos. Slot numbers start at `first`.
-fn filled(named: &[Option<NameEntry>], first: Slot) -> impl Iterator<Item = (Slot, &NameEntry)> {
-    let slots = (first..).zip(named);
-    slots.filter_map(|(slot, named)| Some((slot, named.as_ref()?)))
+    sets.map(|(key, _, set)| (key, Shared::new(set))).collect()
 }

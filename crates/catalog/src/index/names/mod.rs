@@ -16,15 +16,17 @@
 //!
 //! Each [`Facet`] has its own set of slots.
 //!
+//! Clones share the sets. Changing a clone copies each set that changes, at most one bit per video.
+//!
 //! Each video takes 104 bytes for its name and sort orders, at most 2 bytes for each byte of the
 //! name (one bit where more than one video in sixteen has that bigram at that offset), and a share
 //! of the bitmap headers. That share is small unless names have nothing in common. A name of 23
 //! bytes takes about 160 bytes, with its sort key. Slots leave no gaps, so no compaction is needed.
 
 mod bulk;
+mod entries;
 mod order;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::id::{CardId, VideoId};
@@ -34,10 +36,16 @@ use roaring::RoaringBitmap;
 
 use super::facet::Facet;
 use crate::library::video::Status;
+use crate::persistent::Map;
+use crate::shared::Shared;
+use entries::Entries;
 use order::Order;
 
 /// Position of a video in [`NameIndex::named`] and in every bitmap.
 type Slot = u32;
+
+/// The slots that have each key.
+type Sets<K> = Map<K, Shared<RoaringBitmap>>;
 
 /// Results of up to this size are sorted rather than found by a scan.
 const SORT_THRESHOLD: u64 = if cfg!(test) { 3 } else { 1024 };
@@ -48,9 +56,8 @@ const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
 /// Index of names and facets.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NameIndex {
-    /// The indexed fields of the video in each slot; `None` for a free slot.
-    named: Vec<Option<NameEntry>>,
-    free: Vec<Slot>,
+    named: Entries,
+    free: Shared<Vec<Slot>>,
     by_created: Order,
     by_name: Order,
     by_natural: Order,
@@ -58,17 +65,17 @@ pub(crate) struct NameIndex {
     by_timecode: Order,
     by_shot: Order,
     by_size: Order,
-    all: RoaringBitmap,
-    by_status: BTreeMap<Status, RoaringBitmap>,
-    by_byte: BTreeMap<u8, RoaringBitmap>,
+    all: Shared<RoaringBitmap>,
+    by_status: Sets<Status>,
+    by_byte: Sets<u8>,
     /// For each bigram and offset, the slots of the names that have the bigram at that offset.
     /// [`bigram_key`] builds the key.
-    by_bigram: BTreeMap<u64, RoaringBitmap>,
-    by_facet: BTreeMap<Facet, RoaringBitmap>,
+    by_bigram: Sets<u64>,
+    by_facet: Sets<Facet>,
     /// Videos that have a newer version.
-    replaced: RoaringBitmap,
+    replaced: Shared<RoaringBitmap>,
     /// The next version of each video in `replaced`.
-    next_version: BTreeMap<Slot, Slot>,
+    next_version: Map<Slot, Slot>,
 }
 
 /// The indexed fields of a video.
@@ -157,14 +164,14 @@ impl NameIndex {
             let key = named.key(sort);
             order.insert(slot, |other| is_before(all, other, sort, key));
         }
-        self.named[index(slot)] = Some(named);
+        self.named.set(slot, Some(named));
     }
 
     /// Adds a video during a bulk load. Its name and sort orders are indexed later by
     /// [`Self::sort`].
     pub(crate) fn append(&mut self, named: NameEntry, status: Status, facets: &[Facet]) {
         let slot = self.add(status, facets);
-        self.named[index(slot)] = Some(named);
+        self.named.set(slot, Some(named));
     }
 
     /// Sorts all videos and indexes their names in bulk, which is much faster than inserting them
@@ -180,10 +187,7 @@ impl NameIndex {
 
     /// Allocates a slot and indexes the status and facets, but not the name.
     fn add(&mut self, status: Status, facets: &[Facet]) -> Slot {
-        let slot = self.free.pop().unwrap_or_else(|| {
-            self.named.push(None);
-            Slot::try_from(self.named.len() - 1).expect("memory ends before four thousand million")
-        });
+        let slot = self.free.pop().unwrap_or_else(|| self.named.grow());
         self.all.insert(slot);
         link(&mut self.by_status, status, slot);
         for facet in facets {
@@ -215,7 +219,7 @@ impl NameIndex {
         self.all.remove(slot);
         self.replaced.remove(slot);
         self.next_version.remove(&slot);
-        self.named[index(slot)] = None;
+        self.named.set(slot, None);
         self.free.push(slot);
     }
 
@@ -232,10 +236,10 @@ impl NameIndex {
             return;
         }
         if let Some(slot) = self.slot(named) {
-            for facet in old {
+            for facet in old.iter().filter(|facet| !new.contains(facet)) {
                 unlink(&mut self.by_facet, facet, slot);
             }
-            for facet in new {
+            for facet in new.iter().filter(|facet| !old.contains(facet)) {
                 link(&mut self.by_facet, facet.clone(), slot);
             }
         }
@@ -278,7 +282,7 @@ impl NameIndex {
         let next = |slot: &Slot| self.next_version.get(slot).copied();
         let is_hidden =
             |slot: &Slot| std::iter::successors(next(slot), next).any(|it| set.contains(it));
-        (set & &self.replaced)
+        (set & self.replaced())
             .into_iter()
             .filter(is_hidden)
             .collect()
@@ -296,7 +300,7 @@ impl NameIndex {
             let slots = self
                 .by_name
                 .forward_from(|it| is_before(&self.named, it, Sort::Name, key));
-            let entries = slots.filter_map(|slot| self.named.get(index(slot))?.as_ref());
+            let entries = slots.filter_map(|slot| self.named.get(slot));
             let is_prefix = name != stem;
             let entries = entries.map_while(|it| Some((it.name.strip_prefix(name)?, it.id)));
             let entries = entries.take_while(|(rest, _)| is_prefix || rest.is_empty());
@@ -308,25 +312,22 @@ impl NameIndex {
 
     /// The videos with `facet`.
     pub(crate) fn with(&self, facet: &Facet) -> Option<&RoaringBitmap> {
-        self.by_facet.get(facet)
+        self.by_facet.get(facet).map(|set| &**set)
     }
 
     /// The ids of all videos with `facet`.
     pub(crate) fn ids_with(&self, facet: &Facet) -> Vec<VideoId> {
-        self.by_facet
-            .get(facet)
+        self.with(facet)
             .into_iter()
             .flatten()
-            .filter_map(|slot| self.named[index(slot)].as_ref())
+            .filter_map(|slot| self.named.get(slot))
             .map(|named| named.id)
             .collect()
     }
 
     /// The ids of the videos in a set of slots.
     pub(crate) fn ids_in(&self, set: &RoaringBitmap) -> Vec<VideoId> {
-        let named = set
-            .iter()
-            .filter_map(|slot| self.named[index(slot)].as_ref());
+        let named = set.iter().filter_map(|slot| self.named.get(slot));
         named.map(|named| named.id).collect()
     }
 
@@ -347,6 +348,7 @@ impl NameIndex {
     pub(crate) fn facets(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
         self.by_facet
             .range(Facet::Tag("".into())..Facet::field("", ""))
+            .map(|(facet, set)| (facet, &**set))
     }
 
     /// The folders from `first` on, in order: the card and path of each, and the videos in it.
@@ -357,7 +359,7 @@ impl NameIndex {
         self.by_facet
             .range(first..)
             .map_while(|(facet, set)| match facet {
-                Facet::Folder(folder) => Some((folder.0, folder.1.as_str(), set)),
+                Facet::Folder(folder) => Some((folder.0, folder.1.as_str(), &**set)),
                 _ => None,
             })
     }
@@ -367,14 +369,16 @@ impl NameIndex {
         self.by_facet
             .range(Facet::Source("".into())..)
             .map_while(|(facet, set)| match facet {
-                Facet::Source(path) => Some((&**path, set)),
+                Facet::Source(path) => Some((&**path, &**set)),
                 _ => None,
             })
     }
 
     /// The facets of all fields, and the videos with each.
     pub(crate) fn fields(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
-        self.by_facet.range(Facet::field("", "")..)
+        self.by_facet
+            .range(Facet::field("", "")..)
+            .map(|(facet, set)| (facet, &**set))
     }
 
     /// The videos created at or after `from` and before `to`.
@@ -383,11 +387,7 @@ impl NameIndex {
         from: Option<Timestamp>,
         to: Option<Timestamp>,
     ) -> RoaringBitmap {
-        let made = |slot: Slot| {
-            self.named[index(slot)]
-                .as_ref()
-                .map(|named| named.created_at)
-        };
+        let made = |slot: Slot| self.named.get(slot).map(|named| named.created_at);
         let before = |slot| from.is_some_and(|from| made(slot).is_some_and(|at| at < from));
         self.by_created
             .forward_from(before)
@@ -397,14 +397,14 @@ impl NameIndex {
 
     /// Number of videos with `status`.
     pub(crate) fn count(&self, status: Status) -> u64 {
-        self.by_status.get(&status).map_or(0, RoaringBitmap::len)
+        self.by_status.get(&status).map_or(0, |set| set.len())
     }
 
     /// The videos with `status`, or all.
     pub(crate) fn with_status(&self, status: Option<Status>) -> RoaringBitmap {
         match status {
-            Some(status) => self.by_status.get(&status).cloned().unwrap_or_default(),
-            None => self.all.clone(),
+            Some(status) => copy_of(&self.by_status, &status),
+            None => (*self.all).clone(),
         }
     }
 
@@ -413,7 +413,7 @@ impl NameIndex {
     pub(crate) fn find(&self, text: &str) -> RoaringBitmap {
         match text.as_bytes() {
             [] => self.with_status(None),
-            [byte] => self.by_byte.get(byte).cloned().unwrap_or_default(),
+            [byte] => copy_of(&self.by_byte, byte),
             [first, second, ..] => self.find_pairs([*first, *second], text.as_bytes()),
         }
     }
@@ -430,7 +430,7 @@ impl NameIndex {
         if found.len() <= SORT_THRESHOLD {
             let mut few: Vec<_> = found
                 .iter()
-                .filter_map(|slot| self.named[index(slot)].as_ref())
+                .filter_map(|slot| self.named.get(slot))
                 .filter(|named| match after {
                     None => true,
                     Some(after) if is_descending => named.key(sort) < after,
@@ -470,14 +470,14 @@ impl NameIndex {
             first_in(walk, found, most)
         } else {
             let walk = order.forward_from(|slot| {
-                let named = self.named[index(slot)].as_ref();
+                let named = self.named.get(slot);
                 after.is_some_and(|after| named.is_some_and(|named| named.key(sort) <= after))
             });
             first_in(walk, found, most)
         };
         slots
             .into_iter()
-            .filter_map(|slot| self.named[index(slot)].as_ref())
+            .filter_map(|slot| self.named.get(slot))
             .collect()
     }
 
@@ -498,11 +498,12 @@ impl NameIndex {
             .by_bigram
             .range(bigram_key(first, 0)..=bigram_key(first, OFFSET_MAX))
         {
+            let set: &RoaringBitmap = set;
             sets.clear();
             sets.push(set);
             sets.extend(rest.iter().map_while(|(at, pair)| {
                 let there = bigram_key(*pair, (here & OFFSET_MAX) + at);
-                self.by_bigram.get(&there)
+                self.by_bigram.get(&there).map(|set| &**set)
             }));
             if sets.len() <= rest.len() {
                 // No name has this pair at this offset.
@@ -538,10 +539,10 @@ impl NameIndex {
             .by_created
             .forward_from(|other| is_before(&self.named, other, Sort::Created, key));
         let slot = walk.next()?;
-        Some((slot, self.named[index(slot)].as_ref()?))
+        Some((slot, self.named.get(slot)?))
     }
 
-    fn order_mut(&mut self, sort: Sort) -> (&mut Order, &[Option<NameEntry>]) {
+    fn order_mut(&mut self, sort: Sort) -> (&mut Order, &Entries) {
         let order = match sort {
             Sort::Created => &mut self.by_created,
             Sort::Length => &mut self.by_length,
@@ -564,7 +565,7 @@ impl NameIndex {
         let named = self
             .by_created
             .forward_from(|_| false)
-            .map(|slot| Content::NameEntry(self.named[index(slot)].as_ref()));
+            .map(|slot| Content::NameEntry(self.named.get(slot)));
         let orders = [
             &self.by_name,
             &self.by_natural,
@@ -637,18 +638,26 @@ fn bigram_keys(name: &str) -> impl Iterator<Item = u64> {
         .map(|(at, pair)| bigram_key([pair[0], pair[1]], at))
 }
 
-fn is_before(named: &[Option<NameEntry>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
-    named[index(slot)]
-        .as_ref()
-        .is_some_and(|named| named.key(sort) < key)
+fn is_before(named: &Entries, slot: Slot, sort: Sort, key: Key<'_>) -> bool {
+    named.get(slot).is_some_and(|named| named.key(sort) < key)
 }
 
-fn link<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: K, slot: Slot) {
-    map.entry(key).or_default().insert(slot);
+fn copy_of<K: Ord>(map: &Sets<K>, key: &K) -> RoaringBitmap {
+    map.get(key)
+        .map_or_else(RoaringBitmap::new, |set| (**set).clone())
+}
+
+fn link<K: Ord + Clone>(map: &mut Sets<K>, key: K, slot: Slot) {
+    // `entry` searches twice, which would slow down loading a snapshot.
+    if let Some(set) = map.get_mut(&key) {
+        set.insert(slot);
+    } else {
+        map.entry(key).or_default().insert(slot);
+    }
 }
 
 /// Also removes an empty set, so that deleted names take no memory.
-fn unlink<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: &K, slot: Slot) {
+fn unlink<K: Ord + Clone>(map: &mut Sets<K>, key: &K, slot: Slot) {
     if let Some(set) = map.get_mut(key) {
         set.remove(slot);
         if set.is_empty() {
@@ -687,6 +696,8 @@ const fn index(slot: Slot) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use proptest::prelude::*;
 
     use super::*;

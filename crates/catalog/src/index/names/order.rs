@@ -2,6 +2,7 @@
 //! block.
 
 use super::Slot;
+use crate::shared::Shared;
 
 /// Maximum number of slots in a block.
 const BLOCK: usize = if cfg!(test) { 4 } else { 1024 };
@@ -9,7 +10,7 @@ const BLOCK: usize = if cfg!(test) { 4 } else { 1024 };
 #[derive(Debug, Clone, Default)]
 pub(super) struct Order {
     /// The slots in sorted order, split into blocks. No block is empty.
-    blocks: Vec<Vec<Slot>>,
+    blocks: Shared<Vec<Shared<Vec<Slot>>>>,
 }
 
 impl Order {
@@ -19,7 +20,7 @@ impl Order {
         // Fill each block to three quarters, to leave room for inserts.
         let blocks = slots.chunks(BLOCK / 4 * 3);
         Self {
-            blocks: blocks.map(<[Slot]>::to_vec).collect(),
+            blocks: Shared::new(blocks.map(<[Slot]>::to_vec).map(Shared::new).collect()),
         }
     }
 
@@ -29,14 +30,14 @@ impl Order {
         let Some(there) = self.blocks.get_mut(block) else {
             match self.blocks.last_mut() {
                 Some(last) if last.len() < BLOCK => last.push(slot),
-                _ => self.blocks.push(vec![slot]),
+                _ => self.blocks.push(Shared::new(vec![slot])),
             }
             return;
         };
         there.insert(index, slot);
         if there.len() > BLOCK {
             let upper = there.split_off(BLOCK / 2);
-            self.blocks.insert(block + 1, upper);
+            self.blocks.insert(block + 1, Shared::new(upper));
         }
     }
 
@@ -58,7 +59,7 @@ impl Order {
         let (block, index) = self.position(before);
         let (_, blocks) = self.blocks.split_at(block);
         let part = blocks.first().map_or(&[][..], |block| &block[index..]);
-        let whole = blocks.iter().skip(1).flatten();
+        let whole = blocks.iter().skip(1).flat_map(|block| block.iter());
         part.iter().chain(whole).copied()
     }
 

@@ -12,6 +12,7 @@ use protocol::time::Timestamp;
 use super::{PAGE_MAX, Page};
 use crate::Catalog;
 use crate::limits::count;
+use crate::persistent::Set;
 use crate::render::job::{Class, Job, Phase};
 
 /// Filter and cursor of a list of jobs, newest first.
@@ -38,8 +39,12 @@ impl Catalog {
     /// One page of jobs, newest first.
     pub fn page_of_jobs(&self, query: &JobQuery) -> Page<Arc<Job>, JobCursor> {
         let index = &self.index.jobs;
+        let of_video: Option<Set<_>> = query
+            .video
+            .and_then(|video| index.by_video.get(&video))
+            .map(|jobs| jobs.iter().copied().collect());
         let set = match (query.video, query.phase) {
-            (Some(video), _) => index.by_video.get(&video),
+            (Some(_), _) => of_video.as_ref(),
             (None, Some(phase)) => index.by_phase.get(&phase),
             (None, None) => Some(&index.by_created),
         };
@@ -94,7 +99,7 @@ impl Catalog {
     pub fn jobs_of_video(&self, video: VideoId) -> impl Iterator<Item = &Arc<Job>> {
         let set = self.index.jobs.by_video.get(&video);
         set.into_iter()
-            .flatten()
+            .flat_map(|jobs| jobs.iter())
             .filter_map(|(_, id)| self.jobs.get(id))
     }
 

@@ -12,6 +12,7 @@ use protocol::name::composed;
 use super::Incoming;
 use super::source::{self, Folder};
 use crate::library::video::Video;
+use crate::persistent::Set;
 
 /// The hash of an item's project, size and name, the hash of its folder's name, and the item.
 /// Cameras repeat names and sizes in many folders, so the first hash alone finds too many.
@@ -22,8 +23,8 @@ const ANY_FOLDER: u64 = 0;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct DuplicateIndex {
-    items: BTreeSet<Key>,
-    merged: BTreeSet<(UploadId, VideoId)>,
+    items: Set<Key>,
+    merged: Set<(UploadId, VideoId)>,
 }
 
 impl DuplicateIndex {

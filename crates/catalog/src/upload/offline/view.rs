@@ -7,7 +7,6 @@ use protocol::id::VideoId;
 use super::{File, Item, Render};
 use crate::Catalog;
 use crate::context::Context;
-use crate::index::Index;
 use crate::library::video::Video;
 use crate::outcome::Stamp;
 use crate::render::generation::{Stage, UnitState};
@@ -73,15 +72,9 @@ impl Catalog {
         }
     }
 
-    /// Number of videos and card files, on which the time to copy the indexes depends.
+    /// Number of videos and card files.
     pub fn file_count(&self) -> usize {
         self.videos.len()
-    }
-
-    /// Copies the indexes if a clone shares them, so that the clone's next change doesn't have to.
-    pub fn unshare_indexes(&mut self) {
-        // Mutable access makes the copy.
-        let _: &mut Index = &mut self.index;
     }
 
     /// Inserts or updates `item`, which turns this catalogue into a local view. It checks no

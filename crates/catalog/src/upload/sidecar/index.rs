@@ -1,26 +1,25 @@
 //! Pure: index of sidecar files and their media by location, and of the work that is due.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use protocol::id::VideoId;
 
 use super::location::{self, Location, Root};
 use super::{checksum, grade};
 use crate::index::{link, unlink};
 use crate::library::video::Video;
+use crate::persistent::{Map, Set};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SidecarIndex {
     /// The locations that the indexes of cards and of in-place files don't have.
-    pub(super) by_location: BTreeSet<(Location, VideoId)>,
+    pub(super) by_location: Set<(Location, VideoId)>,
     /// Grade files and their paths, by folder and folded name without the extension.
-    pub(super) grades: BTreeMap<(Location, String), BTreeSet<(VideoId, String)>>,
+    pub(super) grades: Map<(Location, String), Set<(VideoId, String)>>,
     /// Checksum files and their paths, by the folder that they describe.
-    pub(super) checksums: BTreeMap<Location, BTreeSet<(VideoId, String)>>,
+    pub(super) checksums: Map<Location, Set<(VideoId, String)>>,
     /// The files outside cards that may be joined, by the folder of their recording.
-    pub(crate) joinable: BTreeMap<Location, BTreeSet<VideoId>>,
-    pub(super) due_grades: BTreeSet<VideoId>,
-    pub(super) due_checksums: BTreeSet<VideoId>,
+    pub(crate) joinable: Map<Location, Set<VideoId>>,
+    pub(super) due_grades: Set<VideoId>,
+    pub(super) due_checksums: Set<VideoId>,
 }
 
 impl SidecarIndex {
@@ -83,7 +82,7 @@ impl SidecarIndex {
     }
 }
 
-fn set<T: Ord>(values: &mut BTreeSet<T>, value: T, is_present: bool) {
+fn set<T: Ord + Clone>(values: &mut Set<T>, value: T, is_present: bool) {
     if is_present {
         values.insert(value);
     } else {
@@ -91,8 +90,8 @@ fn set<T: Ord>(values: &mut BTreeSet<T>, value: T, is_present: bool) {
     }
 }
 
-fn set_link<K: Ord, V: Ord>(
-    map: &mut BTreeMap<K, BTreeSet<V>>,
+fn set_link<K: Ord + Clone, V: Ord + Clone>(
+    map: &mut Map<K, Set<V>>,
     key: K,
     value: V,
     is_present: bool,

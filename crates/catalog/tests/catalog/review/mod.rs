@@ -1,6 +1,7 @@
 //! Tests how `apply` handles review links, versions, approvals and drawings.
 
 mod carry_comments;
+mod hidden_documents;
 mod link_guard;
 mod pending_approval;
 mod stringout_approvals;

@@ -26,7 +26,7 @@ const AUDIT_EVERY: Duration = Duration::from_mins(30);
 /// Interval between spot checks, which start a full audit if the folder was emptied or is back.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
 const SAMPLE_SIZE: usize = 32;
-/// Number of videos per catalogue read, because a read blocks `apply`.
+/// Number of videos per catalogue read, because a read blocks a thread.
 const BATCH: usize = 2_000;
 
 /// A copy that the catalogue records on this node.

@@ -31,7 +31,7 @@ const AVOIDED_PERCENT: u64 = 70;
 const GAP_PERCENT: u64 = 5;
 /// A round ends this long after its last move. By then the sweep has deleted the retired files.
 const ROUND_ENDS_AFTER: Span = Span::from_secs(1800);
-/// Number of originals per read of the catalogue, which blocks `apply`.
+/// Number of originals per read of the catalogue, which blocks a thread.
 const PAGE: usize = 256;
 /// A blob that more videos share stays where it is, because all of them would have to move.
 const SHARING_MAX: usize = 16;

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
 use catalog::library::video::Video;
+use catalog::persistent::Set;
 use catalog::placement::{Holding, Policy, Presence};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Backoff, Span, Timestamp};
@@ -25,7 +26,7 @@ use super::decision::{Start, View, Work, decide};
 const SURVEY_EVERY: Span = Span::from_secs(3);
 /// Upper bound of the backoff between surveys of the same holdings, in units of [`SURVEY_EVERY`].
 const SKIPS_MAX: u32 = 99;
-/// Number of videos surveyed per poll. It is limited because reading the catalogue blocks `apply`.
+/// Number of videos surveyed per poll. It is limited because reading the catalogue blocks a thread.
 const BATCH: usize = 1_000;
 /// Originals above this size have their own lanes, so that they don't hold up small ones.
 const LARGE_BYTES: u64 = 64 << 20;
@@ -365,7 +366,7 @@ fn tape_folder(catalog: &Catalog, view: &View, video: &Video) -> Option<usize> {
 }
 
 /// The unsettled holdings and their videos, with those that have the fewest copies last.
-fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a BTreeSet<VideoId>)> {
+fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a Set<VideoId>)> {
     let mut found = Vec::new();
     for (holding, videos) in catalog.holdings() {
         let has_source = !holding.intact.is_empty()

@@ -64,6 +64,14 @@ impl Step<'_> {
         }
     }
 
+    /// Compares the links that the guard would skip. Every client's change counts, guarded or not.
+    pub(super) fn check_reach(&self, rules: &mut Rules) {
+        if self.by.is_some() {
+            let missed = self.after.links_missed_by_guard(self.before);
+            rules.push((missed.is_empty(), Broken::LinkMissedByGuard));
+        }
+    }
+
     /// The client whose upload or proxy rule has automatically added a fact to a link.
     fn cause_of(&self, fact: &Fact, old: &[Fact]) -> Option<Principal> {
         let was_shown = |video| old.contains(&Fact::Video(video));

@@ -34,6 +34,7 @@ pub(super) use trash::Sort;
 pub(super) enum Broken {
     // Guests get only what a user with permission has shared.
     LinkChangedWithoutPermission,
+    LinkMissedByGuard,
     ChangedAutomatically,
     OriginalsOfferedWithoutPermission,
     GuestWroteOutsideLink,
@@ -113,6 +114,7 @@ impl Step<'_> {
     pub(super) fn broken(&self) -> BTreeSet<Broken> {
         let mut rules = Vec::new();
         if let Err(rejection) = self.reply {
+            // Catalogues are equal only if their indexes are too.
             rules.push((self.before == self.after, Broken::RefusalChangedSomething));
             rules.push((
                 self.hides_names(rejection),
@@ -120,6 +122,7 @@ impl Step<'_> {
             ));
         } else if self.before != self.after {
             self.check_links(&mut rules);
+            self.check_reach(&mut rules);
             // The other rules are checked for each part of a transaction.
             if !matches!(self.command, Some(Command::Transaction(_))) {
                 self.check_guest(&mut rules);

@@ -1,0 +1,194 @@
+//! Pure: finds the review links that a change can reach, so that the guard compares only those.
+//!
+//! The changed records are the difference between two catalogues, so commands don't report them.
+//! Each table that the guard's `Contents` reads must be followed here. The model test checks that
+//! the other links keep their contents.
+
+use std::collections::BTreeSet;
+
+use protocol::id::{BinId, ClipId, ShareId, StringoutId, VideoId};
+
+use super::review_link::{Share, ShareItem};
+use crate::Catalog;
+use crate::editing::colour_transform::TransformScope;
+use crate::library::video::Video;
+use crate::persistent::differing;
+
+/// An object through which a link shows videos that it doesn't list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Container {
+    Subclip(ClipId),
+    Bin(BinId),
+    /// This must stay the last variant, because the shared string-outs are read as a range.
+    Stringout(StringoutId),
+}
+
+impl Container {
+    pub(super) fn all_of(link: &Share) -> impl Iterator<Item = Self> {
+        let items = link.items.iter().filter_map(|item| match *item {
+            ShareItem::Clip(id) => Some(Self::Subclip(id)),
+            ShareItem::Bin(id) => Some(Self::Bin(id)),
+            ShareItem::Video(_) | ShareItem::NewestOf(_) => None,
+        });
+        items.chain(link.options.stringouts.iter().copied().map(Self::Stringout))
+    }
+}
+
+impl Catalog {
+    /// A superset of the links whose contents differ from those in `before`.
+    pub(super) fn links_reached_since(&self, before: &Self) -> BTreeSet<ShareId> {
+        let Some(videos) = changed_videos(before, self) else {
+            return self.shares().map(|link| link.id).collect();
+        };
+
+        let edited = before
+            .reviews
+            .shares
+            .shares
+            .differing(&self.reviews.shares.shares);
+        let mut links: BTreeSet<ShareId> = edited.into_iter().map(|(id, _)| *id).collect();
+
+        links.extend(self.links_to(&changed_containers(before, self)));
+        links.extend(before.links_reaching(&videos));
+        links.extend(self.links_reaching(&videos));
+        links
+    }
+
+    /// A superset of the links that show one of `videos`, or follow its versions.
+    pub(super) fn links_reaching(&self, videos: &BTreeSet<VideoId>) -> BTreeSet<ShareId> {
+        let tables = &self.reviews.shares;
+        if videos.is_empty() || tables.shares.is_empty() {
+            return BTreeSet::new();
+        }
+
+        let mut versions = videos.clone();
+        let mut containers = BTreeSet::new();
+        for &id in videos {
+            versions.extend(self.versions_with_trashed(id));
+            containers.extend(
+                self.clips_of_video(id)
+                    .map(|clip| Container::Subclip(clip.id)),
+            );
+            for &bin in self
+                .video(id)
+                .into_iter()
+                .flat_map(|video| &video.labels.bins)
+            {
+                containers.extend(self.with_ancestors(bin).map(Container::Bin));
+            }
+        }
+
+        for (container, _) in tables
+            .by_container
+            .range(Container::Stringout(StringoutId::LEAST)..)
+        {
+            if let Container::Stringout(id) = *container
+                && let Some(stringout) = self.stringout(id)
+                && stringout
+                    .items
+                    .iter()
+                    .any(|item| versions.contains(&item.video))
+            {
+                containers.insert(*container);
+            }
+        }
+
+        let mut links = self.links_to(&containers);
+        links.extend(
+            versions
+                .iter()
+                .filter_map(|id| tables.by_video.get(id))
+                .flatten(),
+        );
+        links
+    }
+
+    fn links_to(&self, containers: &BTreeSet<Container>) -> BTreeSet<ShareId> {
+        containers
+            .iter()
+            .filter_map(|container| self.reviews.shares.by_container.get(container))
+            .flatten()
+            .copied()
+            .collect()
+    }
+
+    /// The videos that take frames, audio or subtitles from `file`.
+    fn dependents_of(&self, file: &Video) -> Vec<VideoId> {
+        let synced = self.synced_audio.of_recording(file.id);
+        let attached = self.attachments_of_file(file.id);
+
+        self.index
+            .videos
+            .with_footage(file.id)
+            .chain(file.pack().map(|pack| pack.sequence))
+            .chain(synced.map(|pair| pair.video))
+            .chain(attached.map(|attachment| attachment.video))
+            .collect()
+    }
+}
+
+/// The videos that guests may get differently; `None` if that can be any video.
+fn changed_videos(before: &Catalog, after: &Catalog) -> Option<BTreeSet<VideoId>> {
+    if before.level != after.level {
+        return None;
+    }
+
+    let mut videos = BTreeSet::new();
+    for (scope, _) in before.colour_transforms.differing(&after.colour_transforms) {
+        let TransformScope::Video(id) = scope else {
+            return None;
+        };
+        videos.insert(*id);
+    }
+
+    for (&id, file) in differing(&before.videos, &after.videos) {
+        let both = before.video(id).zip(after.video(id));
+        if !both.is_some_and(|(old, new)| differs_only_privately(old, new)) {
+            videos.insert(id);
+            // A video that has gained or lost this file has a changed record of its own.
+            videos.extend(after.dependents_of(file));
+        }
+    }
+    for (_, generation) in differing(&before.generations, &after.generations) {
+        videos.insert(generation.video);
+    }
+
+    videos.extend(before.reviews.stacks.changed_videos(&after.reviews.stacks));
+    videos.extend(before.proxy_tables.changed_videos(&after.proxy_tables));
+    videos.extend(before.synced_audio.changed_videos(&after.synced_audio));
+    videos.extend(before.transcripts.changed_videos(&after.transcripts));
+    videos.extend(before.recognition.changed_videos(&after.recognition));
+    Some(videos)
+}
+
+/// Whether only the team's own metadata differs. Such edits are frequent, and in a shared bin each
+/// of them would otherwise compare hundreds of videos.
+fn differs_only_privately(old: &Video, new: &Video) -> bool {
+    let mut rest = new.clone();
+    rest.labels.tags.clone_from(&old.labels.tags);
+    rest.fields.clone_from(&old.fields);
+    rest.annotation.rating = old.annotation.rating;
+    rest.annotation
+        .description
+        .clone_from(&old.annotation.description);
+    rest.folder = old.folder;
+    rest.edited.clone_from(&old.edited);
+
+    rest == *old
+}
+
+fn changed_containers(before: &Catalog, after: &Catalog) -> BTreeSet<Container> {
+    let mut containers = BTreeSet::new();
+
+    for (&id, _) in differing(&before.clips, &after.clips) {
+        containers.insert(Container::Subclip(id));
+    }
+    for (&id, _) in differing(&before.stringouts, &after.stringouts) {
+        containers.insert(Container::Stringout(id));
+    }
+    for (&id, _) in before.bins.differing(&after.bins) {
+        let bins = before.with_ancestors(id).chain(after.with_ancestors(id));
+        containers.extend(bins.map(Container::Bin));
+    }
+    containers
+}
