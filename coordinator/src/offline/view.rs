@@ -13,10 +13,8 @@ use protocol::id::NodeId;
 use crate::raft::Handle;
 
 /// While the node is connected, every log entry invalidates the view. It then includes files only
-/// if the number of videos, plus [`ITEM_COST`] for each item, is at most this.
-const REBUILD_BUDGET: usize = if cfg!(test) { 250 } else { 50_000 };
-/// Inserting an item is assumed to cost as much as copying the indexes of this many videos.
-const ITEM_COST: usize = 25;
+/// if there are at most this many items to insert again.
+const REBUILT_ITEMS_MAX: usize = if cfg!(test) { 10 } else { 2_000 };
 
 #[derive(Debug, Default)]
 pub(crate) struct View(RwLock<Cache>);
@@ -68,8 +66,6 @@ impl View {
             if sessions.is_empty() {
                 return reader(catalog);
             }
-            // This copy shares the indexes, so it must not outlive the lock: `apply` would have to
-            // copy them.
             let mut copy = catalog.clone();
             for session in &sessions {
                 copy.show(session);
@@ -160,8 +156,7 @@ fn build(
             item.is_complete()
                 && (!offline.contains(&item.node()) || handle.pending().is_stored(item.id()))
         });
-        let is_affordable =
-            replica.read(Catalog::file_count) + ITEM_COST * items.len() <= REBUILD_BUDGET;
+        let is_affordable = items.len() <= REBUILT_ITEMS_MAX;
         items.retain(|item| is_affordable || matches!(**item, Item::SignIn(_)));
         replica.read(|catalog| items.retain(|item| catalog.lacks(item)));
         if !is_affordable {
@@ -172,7 +167,6 @@ fn build(
         return Content::Replica;
     }
     let mut catalog = Box::new(replica.read(Catalog::clone));
-    catalog.unshare_indexes();
     items.sort_by_key(|item| item.order());
     for item in &items {
         catalog.show(item);

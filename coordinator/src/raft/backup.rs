@@ -101,9 +101,7 @@ impl Backup {
 
     /// Copies the current catalogue of `handle`, as far as this node has applied it.
     pub fn of(handle: &Handle) -> Self {
-        // Copies references to the records, so the cost depends on their number and not on their
-        // size.
-        let catalog = handle.replica().read(Catalog::without_indexes);
+        let catalog = handle.replica().read(Catalog::clone);
         // Read the index after copying the catalogue, so that the copy never contains entries
         // beyond it.
         let index = *handle.changes().borrow();

@@ -35,6 +35,7 @@ use super::network::{CallError, Network, Peer, ask};
 use super::read_index;
 use super::request_ids::RequestIds;
 use super::state_machine::Replica;
+use super::storage::backlog::Backlog;
 use super::storage::log_store::LogStore;
 use super::storage::snapshots::Snapshots;
 use super::thin_worker::remote::{self, Remote};
@@ -120,6 +121,7 @@ pub(super) struct Consensus {
     pub(super) reads: mpsc::Sender<read_index::Waiting>,
     pub(super) log: LogStore,
     pub(super) snapshots: Arc<Snapshots>,
+    pub(super) backlog: Arc<Backlog>,
     pub(super) threads: Threads,
     pub(super) network: Arc<dyn Network>,
     pub(super) asking: RequestIds,
@@ -526,7 +528,7 @@ impl Handle {
     }
 
     /// Reads the local replica of the catalogue, or the [local view](Self::with_local_view). The
-    /// closure must be quick, because it blocks `apply`.
+    /// closure sees one state, and doesn't delay `apply`. A long one belongs on a blocking thread.
     ///
     /// `reader` must not read the catalogue again, not even through [`Self::level`] or
     /// [`Self::now`]: that can deadlock.

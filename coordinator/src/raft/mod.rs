@@ -63,6 +63,7 @@ use handle::{Consensus, Threads};
 use network::Links;
 use read_index::ReadBatcher;
 use request_ids::RequestIds;
+use storage::backlog::Backlog;
 use storage::writer::Writer;
 
 pub use backup::Backup;
@@ -90,6 +91,10 @@ pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 /// Time limit for a single node to read its log, elect itself and commit one entry.
 const RECOVER_WITHIN: Duration = Duration::from_secs(30);
+/// Time limit for the snapshot at a clean stop. The node gives a service 15 s to stop.
+const STOP_SNAPSHOT_WITHIN: Duration = Duration::from_secs(10);
+/// Minimum time between two attempts to write a snapshot that is due.
+const SNAPSHOT_PAUSE: Duration = Duration::from_secs(1);
 
 /// Options for opening the catalogue.
 #[derive(Clone)]
@@ -106,8 +111,11 @@ pub struct Options {
     /// added to one.
     pub bootstrap: bool,
     pub clock: Clock,
-    /// Number of entries between snapshots.
+    /// Maximum number of entries between snapshots.
     pub snapshot_every: u64,
+    /// Time spent applying entries after which a snapshot is due, for each 100,000 files. This
+    /// bounds the replay after a crash.
+    pub snapshot_after: Duration,
     /// Number of log entries from before the newest snapshot that are kept in memory for lagging
     /// followers.
     pub keep_entries: u64,
@@ -167,6 +175,7 @@ impl Options {
             bootstrap: true,
             clock,
             snapshot_every: 50_000,
+            snapshot_after: Duration::from_secs(2),
             keep_entries: 2_000,
             durability: Durability::Power,
             pace: RaftTiming::default(),
@@ -234,7 +243,13 @@ fn load_storage(
         write,
     )?;
     let newest = options.levels.newest;
-    let machine = Machine::new(log.clone(), Arc::clone(&snapshots), loaded, newest);
+    let machine = Machine::new(
+        log.clone(),
+        Arc::clone(&snapshots),
+        loaded,
+        newest,
+        options.snapshot_after,
+    );
     if let Some(purged) = log.purged()
         && machine
             .applied()
@@ -349,6 +364,7 @@ struct Started {
     reads: mpsc::Sender<read_index::Waiting>,
     log: LogStore,
     snapshots: Arc<Snapshots>,
+    backlog: Arc<Backlog>,
     network: Arc<dyn Network>,
     clocks: Arc<Clocks>,
     items: Loaded,
@@ -363,6 +379,7 @@ impl Started {
             reads: self.reads,
             log: self.log,
             snapshots: self.snapshots,
+            backlog: self.backlog,
             threads,
             network: self.network,
             asking: RequestIds::new(options.node),
@@ -394,6 +411,7 @@ async fn start(
     let config = options.raft_config().validate().map_err(|e| failed(&e))?;
     let node = options.node;
     let replica = machine.replica();
+    let backlog = machine.backlog();
     let links = Links::new(Arc::clone(&network));
     let raft = Raft::new(node.0, Arc::new(config), links, log.clone(), machine)
         .await
@@ -455,6 +473,7 @@ async fn start(
         reads,
         log,
         snapshots,
+        backlog,
         network,
         clocks,
         items,
@@ -503,10 +522,12 @@ impl Service {
                     if let Err(error) = self.handle.transfer_leadership().await {
                         debug!(%error, "cannot transfer leadership");
                     }
+                    self.snapshot_before_stop().await;
                     Ok(())
                 }
                 () = contact => Ok(()),
                 () = clock => Ok(()),
+                () = self.snapshot_when_due() => Ok(()),
                 why = quarantined => match why {
                     Some(why) => Err(Error::Quarantined(why)),
                     None => Ok(()),
@@ -528,6 +549,31 @@ impl Service {
             }
             result
         })
+    }
+
+    /// Writes a snapshot whenever the log since the last one is too much to replay. Never returns.
+    async fn snapshot_when_due(&self) {
+        let consensus = self.handle.consensus().expect("a service has a raft");
+        loop {
+            consensus.backlog.due().await;
+            if let Err(error) = self.handle.snapshot().await {
+                warn!(%error, "cannot write a snapshot");
+            }
+            tokio::time::sleep(SNAPSHOT_PAUSE).await;
+        }
+    }
+
+    /// Saves the next start from replaying the log. A failure loses nothing.
+    async fn snapshot_before_stop(&self) {
+        let consensus = self.handle.consensus().expect("a service has a raft");
+        if !consensus.backlog.is_due_at_stop() {
+            return;
+        }
+
+        let written = tokio::time::timeout(STOP_SNAPSHOT_WITHIN, self.handle.snapshot()).await;
+        if let Err(error) = written.unwrap_or(Err(Error::Timeout)) {
+            warn!(%error, "cannot write a snapshot; the next start replays the log");
+        }
     }
 
     /// Asks for a restart once the disk has space. Never returns. Raft can't simply continue,

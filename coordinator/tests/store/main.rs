@@ -9,6 +9,7 @@ use catalog::command::RenameVideo;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
 use catalog::{Command, Rejection};
 use coordinator::raft::{
@@ -429,6 +430,49 @@ async fn a_log_belongs_to_one_node_and_one_cluster() {
     assert!(matches!(foreign, Some(OpenError::ForeignCluster { .. })));
     let (log, _, _) = open_storage(&of(1, None)).expect("its own");
     assert_eq!(log.cluster(), cluster(1));
+}
+
+#[tokio::test]
+async fn costly_entries_cause_a_snapshot_while_running_and_at_a_clean_stop() {
+    let dir = TempDir::new().expect("a folder");
+    let eager = Options {
+        snapshot_after: Duration::ZERO,
+        ..options(dir.path())
+    };
+    let (handle, service) = start(eager).await;
+    let stop = CancellationToken::new();
+    let running = tokio::spawn(service.run(stop.clone()));
+
+    handle
+        .propose(Caller::Node, announce(1))
+        .await
+        .expect("new");
+    let wait = handle
+        .raft()
+        .expect("a replica")
+        .wait(Some(Duration::from_mins(1)));
+    wait.metrics(|metrics| metrics.snapshot.is_some(), "snapshot")
+        .await
+        .expect("written");
+
+    handle
+        .propose(Caller::Node, announce(2))
+        .await
+        .expect("new");
+    let last = *handle.changes().borrow();
+    wait.metrics(
+        |metrics| metrics.last_applied.is_some_and(|id| id.index >= last),
+        "applied",
+    )
+    .await
+    .expect("reported");
+    stop.cancel();
+    running.await.expect("no panic").expect("a clean stop");
+
+    let (log, mut machine, _) = open_storage(&options(dir.path())).expect("opens");
+    let (loaded, _) = machine.applied_state().await.expect("known");
+    assert!(loaded.is_some_and(|id| id.index >= last), "{loaded:?}");
+    log.close();
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Durable storage of the Raft log and its snapshots.
 
+pub(crate) mod backlog;
 pub mod disk;
 pub(crate) mod files;
 pub(crate) mod journal;

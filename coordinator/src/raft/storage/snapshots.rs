@@ -328,8 +328,9 @@ pub(crate) fn verify(path: &Path) -> io::Result<()> {
 
 /// Records per batch passed to the indexing thread, few enough to stay in the CPU cache.
 const BATCH_RECORDS: usize = 256;
-/// Maximum number of queued batches, so that decoding continues while the videos are sorted.
-const BATCHES_MAX: usize = 1024;
+/// Maximum number of queued batches. Each record in them is as large as a video, so a long queue
+/// would add to the peak memory of a start.
+const BATCHES_MAX: usize = 16;
 /// Minimum file size for parallel loading. A smaller snapshot loads faster than a thread starts.
 const PARALLEL_FROM_BYTES: u64 = 1 << 20;
 

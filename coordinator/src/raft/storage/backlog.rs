@@ -1,0 +1,119 @@
+//! Tracks the work that a restart would have to replay, and decides when a snapshot is due.
+
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+/// Size of the commands after which a snapshot is due. They stay in memory until then.
+const BYTES_LIMIT: u64 = 16 << 20;
+/// The limits apply once for each this many files, because the cost of a snapshot grows with them.
+const FILES_PER_LIMIT: usize = 100_000;
+/// A clean stop writes a snapshot from this fraction of the limits. Less is quicker to replay.
+const STOP_DIVISOR: u32 = 10;
+
+/// The work since the newest snapshot.
+#[derive(Debug)]
+pub(crate) struct Backlog {
+    time_limit: Duration,
+    work: watch::Sender<Work>,
+}
+
+/// The cost of applying some log entries.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Work {
+    pub(crate) time: Duration,
+    pub(crate) bytes: u64,
+    /// Number of files in the catalogue after them.
+    pub(crate) files: usize,
+}
+
+impl Backlog {
+    pub(crate) fn new(time_limit: Duration) -> Self {
+        Self {
+            time_limit,
+            work: watch::channel(Work::default()).0,
+        }
+    }
+
+    pub(crate) fn work(&self) -> Work {
+        *self.work.borrow()
+    }
+
+    pub(crate) fn add(&self, applied: Work) {
+        self.work.send_if_modified(|work| {
+            work.time += applied.time;
+            work.bytes += applied.bytes;
+            work.files = applied.files;
+            self.exceeds_limits(*work, 1)
+        });
+    }
+
+    /// Removes the work that a finished snapshot covers.
+    pub(crate) fn remove(&self, covered: Work) {
+        self.work.send_modify(|work| {
+            work.time = work.time.saturating_sub(covered.time);
+            work.bytes = work.bytes.saturating_sub(covered.bytes);
+        });
+    }
+
+    /// Waits until a snapshot is due.
+    pub(crate) async fn due(&self) {
+        let mut changes = self.work.subscribe();
+        while !self.exceeds_limits(self.work(), 1) {
+            changes.changed().await.expect("this holds the sender");
+        }
+    }
+
+    pub(crate) fn is_due_at_stop(&self) -> bool {
+        self.exceeds_limits(self.work(), STOP_DIVISOR)
+    }
+
+    fn exceeds_limits(&self, work: Work, divisor: u32) -> bool {
+        let scale =
+            u32::try_from(work.files / FILES_PER_LIMIT).map_or(u32::MAX, |scale| scale.max(1));
+
+        work.time > self.time_limit.saturating_mul(scale) / divisor
+            || work.bytes > BYTES_LIMIT * u64::from(scale) / u64::from(divisor)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    fn work(time_ms: u64, bytes: u64, files: usize) -> Work {
+        let time = Duration::from_millis(time_ms);
+        Work { time, bytes, files }
+    }
+
+    #[test]
+    fn a_snapshot_is_due_by_time_or_size() {
+        let check = |applied: Work, expected: (bool, bool)| {
+            let backlog = Backlog::new(Duration::from_secs(2));
+            backlog.add(applied);
+            let is_due = backlog.due().now_or_never().is_some();
+            assert_eq!((is_due, backlog.is_due_at_stop()), expected, "{applied:?}");
+        };
+
+        check(work(200, 1 << 20, 0), (false, false));
+        check(work(201, 0, 100_000), (false, true));
+        check(work(2001, 0, 100_000), (true, true));
+        check(work(0, 17 << 20, 0), (true, true));
+        check(work(2001, 17 << 20, 1_000_000), (false, true));
+    }
+
+    #[test]
+    fn work_during_a_snapshot_stays_in_the_backlog() {
+        let backlog = Backlog::new(Duration::from_secs(2));
+        backlog.add(work(3000, 5, 0));
+        let covered = backlog.work();
+
+        backlog.add(work(300, 7, 0));
+        backlog.remove(covered);
+
+        let left = backlog.work();
+        assert_eq!((left.time.as_millis(), left.bytes), (300, 7));
+    }
+}
