@@ -30,9 +30,16 @@ fn can_share(generation: &Generation, unit: Unit, epoch: u32) -> bool {
     epoch == 1 && generation.shares_worker(unit)
 }
 
+/// A pool worker knows the states of only its own units, so any other unit may still be queued.
 fn has_successor(generation: &Generation, unit: Unit) -> bool {
-    generation.units.iter().any(|(other, state)| {
-        *other != unit && *state == UnitState::Pending && generation.shares_worker(*other)
+    let pieces = (0..).map(Unit::Piece).take(generation.pieces.len());
+    let audio = (0..).map(Unit::Audio).take(generation.audio.len());
+
+    pieces.chain(audio).chain([Unit::Stills]).any(|other| {
+        let state = generation.units.get(&other);
+        other != unit
+            && generation.shares_worker(other)
+            && matches!(state, None | Some(UnitState::Pending))
     })
 }
 
@@ -45,7 +52,8 @@ mod tests {
     #[test]
     fn retries_and_the_posters_of_long_videos_run_alone() {
         for (end, is_short) in [(50, true), (5000, false)] {
-            let units = [Unit::Piece(0), Unit::Stills].map(|unit| (unit, UnitState::Pending));
+            // As on a pool worker, the other units are missing.
+            let units = [(Unit::Piece(0), UnitState::Pending)];
             let generation = Generation {
                 segment_frames: 150,
                 pieces: vec![FrameRange { start: 0, end }],
