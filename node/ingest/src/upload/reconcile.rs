@@ -17,6 +17,7 @@ use node_base::runtime::{blocking, now};
 use node_storage::blob;
 use protocol::id::{NodeId, UploadId};
 use protocol::time::Timestamp;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
@@ -37,6 +38,9 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// one to two intervals.
 const IDLE_SCAN_INTERVAL: Duration = Duration::from_secs(5);
 
+/// Longest interval between scans of the evicted uploads for expired ones.
+const EXPIRY_SCAN_INTERVAL: Duration = Duration::from_hours(1);
+
 /// Background task that reconciles uploads while the node runs.
 #[derive(Debug)]
 pub struct Service {
@@ -50,7 +54,42 @@ impl Service {
 
     /// Runs until `shutdown`. Uploads on disk stay there for the next start.
     pub async fn run(self, shutdown: CancellationToken) {
-        tokio::join!(self.agree(&shutdown), self.close_idle(&shutdown));
+        let expiring = shutdown.run_until_cancelled(Box::pin(self.keep_expiring()));
+        tokio::join!(self.agree(&shutdown), self.close_idle(&shutdown), expiring);
+    }
+
+    async fn keep_expiring(&self) {
+        let mut scanned_at: Option<Instant> = None;
+        loop {
+            tokio::time::sleep(TICK).await;
+            let interval = self.expiry().min(EXPIRY_SCAN_INTERVAL);
+            let is_due = scanned_at.is_none_or(|at| at.elapsed() >= interval);
+
+            if is_due && self.handle.catalogue().has_majority() {
+                scanned_at = Some(Instant::now());
+                if let Err(error) = self.expire_evicted().await {
+                    warn!(%error, "cannot remove expired uploads");
+                }
+            }
+        }
+    }
+
+    /// Removes the finished uploads that have expired since they were evicted from memory.
+    pub(super) async fn expire_evicted(&self) -> Result<(), Error> {
+        let spool = self.handle.inner().spool.clone();
+        let expiry = self.expiry();
+
+        for upload in blocking(move || spool.idle_finished(expiry)).await? {
+            let handle = self.handle.clone();
+            if let Ok(live) = blocking(move || handle.find(upload)).await {
+                self.settle(&live, false).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn expiry(&self) -> Duration {
+        self.handle.expiry().into()
     }
 
     /// Closes the files of idle uploads.
@@ -72,6 +111,12 @@ impl Service {
             if let Err(error) = self.reconcile().await {
                 debug!(%error, "cannot reconcile uploads with the catalogue, trying again");
             }
+
+            let handle = self.handle.clone();
+            if let Err(error) = blocking(move || handle.evict_finished()).await {
+                debug!(%error, "cannot evict finished uploads, trying again");
+            }
+
             let wake = async {
                 tokio::time::sleep(PAUSE).await;
                 let changed = tokio::time::timeout(TICK, changes.changed()).await;

@@ -1,5 +1,7 @@
 //! Registry of this node's uploads, by id and by file key; also finishes and aborts them.
 
+mod eviction;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
@@ -53,6 +55,8 @@ pub struct Inner {
     /// Latest disk reports of the nodes.
     pub(super) statuses: OnceLock<watch::Receiver<node_status::Table>>,
     uploads: Mutex<Uploads>,
+    /// Held while a finished upload moves between memory and disk. Lock it before `uploads`.
+    moving: Mutex<()>,
     buffers: Arc<Buffers>,
     /// Limits how many files are read back for verification at once. Each takes two threads, and
     /// more files would only use more memory.
@@ -69,6 +73,17 @@ pub struct Inner {
 struct Uploads {
     by_id: BTreeMap<UploadId, Entry>,
     by_key: BTreeMap<FileKey, UploadId>,
+}
+
+impl Uploads {
+    fn remove(&mut self, upload: UploadId, key: Option<FileKey>) -> Option<Entry> {
+        if let Some(key) = key
+            && self.by_key.get(&key) == Some(&upload)
+        {
+            self.by_key.remove(&key);
+        }
+        self.by_id.remove(&upload)
+    }
 }
 
 #[derive(Debug)]
@@ -116,6 +131,7 @@ impl Handle {
                 peers,
                 statuses: OnceLock::new(),
                 uploads: Mutex::default(),
+                moving: Mutex::default(),
                 buffers: Arc::default(),
                 verifying: Semaphore::new(VERIFIED_AT_ONCE),
                 opening: tokio::sync::Mutex::default(),
@@ -124,12 +140,14 @@ impl Handle {
             }),
         };
         for (meta, session, folder) in loaded {
-            info!(
-                upload = %meta.upload,
-                received_bytes = session.received_bytes(),
-                size_bytes = meta.size_bytes,
-                "upload found on disk"
-            );
+            if !matches!(meta.stage, Stage::Finished(_)) {
+                info!(
+                    upload = %meta.upload,
+                    received_bytes = session.received_bytes(),
+                    size_bytes = meta.size_bytes,
+                    "upload found on disk"
+                );
+            }
             let is_announced = !meta.shape.is_private();
             handle.insert(meta, session, folder, is_announced);
         }
@@ -156,9 +174,13 @@ impl Handle {
     /// # Errors
     /// [`Error::NotFound`].
     pub fn find(&self, upload: UploadId) -> Result<Arc<ActiveUpload>, Error> {
-        let uploads = self.uploads();
-        let entry = uploads.by_id.get(&upload).ok_or(Error::NotFound(upload))?;
-        Ok(Arc::clone(&entry.live))
+        self.find_loaded(upload)
+            .or_else(|| self.reload(upload))
+            .ok_or(Error::NotFound(upload))
+    }
+
+    fn find_loaded(&self, upload: UploadId) -> Option<Arc<ActiveUpload>> {
+        Some(Arc::clone(&self.uploads().by_id.get(&upload)?.live))
     }
 
     pub(super) fn mark_announced(&self, upload: UploadId) {
@@ -296,16 +318,25 @@ impl Handle {
 
     /// Uploads that are local to this node, i.e. not registered in the catalogue.
     pub(super) fn private(&self) -> Vec<Arc<ActiveUpload>> {
-        let entries = self.uploads();
-        let all = entries.by_id.values().map(|entry| Arc::clone(&entry.live));
-        all.filter(|live| live.is_private()).collect()
+        let mut uploads = self.loaded();
+        uploads.retain(|live| live.is_private());
+        uploads
     }
 
     /// Uploads that are not finished.
     pub fn open_uploads(&self) -> Vec<Arc<ActiveUpload>> {
-        let entries = self.uploads();
-        let all = entries.by_id.values().map(|entry| Arc::clone(&entry.live));
-        all.filter(|live| !matches!(live.meta().stage, Stage::Finished(_)))
+        let mut uploads = self.loaded();
+        uploads.retain(|live| !matches!(live.meta().stage, Stage::Finished(_)));
+        uploads
+    }
+
+    /// The uploads in memory: the unfinished ones, and those that haven't been evicted yet.
+    pub(super) fn loaded(&self) -> Vec<Arc<ActiveUpload>> {
+        let uploads = self.uploads();
+        uploads
+            .by_id
+            .values()
+            .map(|entry| Arc::clone(&entry.live))
             .collect()
     }
 
@@ -320,14 +351,19 @@ impl Handle {
         Box::pin(self.remove_parts(live)).await?;
         live.close().await;
         let upload = live.upload();
-        {
-            let mut uploads = self.uploads();
-            uploads.by_id.remove(&upload);
-            uploads.by_key.retain(|_, id| *id != upload);
-        }
+        let key = live.meta().key;
+        self.uploads().remove(upload, key);
         self.forget_progress(upload);
-        let spool = self.inner.spool.clone();
-        blocking(move || spool.remove(upload)).await?;
+
+        let handle = self.clone();
+        blocking(move || {
+            if let Some(key) = key {
+                let _moving = handle.moving();
+                handle.inner.spool.unlink_key(&key, upload)?;
+            }
+            handle.inner.spool.remove(upload)
+        })
+        .await?;
         Ok(())
     }
 
@@ -345,7 +381,22 @@ impl Handle {
         folder: super::spool::Folder,
         is_announced: bool,
     ) -> Arc<ActiveUpload> {
-        let (upload, key) = (meta.upload, meta.key);
+        let key = meta.key;
+        let live = self.insert_by_id(meta, session, folder, is_announced);
+        if let Some(key) = key {
+            self.index_by_key(key, live.upload());
+        }
+        live
+    }
+
+    fn insert_by_id(
+        &self,
+        meta: Meta,
+        session: Session,
+        folder: super::spool::Folder,
+        is_announced: bool,
+    ) -> Arc<ActiveUpload> {
+        let upload = meta.upload;
         // The web UI shows only uploads that are in the catalogue.
         let is_shown = !matches!(meta.stage, Stage::Finished(_)) && !meta.shape.is_private();
         // A weak reference: the handle owns the upload, so a strong one would form a cycle.
@@ -372,9 +423,6 @@ impl Handle {
             is_announced,
         };
         uploads.by_id.insert(upload, entry);
-        if let Some(key) = key {
-            uploads.by_key.insert(key, upload);
-        }
         live
     }
 
@@ -391,15 +439,15 @@ impl Handle {
         });
     }
 
-    /// Indexes an upload that had no key under `key`.
+    /// Indexes an upload under `key`.
     pub(super) fn index_by_key(&self, key: FileKey, upload: UploadId) {
         self.uploads().by_key.insert(key, upload);
     }
 
     pub(super) fn by_key(&self, key: &FileKey) -> Option<Arc<ActiveUpload>> {
-        let uploads = self.uploads();
-        let upload = uploads.by_key.get(key)?;
-        Some(Arc::clone(&uploads.by_id.get(upload)?.live))
+        let loaded = self.uploads().by_key.get(key).copied();
+        let upload = loaded.or_else(|| self.inner.spool.upload_of_key(key))?;
+        self.find(upload).ok()
     }
 
     pub(super) fn private_count(&self) -> usize {

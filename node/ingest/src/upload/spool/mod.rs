@@ -1,9 +1,10 @@
-//! On-disk storage of unfinished uploads, one folder per upload.
+//! On-disk storage of uploads, one folder per upload.
 //!
 //! Each folder has three files. `data` is the uploaded file, with disk space reserved for all of
 //! it. `chunks` logs the received chunks. `session` holds the metadata and the stage of completion,
 //! and is replaced by an atomic rename.
 
+mod finished;
 mod folder;
 mod log;
 
@@ -95,8 +96,8 @@ impl Spool {
         made
     }
 
-    /// Loads every upload on disk. Damaged folders are logged and left untouched; folders whose
-    /// creation was interrupted are removed.
+    /// Loads every upload outside `finished`. Damaged folders are logged and left untouched; folders
+    /// whose creation was interrupted are removed.
     ///
     /// # Errors
     /// The spool itself cannot be read.
@@ -107,6 +108,9 @@ impl Spool {
             let path = entry.map_err(Error::io("cannot list", &self.root))?.path();
             if path.extension().is_some_and(|extension| extension == "new") {
                 drop(fs::remove_dir_all(&path));
+                continue;
+            }
+            if path.ends_with(finished::FOLDER) {
                 continue;
             }
             match load(&path) {
@@ -178,16 +182,20 @@ fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
     durable::replace(&path, &bytes, 0o666).map_err(Error::io("cannot write", &path))
 }
 
+fn read_meta(path: &Path) -> Result<Meta, Error> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(META_BYTES_MAX).read_to_end(&mut bytes))
+        .map_err(Error::io("cannot read", path))?;
+    codec::decode(&bytes).map_err(|source| Error::Meta {
+        path: path.to_owned(),
+        source,
+    })
+}
+
 fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
     let path = dir.join("session");
-    let mut bytes = Vec::new();
-    File::open(&path)
-        .and_then(|file| file.take(META_BYTES_MAX).read_to_end(&mut bytes))
-        .map_err(Error::io("cannot read", &path))?;
-    let meta: Meta = codec::decode(&bytes).map_err(|source| Error::Meta {
-        path: path.clone(),
-        source,
-    })?;
+    let meta = read_meta(&path)?;
     let layout = meta.layout().ok_or(Error::Size { path })?;
 
     // A missing or read-only data file has moved into the blob store, or is about to: the store

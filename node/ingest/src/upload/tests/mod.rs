@@ -29,6 +29,7 @@ use super::{Begin, Handle, Options, Service, quic, writer};
 mod batches;
 mod cards;
 mod drain;
+mod eviction;
 mod generated;
 mod intakes;
 mod offline;
