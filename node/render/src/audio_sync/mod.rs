@@ -58,6 +58,8 @@ pub struct Service {
     projects: BTreeMap<VideoId, ProjectId>,
     /// Videos and recordings that still have to be compared in their new project.
     moved: BTreeSet<VideoId>,
+    /// How long the last poll took to read the recent videos.
+    scan_time: Duration,
 }
 
 /// The data about a recording or a video that the comparison needs.
@@ -76,7 +78,8 @@ impl LeaderTask for Service {
 
     fn next(&self, _: &Handle) -> Next {
         Next::OnChange {
-            pause: PAUSE,
+            // After a migration, the whole library is recent.
+            pause: (self.scan_time * 200).clamp(PAUSE, TICK),
             within: TICK,
         }
     }
@@ -106,6 +109,7 @@ impl Service {
             failed: BTreeMap::new(),
             projects: BTreeMap::new(),
             moved: BTreeSet::new(),
+            scan_time: Duration::ZERO,
         })
     }
 
@@ -130,6 +134,7 @@ impl Service {
     }
 
     async fn search_all(&mut self) {
+        let began = Instant::now();
         self.detect_moves();
         if !self.is_on() {
             return;
@@ -139,6 +144,8 @@ impl Service {
             searches.extend(catalog.audio_searches(&self.seen));
             searches
         });
+        self.scan_time = began.elapsed();
+
         let mut is_complete = true;
         for search in searches {
             let recording = search.recording;

@@ -129,18 +129,27 @@ async fn check(store: &Store, hash: BlobHash) {
 /// Computes chunk hashes for originals that were stored before such hashes were kept. Pauses after
 /// each one for as long as it took, to leave the disk to other work.
 async fn backfill_chunk_hashes(store: &Store) {
-    for hash in list(store).await {
+    /// Originals that one blocking task inspects.
+    const BATCH: usize = 256;
+
+    for batch in list(store).await.chunks(BATCH) {
         let blobs = store.clone();
-        let is_new = move || {
-            let size_bytes = blobs.size(&hash).unwrap_or_default();
-            size_bytes > 0 && blobs.chunk_hashes(&hash, size_bytes).is_none()
+        let mut batch = batch.to_vec();
+        let without_hashes = move || {
+            batch.retain(|hash| {
+                let size_bytes = blobs.size(hash).unwrap_or_default();
+                size_bytes > 0 && blobs.chunk_hashes(hash, size_bytes).is_none()
+            });
+            batch
         };
-        if !try_blocking(is_new).await.unwrap_or(false) || store.is_damaged(&hash) {
-            continue;
+
+        for hash in try_blocking(without_hashes).await.unwrap_or_default() {
+            if store.stores(&hash) && !store.is_damaged(&hash) {
+                let began = Instant::now();
+                check(store, hash).await;
+                tokio::time::sleep(began.elapsed()).await;
+            }
         }
-        let began = Instant::now();
-        check(store, hash).await;
-        tokio::time::sleep(began.elapsed()).await;
     }
 }
 

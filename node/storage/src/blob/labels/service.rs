@@ -26,6 +26,9 @@ use crate::gate::{found, revision};
 const POLL_EVERY: Duration = Duration::from_millis(500);
 /// Time between two scans of all originals.
 const SCAN_EVERY: Duration = Duration::from_mins(10);
+/// After missed effects, the time between two scans for each original. A large upload can cause
+/// that again and again, and its new originals get their labels without a scan.
+const RESCAN_DELAY_EACH: Duration = Duration::from_millis(5);
 /// Pause after an error, so that a failing disk doesn't flood the log.
 const ERROR_PAUSE: Duration = Duration::from_secs(10);
 /// Originals per step. It limits how long a scan delays the label of a new original.
@@ -59,12 +62,19 @@ pub async fn run(
     let write = async {
         let mut labeller = Labeller::new(view, store, cluster, reserve_bytes);
         let mut scanned_at = Instant::now();
+        let mut interval = SCAN_EVERY;
         loop {
             let began = Instant::now();
             let mut changed = std::mem::take(&mut *lock());
-            if began >= scanned_at + SCAN_EVERY {
-                (changed.needs_scan, scanned_at) = (true, began);
+            if changed.needs_scan {
+                let originals = u32::try_from(labeller.written.len()).unwrap_or(u32::MAX);
+                interval = interval.min(RESCAN_DELAY_EACH * originals);
             }
+            changed.needs_scan = began >= scanned_at + interval;
+            if changed.needs_scan {
+                (scanned_at, interval) = (began, SCAN_EVERY);
+            }
+
             let result;
             (labeller, result) = blocking(move || {
                 let result = labeller.step(changed);
@@ -183,6 +193,9 @@ impl Labeller {
         if !self.unscanned.is_empty() && self.store.space()?.free_bytes >= self.reserve_bytes {
             let rest = self.unscanned.len().saturating_sub(BATCH);
             batch.extend(self.unscanned.drain(rest..));
+            if rest == 0 {
+                self.unscanned.shrink_to_fit();
+            }
             has_more |= rest > 0 || self.needs_scan;
         }
         let mut result = Ok(has_more);
