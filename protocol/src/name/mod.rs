@@ -5,6 +5,7 @@
 //! unchanged.
 
 mod folder;
+pub mod mentions;
 mod natural;
 mod portable;
 

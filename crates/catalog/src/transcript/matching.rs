@@ -9,7 +9,7 @@ use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::transcript::name;
 use protocol::upload::{Detect, card};
 
-use super::{Attachment, Basis, SUBTITLE_FILES_PER_VIDEO_MAX};
+use super::{Attachment, Basis, SUBTITLE_FILES_PER_VIDEO_MAX, TranscriptRecord};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -275,10 +275,10 @@ impl Catalog {
     /// The subtitle files that are attached to no video, in ID order.
     pub fn unattached_subtitles(&self) -> impl Iterator<Item = (&Video, Unattached)> + '_ {
         let mut matcher = Matcher::new(self);
-        let ids = self.index.videos.subtitles.files.iter();
+        let ids = self.index.videos.unattached.files.iter();
         ids.filter_map(move |id| {
             let file: &Video = self.video(*id)?.as_ref();
-            if !self.level().has_transcripts() || self.is_attached(*id) {
+            if !self.level().has_transcripts() {
                 return None;
             }
             let why = match self.attachments_of_file(*id).next() {
@@ -294,6 +294,25 @@ impl Catalog {
             };
             Some((file, why))
         })
+    }
+
+    /// Updates the index after the attachments of `file` have changed.
+    pub(super) fn index_attachments(&mut self, file: VideoId) {
+        if self.is_attached(file) {
+            self.index.videos.unattached.attach(file);
+        } else {
+            let record = self.video(file).cloned();
+            self.index.videos.unattached.detach(file, record.as_deref());
+        }
+    }
+
+    pub(crate) fn load_transcript_record(&mut self, record: TranscriptRecord) {
+        if let TranscriptRecord::Attachment(attachment) = &record
+            && !attachment.is_removed
+        {
+            self.index.videos.unattached.attach(attachment.file);
+        }
+        self.transcripts.load(record);
     }
 
     /// The subtitle files from upload links that match `video`, until a member has decided on them.
@@ -352,9 +371,9 @@ impl Catalog {
         for file in old.into_iter().chain(new) {
             if file.is_media() {
                 let index = &self.index.videos.subtitles;
-                let named = index
-                    .named_after(file)
-                    .filter(|id| self.is_named_after(*id, file));
+                let named = index.named_after(file).filter(|id| {
+                    !self.is_settled_on_other_card(*id, file) && self.is_named_after(*id, file)
+                });
                 context.subtitle_files.extend(named);
             } else if file.is_subtitle_file() {
                 context.subtitle_files.insert(file.id);
@@ -363,6 +382,25 @@ impl Catalog {
                 }
             }
         }
+    }
+
+    /// Whether a subtitle file has its video beside it, on a card that `video` isn't on. Every card
+    /// of a camera has the same names, so each upload would otherwise match all their files again.
+    fn is_settled_on_other_card(&self, subtitles: VideoId, video: &Video) -> bool {
+        let is_elsewhere = |file: &Video| {
+            file.in_place.is_none()
+                && file.slots.len() == 1
+                && file
+                    .slots
+                    .iter()
+                    .all(|own| video.slots.iter().all(|slot| slot.card != own.card))
+        };
+
+        self.level().keeps_subtitles_on_cards()
+            && self.video(subtitles).is_some_and(|file| is_elsewhere(file))
+            && self
+                .attachments_in_library(subtitles)
+                .any(|attachment| attachment.basis == Basis::Folder)
     }
 
     /// Whether an entry of the index also applies at the current format level.

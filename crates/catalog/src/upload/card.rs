@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, CardLocation, Rules};
 
@@ -147,6 +147,11 @@ impl Catalog {
         slots
             .take_while(move |(slot, _)| slot.card == card)
             .filter_map(|(slot, id)| Some((slot.path.as_str(), self.videos.get(id)?)))
+    }
+
+    /// The projects in which a card has files.
+    pub fn projects_of_card(&self, card: CardId) -> impl Iterator<Item = ProjectId> {
+        self.index.videos.card_projects.of_card(card)
     }
 
     /// The file at a path of a card.

@@ -126,11 +126,29 @@ fn camera_clip(filename: &str) -> Option<String> {
     (is_clip && rest.starts_with(['_', '.'])).then(|| format!("{roll}{clip}"))
 }
 
+/// Crockford's Base32, which omits letters that look like digits.
+const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/// If the normalised reel `key` can be a [`hashed`] name, returns the start of the name that was
+/// hashed. That is empty for a placeholder.
+pub(super) fn hashed_prefix(key: &str, can_be_truncated: bool) -> Option<&str> {
+    let is_hash = |text: &str| {
+        let digits = LENGTH - PLACEHOLDER.len();
+        (text.len() == digits || (can_be_truncated && text.len() < digits))
+            && text
+                .bytes()
+                .all(|byte| DIGITS.contains(&byte.to_ascii_uppercase()))
+    };
+    if key.strip_prefix("rm").is_some_and(is_hash) {
+        return Some("");
+    }
+
+    let (prefix, rest) = key.split_at_checked(PLACEHOLDER.len())?;
+    is_hash(rest).then_some(prefix)
+}
+
 /// Fills `prefix` up to [`LENGTH`] characters with a hash of `full` and `key`.
 fn hashed(prefix: &str, full: &str, key: &str) -> String {
-    /// Crockford's Base32, which omits letters that look like digits.
-    const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-
     let hash = BlobHash::of(format!("{full}/{key}").as_bytes());
     let digits = hash.as_bytes().iter().take(LENGTH - prefix.len());
     let digits = digits.map(|byte| char::from(DIGITS[usize::from(byte % 32)]));
@@ -140,6 +158,19 @@ fn hashed(prefix: &str, full: &str, key: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_hashed_name_leads_back_to_the_start_of_the_name() {
+        let released = hashed("INT", "Interview", "").to_lowercase();
+        let placeholder = hashed(PLACEHOLDER, "Interview", "")
+            .to_lowercase()
+            .replace('_', "");
+
+        assert_eq!(hashed_prefix(&released, false), Some("int"));
+        assert_eq!(hashed_prefix(&released[..7], true), Some("int"));
+        assert_eq!(hashed_prefix(&placeholder, true), Some(""));
+        assert_eq!(hashed_prefix("a001", false), None);
+    }
 
     fn check(reel: &Reel, name: &str, full: Option<&str>) {
         let short = reel.short(LENGTH);

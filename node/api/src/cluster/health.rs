@@ -7,7 +7,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::cluster::node::Role;
 use catalog::library::video::{Status, Video};
-use catalog::render::generation::{Stage, UnitState};
+use catalog::render::generation::Stage;
 use catalog::render::job::Phase;
 use coordinator::raft::error::DISK_FULL;
 use node_cluster::settings;
@@ -272,11 +272,10 @@ fn warnings(api: &Api) -> Vec<String> {
     };
     let me = api.catalog.node();
     let waiting = api.catalog.read(|catalog| {
-        let building = catalog.generations_in(Stage::Building);
-        let units = building.flat_map(|generation| generation.units.values());
-        let mine =
-            |unit: &&UnitState| matches!(unit, UnitState::Rendered { node, .. } if *node == me);
-        units.filter(mine).count()
+        catalog
+            .rendered_units_on(me)
+            .filter(|(generation, ..)| generation.stage == Stage::Building)
+            .count()
     });
     warnings.push(format!(
         "The origin is unavailable: {trouble}. Finished renders are kept on this node ({waiting} so far) and will be published when the origin is back."

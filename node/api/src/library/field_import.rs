@@ -1,7 +1,5 @@
 //! Serves `/api/v1/fields/import`: imports the fields of videos from a CSV or an ALE.
 
-use std::sync::Arc;
-
 use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
@@ -15,6 +13,7 @@ use protocol::format_level::FormatLevel;
 use protocol::http::library::field_import::{FieldImport, FieldImportOutcome};
 use protocol::http::problem::Problem;
 use protocol::id::ProjectId;
+use protocol::name::mentions::Mentions;
 use serde::Deserialize;
 
 use crate::access::permissions::{Access, check_synced};
@@ -61,26 +60,26 @@ pub(crate) async fn import_fields(
     if project.is_some() {
         access.project(&api.catalog, project)?;
     }
-    let videos: Vec<(Arc<Video>, Vec<String>)> = api.catalog.read(|catalog| {
-        let videos = catalog.videos().filter(|video| {
-            video.is_media()
-                && project.is_none_or(|project| project == video.project)
-                && catalog.permits(&access.0, Permission::Edit, video.project)
-        });
-        videos
-            .map(|video| (Arc::clone(video), card_names(catalog, video)))
+    let catalog = Box::new(api.catalog.read(Catalog::clone));
+    let select = move |mentions: &Mentions| -> Vec<fields::Video> {
+        catalog
+            .mentioned_videos(mentions)
+            .into_iter()
+            .filter(|video| {
+                project.is_none_or(|project| project == video.project)
+                    && catalog.permits(&access.0, Permission::Edit, video.project)
+            })
+            .map(|video| candidate(video, card_names(&catalog, video)))
             .collect()
-    });
+    };
+
     let columns = query.columns.iter().flat_map(|list| list.split(','));
     let columns = columns.filter(|it| !it.trim().is_empty());
     let options = Options {
         columns: columns.map(str::to_owned).collect(),
         all_matches: query.all_matches,
     };
-    let plan = blocking(move || {
-        let videos = videos.into_iter().map(|(it, cards)| candidate(&it, cards));
-        fields::plan(&body, &videos.collect::<Vec<_>>(), &options)
-    });
+    let plan = blocking(move || fields::plan(&body, &select, &options));
     let Plan { report, changes } = plan.await.map_err(|error| {
         let detail = format!("The file could not be imported: {error}.");
         Error::bad_request("bad_field_list", detail)

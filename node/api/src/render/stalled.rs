@@ -59,7 +59,6 @@ pub(crate) fn explain<'a>(
         ))
     });
     let Some((view, due_now)) = found else { return };
-    // Outside the lock, because a read blocks writers.
     let forecast = Forecast::of(&view, due_now);
     api.catalog.read(|catalog| {
         for video in stalled {

@@ -22,7 +22,7 @@ use crate::access::session::new_secret;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
 use crate::server::client_clock::ClientClock;
-use crate::server::extract::{Id, Json};
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
@@ -31,27 +31,53 @@ use crate::view;
 const PASSWORD_MIN_CHARS: usize = 4;
 const PASSWORD_MAX_CHARS: usize = 200;
 
+#[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ListQuery {
+    /// Links per page. Without it, all links are listed.
+    page_size: Option<usize>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+}
+
 /// List review links, newest first
-#[utoipa::path(get, path = "/api/v1/shares", tag = "shares",
-    responses((status = 200, body = Page<Share>)))]
+#[utoipa::path(get, path = "/api/v1/shares", tag = "shares", params(ListQuery),
+    responses((status = 200, body = Page<Share>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
+    Query(query): Query<ListQuery>,
     headers: HeaderMap,
-) -> Json<Page<Share>> {
+) -> Result<Json<Page<Share>>, Error> {
+    // Released clients can send a `limit`, and still expect all links.
+    let page_size = query.page_size.map_or(usize::MAX, |size| size.max(1));
+    let before: Option<ShareId> = query
+        .cursor
+        .filter(|text| !text.is_empty())
+        .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
+        .transpose()?;
+
     let site = LinkContext::of(&api, &access, &headers);
-    let mut items: Vec<Share> = api.catalog.read(|catalog| {
-        let shares = catalog.shares();
-        let own =
-            shares.filter(|share| catalog.permits(&access.0, Permission::Share, share.project));
-        own.map(|share| site.shown(catalog, share)).collect()
-    });
-    items.reverse();
-    Json(Page {
-        total: items.len() as u64,
-        items,
-        next_cursor: None,
-    })
+    Ok(Json(api.catalog.read(|catalog| {
+        let mut shares: Vec<_> = catalog
+            .shares()
+            .filter(|share| catalog.permits(&access.0, Permission::Share, share.project))
+            .collect();
+        let total = shares.len() as u64;
+
+        shares.retain(|share| before.is_none_or(|before| share.id < before));
+        let page = shares.split_off(shares.len().saturating_sub(page_size));
+        let oldest = page.first().filter(|_| !shares.is_empty());
+        Page {
+            next_cursor: oldest.map(|share| share.id.to_string()),
+            items: page
+                .into_iter()
+                .rev()
+                .map(|share| site.shown(catalog, share))
+                .collect(),
+            total,
+        }
+    })))
 }
 
 /// Create a review link

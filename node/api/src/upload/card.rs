@@ -254,8 +254,9 @@ pub(super) fn from_upload_error(error: upload::Error) -> Error {
 
 /// Whether the account can see at least one file on the card.
 fn sees(catalog: &Catalog, access: &Access, card: CardId) -> bool {
-    let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| access.0.sees(file.project))
+    catalog
+        .projects_of_card(card)
+        .any(|project| access.0.sees(project))
 }
 
 fn sentence(text: &str) -> String {

@@ -5,7 +5,7 @@
 //! separately instead. Frames aren't files of a card, so callers compare the shots themselves.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use catalog::Catalog;
@@ -34,8 +34,7 @@ pub fn stored_id(catalog: &Catalog, card: CardId, project: ProjectId) -> CardId 
 }
 
 fn is_in_project(catalog: &Catalog, card: CardId, project: ProjectId) -> bool {
-    let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| file.project == project)
+    catalog.projects_of_card(card).any(|own| own == project)
 }
 
 /// The file that is stored at `path` on a card.
@@ -299,28 +298,30 @@ impl Matcher<'_> {
         files: &[&ManifestFile],
         history: &CardHistory,
     ) -> Option<(usize, Vec<String>)> {
-        let pairs: Vec<(&ManifestFile, Arc<Video>)> = self.catalog.read(|all| {
-            let stored: BTreeMap<_, _> = all
-                .files_of_card(stored_id(all, card, self.project))
-                .collect();
-            files
-                .iter()
-                .filter_map(|file| Some((*file, Arc::clone(stored.get(file.path.as_str())?))))
-                .collect()
-        });
-        let shared = pairs.len();
         let is_incomplete = |video: &Video| {
             video
                 .blob
                 .is_some_and(|blob| history.incomplete.contains(&blob))
         };
+
+        // Many cards can have one name, and their first file usually rules them out.
+        let pairs: Vec<(&ManifestFile, Arc<Video>)> = self.catalog.read(|all| {
+            let card = stored_id(all, card, self.project);
+            files
+                .iter()
+                .filter_map(|file| Some((*file, file_at(all, card, &file.path)?)))
+                .map(|(file, video)| {
+                    let can_match = file.size_bytes == video.size_bytes || is_incomplete(&video);
+                    can_match.then_some((file, video))
+                })
+                .collect::<Option<Vec<_>>>()
+        })?;
+
+        let shared = pairs.len();
         let (mut stored, offline) = (Vec::new(), offline_nodes(self.catalog));
         for (file, video) in pairs {
             if is_incomplete(&video) {
                 continue;
-            }
-            if file.size_bytes != video.size_bytes {
-                return None;
             }
             // An unfinished upload can only be compared by its size.
             let Some(blob) = video.blob else { continue };

@@ -37,10 +37,15 @@ impl Filter {
     /// The number of matching entries. Archived entries are included only for an administrator to
     /// whom all entries in the catalogue are visible.
     pub fn count(&self, catalog: &Catalog) -> u64 {
-        let matching = catalog
-            .audit_entries_after(0)
-            .filter(|entry| self.matches(catalog, entry))
-            .count();
+        let matching = if self.video.is_some() {
+            catalog
+                .audit_entries_after(0)
+                .filter(|entry| self.matches(catalog, entry))
+                .count()
+        } else {
+            catalog.count_audit_entries(|entry| self.matches(catalog, entry))
+        };
+
         let newest = catalog.audit_entries_after(0).next_back();
         match newest.filter(|_| {
             self.permissions.is_admin

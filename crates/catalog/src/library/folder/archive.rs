@@ -65,6 +65,10 @@ impl Catalog {
 
     /// Has the indexes record the new path of a folder that was renamed or moved.
     pub(super) fn reindex_folder(&mut self, id: FolderId) {
+        if self.archives().next().is_none() {
+            return;
+        }
+
         let tree: BTreeSet<FolderId> = self.folder_tree(id).into_iter().collect();
         let files = self
             .originals_after(None)

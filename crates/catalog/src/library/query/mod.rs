@@ -9,6 +9,7 @@ mod excerpts;
 mod fields;
 mod folders;
 mod jobs;
+mod mentioned;
 mod project_folders;
 mod search;
 

@@ -242,7 +242,9 @@ impl Catalog {
         let prefix = Location::new(folder.root.clone(), &folder.path, "");
         let sidecar = SidecarFile::new(list, &place.path)?;
 
-        let entries = self.index.sidecars.starting_with(&prefix);
+        // All earlier cards can have this source folder, and `Root::relates` rejects their files.
+        let only_sequences = matches!(folder.root, Root::Source(_)) && !list.slots.is_empty();
+        let entries = self.index.sidecars.below(&prefix, only_sequences);
         let mut files: Vec<(&str, VideoId)> = entries
             .map(|(place, id)| (place.path.as_str(), *id))
             .collect();

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use protocol::name::folded;
+use protocol::name::mentions::Mentions;
 
 use super::Cut;
+use crate::interchange::reel::hashed_prefix;
 use crate::interchange::{Reel, sequence};
 
 /// Lengths to which NLEs truncate reel names in an EDL.
@@ -66,6 +68,22 @@ impl NameFilter {
             }
         }
         filter
+    }
+
+    /// Selects all videos that can pass [`Self::has_name`] or [`Self::has_reel`].
+    pub fn mentions(&self) -> Mentions {
+        let mut mentions = Mentions {
+            names: &self.names | &self.shots,
+            cards: self.reels.clone(),
+            ..Mentions::default()
+        };
+
+        for reel in &self.reels {
+            let prefix = hashed_prefix(reel, self.lengths.contains(&reel.len()));
+            mentions.has_hashed_reel |= prefix.is_some();
+            mentions.names.insert(prefix.unwrap_or(reel).to_owned());
+        }
+        mentions
     }
 
     /// Whether the imported timeline mentions this file name, or its shot.

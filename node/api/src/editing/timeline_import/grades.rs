@@ -68,10 +68,12 @@ pub(crate) async fn import_grades(
     }
     let file = blocking(move || Grades::parse(&body, filename.as_deref())).await;
     let file = file.map_err(|error| unusable("file", &error))?;
-    let (candidates, named) = api.catalog.read(|catalog| {
+    let catalog = Box::new(api.catalog.read(Catalog::clone));
+    let (ids, matches, named, file) = blocking(move || {
+        let catalog = &*catalog;
         let editable: Vec<&Video> = catalog
-            .videos()
-            .map(|video| &**video)
+            .mentioned_videos(&file.mentions())
+            .into_iter()
             .filter(|video| video.is_gradable() && project.is_none_or(|id| id == video.project))
             .filter(|video| catalog.permits(&access.0, Permission::Edit, video.project))
             .collect();
@@ -82,11 +84,13 @@ pub(crate) async fn import_grades(
                 named[index].insert(video.id, file.nearness(index, &own));
             }
         }
-        let candidates = CandidateVideos::among(catalog, editable.into_iter(), &file.cuts);
-        (candidates, named)
-    });
-    let CandidateVideos { ids, library } = candidates;
-    let (matches, file) = blocking(move || (library.find(&file.cuts), file)).await;
+
+        let CandidateVideos { ids, library } =
+            CandidateVideos::among(catalog, editable.into_iter(), &file.cuts);
+        (ids, library.find(&file.cuts), named, file)
+    })
+    .await;
+
     let (grades, commands) = api.catalog.read(|catalog| {
         let all = file.cuts.iter().zip(matches).zip(named);
         let all = all.map(|((cut, found), named)| {

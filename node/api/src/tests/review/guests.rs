@@ -119,6 +119,31 @@ async fn check_all(browser: &Browser<'_>, paths: &[(Method, String, String)], ex
 }
 
 #[tokio::test]
+async fn links_have_pages_only_on_request() {
+    let (node, video) = Node::studio().await;
+    for _ in 0..2 {
+        node.share(serde_json::json!({ "items": [{ "video": video }] }))
+            .await;
+    }
+
+    let all: Page<Share> = node
+        .by("editor", "GET", "/api/v1/shares?limit=1", "")
+        .await
+        .json();
+    assert_eq!(all.items.len(), 2);
+
+    let mut cursor = Some(String::new());
+    for share in all.items {
+        let path = format!("/api/v1/shares?page_size=1&cursor={}", cursor.unwrap());
+        let page: Page<Share> = node.by("editor", "GET", &path, "").await.json();
+        assert_eq!((page.total, page.items.len()), (2, 1));
+        assert_eq!(page.items[0].id, share.id);
+        cursor = page.next_cursor;
+    }
+    assert_eq!(cursor, None);
+}
+
+#[tokio::test]
 async fn review_routes_need_the_password_and_an_active_link() {
     let (node, video) = Node::studio().await;
     let share = node

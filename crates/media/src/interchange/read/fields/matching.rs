@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::fields::Fields;
 use protocol::id::VideoId;
 use protocol::name::folded;
+use protocol::name::mentions::Mentions;
 
 use super::super::columns::{Role, column};
 use super::super::names::{shot_names, stem};
@@ -119,6 +120,46 @@ impl Matcher {
             columns: table.columns.clone(),
             places,
         }
+    }
+
+    /// Selects all videos that [`Self::find`] can return for `rows`.
+    pub(super) fn mentions(&self, rows: &[Row]) -> Result<Mentions, Limit> {
+        let mut mentions = Mentions::default();
+        let mut budget = Budget::default();
+
+        for row in rows {
+            self.count_names(row, &mut budget)?;
+            let mut is_named = false;
+            for &(key, column) in &self.keys {
+                let Some(text) = row.cell(column) else {
+                    continue;
+                };
+                match key {
+                    Key::Id => {
+                        if let Ok(id) = text.parse::<VideoId>() {
+                            mentions.ids.insert(id);
+                            break;
+                        }
+                    }
+                    Key::File => {
+                        let (name, folders) = parts(text);
+                        mentions
+                            .names
+                            .extend(names_of(&name.unwrap_or_default(), &folders));
+                    }
+                    Key::Name | Key::Shot => {
+                        mentions.names.insert(text.to_owned());
+                    }
+                    Key::Reel | Key::Folder if is_named => {}
+                    // Any folder or field of a video can match, and these have no index.
+                    Key::Reel | Key::Folder => {
+                        mentions.names.insert(String::new());
+                    }
+                }
+                is_named |= key != Key::Id;
+            }
+        }
+        Ok(mentions)
     }
 
     /// Counts the names that [`Self::find`] compares for `row`.

@@ -12,6 +12,7 @@ use protocol::http::library::field_import::{
 };
 use protocol::id::VideoId;
 use protocol::name::fold_for_search;
+use protocol::name::mentions::Mentions;
 
 pub use self::matching::Video;
 use self::matching::{Key, Matcher};
@@ -69,11 +70,15 @@ pub enum Error {
     Limit(#[from] Limit),
 }
 
-/// Matches the rows of a file to `videos`.
+/// Matches the rows of a file to the videos that `select` returns.
 ///
 /// # Errors
 /// The file is not a table that refers to videos, is too large, or doesn't fit `options`.
-pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, Error> {
+pub fn plan(
+    bytes: &[u8],
+    select: &dyn Fn(&Mentions) -> Vec<Video>,
+    options: &Options,
+) -> Result<Plan, Error> {
     let table = Table::parse(bytes, |text| Key::of(text).is_some());
     let table = table.map_err(|error| match error {
         super::Error::Unknown => Error::NoKey,
@@ -94,7 +99,8 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
         chosen_columns(&table, &options.columns)?
     };
 
-    let matcher = Matcher::new(&table, videos);
+    let videos = select(&Matcher::new(&table, &[]).mentions(&table.rows)?);
+    let matcher = Matcher::new(&table, &videos);
     let mut rows = Vec::new();
     // The positions in `rows` of each matched video's rows.
     let mut rows_of: BTreeMap<usize, Vec<usize>> = BTreeMap::new();

@@ -28,7 +28,7 @@ fn library() -> Vec<Video> {
 }
 
 fn planned(text: &str, options: &Options) -> Plan {
-    plan(text.as_bytes(), &library(), options).unwrap()
+    plan(text.as_bytes(), &|_| library(), options).unwrap()
 }
 
 fn outcomes(plan: &Plan) -> Vec<Outcome> {
@@ -142,7 +142,7 @@ fn a_field_that_differs_from_a_key_column_is_a_contradiction() {
         ("Path", "/show/Episode 1/Interview.mov", 1),
     ] {
         let text = format!("{header},Status\n{cells},omit\n");
-        let plan = plan(text.as_bytes(), &videos, &Options::default()).unwrap();
+        let plan = plan(text.as_bytes(), &|_| videos.clone(), &Options::default()).unwrap();
         assert_eq!(plan.changes.len(), changed, "{text}");
     }
 }

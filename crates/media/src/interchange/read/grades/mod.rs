@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use protocol::grade::{self, Cdl, numbers};
 use protocol::name::folded;
+use protocol::name::mentions::Mentions;
 use roxmltree::{Document, Node};
 
 pub use super::names::shot_names;
@@ -99,6 +100,14 @@ impl Grades {
             in_folder,
             places,
         })
+    }
+
+    /// Selects all videos that a grade can match, as an event or by [`Self::named`].
+    pub fn mentions(&self) -> Mentions {
+        let mut mentions = super::NameFilter::of(&self.cuts).mentions();
+        let names = self.by_name.keys().chain(self.in_folder.keys());
+        mentions.names.extend(names.cloned());
+        mentions
     }
 
     /// The positions of the grades with the longest of the [`shot_names`] of `stem`, for a video from

@@ -43,7 +43,11 @@ fn tables_stop_at_their_limits() {
 
     // The overlong cell at the end is never reached.
     let long = format!("Name\n{}{}", "a\n".repeat(50_000), "a".repeat(65_537));
-    let plan = fields::plan(long.as_bytes(), &[], &fields::Options::default());
+    let plan = fields::plan(
+        long.as_bytes(),
+        &|_| Vec::new(),
+        &fields::Options::default(),
+    );
     assert_eq!(plan.unwrap_err(), fields::Error::TooMany);
 }
 
