@@ -71,7 +71,12 @@ impl Store {
         for (file, from, _) in files {
             file.sync_all().map_err(Error::io("cannot sync", from))?;
         }
-        let (mut targets, mut sources) = (BTreeSet::new(), BTreeSet::new());
+
+        // The root is always synced, because another thread may have just created a subfolder.
+        let mut targets = BTreeSet::from([self.root.clone()]);
+        let mut sources = BTreeSet::new();
+        durable::create_dir_all(&self.root, 0o777)
+            .map_err(Error::io("cannot create", &self.root))?;
         for (file, from, hash) in files {
             targets.insert(self.move_in(file, from, hash)?);
             sources.extend(from.parent());
@@ -90,7 +95,8 @@ impl Store {
         Ok(())
     }
 
-    /// Gives a synced file its name in the store. Returns its folder, which is not synced yet.
+    /// Gives a synced file its name in the store. Returns its folder. Neither that nor the root is
+    /// synced yet.
     fn move_in(&self, file: &File, from: &Path, hash: &BlobHash) -> Result<PathBuf, Error> {
         let to = self.path(hash);
         let folder = to.parent().expect("a blob is in a subfolder").to_owned();
@@ -101,7 +107,9 @@ impl Store {
         if is_frame_list(file) {
             self.frame_lists.record(*hash);
         }
-        durable::create_dir_all(&folder, 0o777).map_err(Error::io("cannot create", &folder))?;
+        if !folder.is_dir() {
+            fs::create_dir_all(&folder).map_err(Error::io("cannot create", &folder))?;
+        }
         let mut entrance = self.entrance();
         match self.counting(hash, || rename_new(from, &to)) {
             Ok(()) => {}
