@@ -100,6 +100,7 @@ pub fn bind_on(
 }
 
 /// An endpoint for outgoing connections only, on any free port, with the trust settings of `tls`.
+/// It is set up for the address family of `server`, and for whether that is a loopback address.
 ///
 /// # Errors
 /// No UDP socket can be opened.
@@ -113,9 +114,25 @@ pub fn bind_client(server: SocketAddr, tls: rustls::ClientConfig) -> Result<Endp
     let mut config = ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
     let mut transport = transport(CLIENT_IDLE_MAX, CLIENT_KEEP_ALIVE);
     transport.initial_rtt(CLIENT_FIRST_RTT);
+    if server.ip().is_loopback() {
+        let loopback_window_bytes = loopback_window_bytes(any).map_err(|source| Error::Bind {
+            address: any,
+            source,
+        })?;
+        transport.congestion_controller_factory(Arc::new(Congestion {
+            loopback_window_bytes,
+        }));
+    }
     config.transport_config(Arc::new(transport));
     endpoint.set_default_client_config(config);
     Ok(endpoint)
+}
+
+/// The bytes that fit safely into the socket buffer of a node on this machine. Half of the size
+/// that Linux reports is overhead, and half of the rest is left for other senders.
+fn loopback_window_bytes(address: SocketAddr) -> std::io::Result<u64> {
+    let granted_bytes = Socket::from(socket(address)?).recv_buffer_size()?;
+    Ok(granted_bytes as u64 / 4)
 }
 
 fn open(
@@ -193,6 +210,6 @@ pub(super) fn transport(idle: Duration, keep_alive: Duration) -> TransportConfig
         .keep_alive_interval(Some(keep_alive))
         .max_idle_timeout(Some(idle))
         .mtu_discovery_config(Some(mtu))
-        .congestion_controller_factory(Arc::new(Congestion));
+        .congestion_controller_factory(Arc::new(Congestion::default()));
     config
 }

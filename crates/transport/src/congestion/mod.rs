@@ -18,6 +18,8 @@
 //!   8511).
 //! - After persistent congestion, the controller drops all estimates and restarts with four
 //!   packets.
+//! - On loopback, a delay only means that the receiver is waiting for a core, so the window has a
+//!   minimum that fits into its socket buffer. Each loss halves that minimum.
 //!
 //! The algorithm is in [`rate`]; this module adapts it to quinn's trait.
 
@@ -45,11 +47,16 @@ use rate::Rate;
 
 /// Creates a controller for each connection.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Config;
+pub struct Config {
+    /// Minimum window if the receiver is on this machine, and otherwise 0.
+    pub loopback_window_bytes: u64,
+}
 
 impl ControllerFactory for Config {
     fn build(self: Arc<Self>, now: Instant, current_mtu: u16) -> Box<dyn Controller> {
-        Box::new(Paced(Rate::new(now, current_mtu)))
+        let mut rate = Rate::new(now, current_mtu);
+        rate.set_loopback_window(self.loopback_window_bytes);
+        Box::new(Paced(rate))
     }
 }
 
@@ -124,8 +131,9 @@ impl Controller for Paced {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::time::{Duration, Instant};
 
+    use super::Rate;
     use super::sim::{Kind, Link, Outcome, run};
 
     fn alone(link: Link) -> Outcome {
@@ -180,6 +188,29 @@ mod tests {
         };
         let outcome = run(link, &[(Kind::Ours, 0)], 3, 1)[0];
         assert!(outcome.mbit > 940.0, "{outcome:?}");
+    }
+
+    #[test]
+    #[allow(clippy::disallowed_methods, reason = "the origin of the virtual clock")]
+    fn the_loopback_window_needs_a_short_path_and_shrinks_with_loss() {
+        let sent = Instant::now();
+        let after_one_round = |rtt_us: u64| {
+            let now = sent + Duration::from_micros(rtt_us);
+            let mut rate = Rate::new(sent, 1200);
+            rate.set_loopback_window(2 << 20);
+            rate.on_sent(sent);
+            rate.on_ack(now, sent, 1200);
+            rate.on_end_acks(now, 0, false);
+            rate
+        };
+
+        let tunnel = after_one_round(20_000);
+        assert_eq!(tunnel.window(), tunnel.initial_window());
+
+        let mut local = after_one_round(100);
+        assert_eq!(local.window(), 2 << 20);
+        local.on_congestion(sent + Duration::from_millis(1), sent, 1200, false);
+        assert_eq!(local.window(), 1 << 20);
     }
 
     #[test]

@@ -69,6 +69,8 @@ const ECN_KEEP: u64 = 850;
 pub(super) struct Rate {
     mtu: u64,
     window: u64,
+    /// Minimum window for a receiver on this machine; 0 for any other.
+    loopback_window: u64,
     phase: Phase,
     delivery: Delivery,
     round: Round,
@@ -118,6 +120,7 @@ impl Rate {
         Self {
             mtu,
             window: INITIAL_DATAGRAMS * mtu,
+            loopback_window: 0,
             phase: Phase::Startup,
             delivery: Delivery::new(now),
             round: Round {
@@ -138,9 +141,18 @@ impl Rate {
         }
     }
 
+    pub(super) const fn set_loopback_window(&mut self, bytes: u64) {
+        self.loopback_window = bytes;
+    }
+
     /// The congestion window in bytes.
-    pub(super) const fn window(&self) -> u64 {
-        self.window
+    pub(super) fn window(&self) -> u64 {
+        // A loopback address with a longer round trip is a tunnel to another machine.
+        if self.path.rtt.is_some_and(|rtt| rtt < HOST_DELAY) {
+            self.window.max(self.loopback_window)
+        } else {
+            self.window
+        }
     }
 
     pub(super) const fn initial_window(&self) -> u64 {
@@ -224,6 +236,7 @@ impl Rate {
             self.window = LEAST_DATAGRAMS * self.mtu;
             return;
         }
+        self.loopback_window /= 2;
         self.round.lost += lost;
         if self.phase == Phase::Startup && self.is_overflowing() {
             self.phase = Phase::Drain { rounds: 0 };

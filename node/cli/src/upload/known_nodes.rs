@@ -56,7 +56,8 @@ struct Inner {
     /// Whether `--server` chose the nodes.
     is_fixed: bool,
     has_connected: AtomicBool,
-    endpoints: Mutex<BTreeMap<bool, Endpoint>>,
+    /// By whether their targets are IPv4 addresses, and whether they are loopback addresses.
+    endpoints: Mutex<BTreeMap<(bool, bool), Endpoint>>,
     nodes: Mutex<BTreeMap<String, Entry>>,
     /// Counts responses, to wake up waiting tasks.
     answers: watch::Sender<u64>,
@@ -421,13 +422,14 @@ impl KnownNodes {
 
     fn endpoint(&self, target: SocketAddr) -> Result<Endpoint, String> {
         let mut endpoints = self.endpoints();
-        if let Some(endpoint) = endpoints.get(&target.is_ipv4()) {
+        let kind = (target.is_ipv4(), target.ip().is_loopback());
+        if let Some(endpoint) = endpoints.get(&kind) {
             return Ok(endpoint.clone());
         }
         let tls = authority::client_config(&self.inner.authority_pem, alpn::UPLOAD.names())
             .map_err(|error| error.to_string())?;
         let endpoint = transport::bind_client(target, tls).map_err(|error| error.to_string())?;
-        endpoints.insert(target.is_ipv4(), endpoint.clone());
+        endpoints.insert(kind, endpoint.clone());
         Ok(endpoint)
     }
 
@@ -488,7 +490,7 @@ impl KnownNodes {
         self.inner.nodes.lock().expect("no holder panics")
     }
 
-    fn endpoints(&self) -> MutexGuard<'_, BTreeMap<bool, Endpoint>> {
+    fn endpoints(&self) -> MutexGuard<'_, BTreeMap<(bool, bool), Endpoint>> {
         self.inner.endpoints.lock().expect("no holder panics")
     }
 }
