@@ -2,14 +2,16 @@
 // the same four renditions, and then their SSIM and bit rate. Run it on an idle machine.
 //
 //   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-lazy] [--no-quality]
+//     [--older BINARY] [--no-older]
 //
+// `--older`, or the variable OLDER, names the released binary that is measured too.
 // The sources are h264, prores and hevc, and h264-60, prores-60 and hevc-60, which last 60 s. The H.264 sources
 // get a second row for `render.lazy = "always"`, which renders only the smallest rendition in advance.
 //
-// @setup bench footage
+// @setup bench footage older
 // @build release
-// @args target/footage/clip-60s-1080p30.mp4
-// @minutes 180
+// @args target/footage/clip-60s-1080p30.mp4 --older "${OLDER:-target/older/release}"
+// @minutes 240
 
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
@@ -19,6 +21,7 @@ import { downloadRendition } from "../../tests/support/ladder.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
 import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
+import { measureRound, printTable, releasedBinary } from "../support/comparison.mjs";
 import { SOURCES, sourceFile } from "../support/render-sources.mjs";
 import { floor, lazyFloor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
 
@@ -32,6 +35,8 @@ const defaults = {
   "no-floor": false,
   "no-lazy": false,
   "no-quality": false,
+  older: "",
+  "no-older": false,
 };
 const [options, program, clip] = readArguments("render.mjs PROGRAM CLIP [OPTIONS]", defaults);
 const names = options.sources.split(",");
@@ -39,6 +44,7 @@ if (!names.every((name) => Object.hasOwn(SOURCES, name)) || !(options.rounds >= 
   console.error(`--rounds must be at least 1, and --sources a list of: ${Object.keys(SOURCES).join(", ")}`);
   process.exit(2);
 }
+const older = releasedBinary(options);
 const folder = temporaryFolder("bench");
 
 const ffprobe = async (file, entries) => {
@@ -47,42 +53,46 @@ const ffprobe = async (file, entries) => {
 };
 
 /** Uploads `source` to a new node with these `render` settings. Returns the time, and `files` by rendition name. */
-async function reelmesh(source, { keepTop = "never", isLazy = false } = {}) {
+async function reelmesh(source, { keepTop = "never", isLazy = false, isReleased = false } = {}) {
+  const binary = isReleased ? older : program;
   const settings = `[render]\nkeep_top = "${keepTop}"${isLazy ? '\nlazy = "always"' : ""}`;
-  const node = await TestNode.create(program, "bench", { settings });
+  const node = await TestNode.create(binary, "bench", { settings });
   await node.start();
   await node.encoders();
   const start = performance.now();
-  await run(program, ["upload", "--json", "--wait", "--to", node.url, source]);
+  await run(binary, ["upload", "--json", "--wait", "--to", node.url, source]);
   const wall = (performance.now() - start) / 1000;
   const [video] = (await fetchJson(`${node.url}/api/v1/videos`)).items;
   const files = {};
   for (const { name } of isLazy ? RENDITIONS.slice(-1) : RENDITIONS) {
-    files[name] = join(folder, `${isLazy ? "lazy" : keepTop}-${name}.mp4`);
+    files[name] = join(folder, `${isReleased ? "released" : "ours"}-${isLazy ? "lazy" : keepTop}-${name}.mp4`);
     await downloadRendition(new URL(video.hls_url, node.url), name, files[name]);
   }
   await node.remove();
   return { wall, files, isCopied: video.renditions[0].copy };
 }
 
-/** Measures each program once per round. The order alternates, because the speed of a machine drifts. */
+/** Measures each program once per round. */
 async function measure(name, source) {
   const programs = [
     ["ours", () => reelmesh(source)],
     ["ffmpeg", () => render(source, join(folder, name))],
   ];
+  if (older) programs.push(["released", () => reelmesh(source, { isReleased: true })]);
   if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, { keepTop: "auto" })]);
-  if (SOURCES[name].lazyTarget && !options["no-lazy"])
+  if (SOURCES[name].lazyTarget && !options["no-lazy"]) {
     programs.push(["lazy", () => reelmesh(source, { isLazy: true })]);
+    if (older) programs.push(["releasedLazy", () => reelmesh(source, { isLazy: true, isReleased: true })]);
+  }
+
   const rounds = [];
   while (rounds.length < options.rounds) {
-    const round = {};
-    for (const [key, start] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await start();
+    const round = await measureRound(programs, rounds.length);
     if (!options["no-floor"]) round.floor = await floor(source, round.ffmpeg);
     if (!options["no-floor"] && round.lazy) round.lazyFloor = await lazyFloor(source);
     rounds.push(round);
-    const [ours, ffmpeg] = [round.ours.wall.toFixed(1), round.ffmpeg.wall.toFixed(1)];
-    console.log(`${name}, round ${rounds.length}: Reelmesh ${ours} s, ffmpeg ${ffmpeg} s`);
+    const walls = programs.map(([key]) => `${key} ${round[key].wall.toFixed(1)} s`);
+    console.log(`${name}, round ${rounds.length}: ${walls.join(", ")}`);
   }
   return rounds;
 }
@@ -107,11 +117,6 @@ async function kbps(file, seconds) {
   return Math.round((sum(packets.map(({ size }) => Number(size))) * 8) / seconds / 1000);
 }
 
-const printTable = (head, rows) => {
-  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  console.log(`\n${lines.join("\n")}`);
-};
-
 const sources = [];
 for (const name of names) sources.push([name, await sourceFile(name, clip)]);
 console.log(`${availableParallelism()} cores, load ${loadavg()[0].toFixed(2)}, median of ${options.rounds} rounds`);
@@ -123,14 +128,20 @@ for (const [name, source] of sources) {
   const rounds = await measure(name, source);
   const time = (key) => `${median(rounds.map((round) => round[key].wall)).toFixed(1)} s`;
   const ratio = (of) => median(rounds.map((round) => of(round) / round.ffmpeg.wall)).toFixed(2);
-  const row = (label, key, floorKey, target) => {
-    const ratios = [ratio((round) => round[key].wall), options["no-floor"] ? "" : ratio((round) => round[floorKey])];
-    return [label, time(key), time("ffmpeg"), ...ratios, target.toFixed(2)];
-  };
+  const row = (label, key, releasedKey, floorKey, target) => [
+    label,
+    time(key),
+    older ? time(releasedKey) : "",
+    time("ffmpeg"),
+    ratio((round) => round[key].wall),
+    older ? ratio((round) => round[releasedKey].wall) : "",
+    options["no-floor"] ? "" : ratio((round) => round[floorKey]),
+    target.toFixed(2),
+  ];
   const { ours, ffmpeg, copied, lazy } = rounds.at(-1);
   const lazyTitle = `${title}, lazy`;
-  times.push(row(title, "ours", "floor", SOURCES[name].target));
-  if (lazy) times.push(row(lazyTitle, "lazy", "lazyFloor", SOURCES[name].lazyTarget));
+  times.push(row(title, "ours", "released", "floor", SOURCES[name].target));
+  if (lazy) times.push(row(lazyTitle, "lazy", "releasedLazy", "lazyFloor", SOURCES[name].lazyTarget));
   if (copied) {
     const top = copied.isCopied ? "the source as the top rendition" : "the default settings, which did not copy it";
     notes.push(`${title}: ${time("ours")}, or ${time("copied")} with ${top}. Target: under ${TARGET_SECONDS} s.`);
@@ -146,7 +157,7 @@ for (const [name, source] of sources) {
   if (lazy) await compare(lazyTitle, lazy, RENDITIONS.length - 1);
 }
 
-printTable(["Source", "Reelmesh", "Tuned ffmpeg", "Ratio", "Floor", "Target"], times);
+printTable(["Source", "Reelmesh", "Released", "Tuned ffmpeg", "Ratio", "Released ratio", "Floor", "Target"], times);
 for (const note of notes) console.log(`\n${note}`);
 if (qualities.length > 0)
   printTable(["Source", "Rendition", "SSIM", "SSIM of ffmpeg", "kbit/s", "kbit/s of ffmpeg"], qualities);

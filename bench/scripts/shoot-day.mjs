@@ -2,11 +2,14 @@
 // small files and one large file with `rsync --fsync`. Run it on an idle machine.
 //
 //   node bench/scripts/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
+//     [--older BINARY] [--no-older]
 //
+// `--older`, or the variable OLDER, names the released binary that is measured too.
 // `--scale 10` uses ten times as many clips and small files, which shows whether the time per item stays the same.
 //
-// @setup bench
+// @setup bench older
 // @build release
+// @args --older "${OLDER:-target/older/release}"
 
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
@@ -17,6 +20,7 @@ import { TestNode } from "../../tests/support/node.mjs";
 import { freePort, removeFolder, run, start, stop, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
+import { measureRound, printTable, releasedBinary } from "../support/comparison.mjs";
 import { watchMemory } from "../support/process-usage.mjs";
 import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
 import { warm } from "../support/warm-memory.mjs";
@@ -35,8 +39,9 @@ keep_top = "never"
 hardware = "never"
 ladder = [{ height = 360, video_kbps = 800 }]`;
 
-const defaults = { parts: "clips,card,large", rounds: 3, scale: 1, "no-peer": false };
+const defaults = { parts: "clips,card,large", rounds: 3, scale: 1, "no-peer": false, older: "", "no-older": false };
 const [options, program] = readArguments("shoot-day.mjs PROGRAM [OPTIONS]", defaults);
+const older = releasedBinary(options);
 const scratch = temporaryFolder("shoot-day");
 
 const seconds = async (work) => {
@@ -102,13 +107,13 @@ async function rsync(folder) {
 }
 
 /** Uploads the cards in `folder` to a new node. Returns the time, and the node's peak memory. */
-async function reelmesh(folder, flags) {
-  const node = await TestNode.create(program, "bench", { settings: SETTINGS });
+async function reelmesh(binary, folder, flags) {
+  const node = await TestNode.create(binary, "bench", { settings: SETTINGS });
   await node.start();
   await node.encoders();
   await pause(SETTLE_MS);
   const cards = readdirSync(folder).map((name) => join(folder, name));
-  const time = await seconds(() => run(program, ["upload", ...flags, "--to", node.url, ...cards]));
+  const time = await seconds(() => run(binary, ["upload", ...flags, "--to", node.url, ...cards]));
   // The kernel keeps the peak, so no sampling needs to compete with the node.
   const mebibytes = watchMemory(node.child.pid)().node;
   const { items } = await fetchJson(`${node.url}/api/v1/cards`);
@@ -121,12 +126,14 @@ async function reelmesh(folder, flags) {
 const PARTS = {
   clips: {
     title: `${CLIPS * options.scale} clips of 2 s, upload to ready`,
+    target: 0.85,
     flags: ["--wait"],
     peer: ffmpeg,
     write: (folder) => writeClips(cardIn(folder), CLIPS * options.scale),
   },
   card: {
     title: `${SMALL_FILES * options.scale} files of 64 KiB on cards`,
+    target: 0.4,
     flags: [],
     peer: rsync,
     async write(folder) {
@@ -139,36 +146,44 @@ const PARTS = {
   },
   large: {
     title: "one file of 1 GiB",
+    target: 0.7,
     flags: [],
     peer: rsync,
     write: (folder) => run("dd", ["if=/dev/urandom", `of=${join(cardIn(folder), "large.bin")}`, "bs=4M", "count=256"]),
   },
 };
 
+const names = options.parts.split(",");
+if (!names.every((name) => Object.hasOwn(PARTS, name)) || !(options.rounds >= 1)) {
+  console.error(`--rounds must be at least 1, and --parts a list of: ${Object.keys(PARTS).join(", ")}`);
+  process.exit(2);
+}
+
 const rows = [];
-for (const name of options.parts.split(",")) {
-  if (!Object.hasOwn(PARTS, name)) throw new Error(`--parts must be a list of: ${Object.keys(PARTS).join(", ")}`);
-  const { title, flags, peer, write } = PARTS[name];
+for (const name of names) {
+  const { title, target, flags, peer, write } = PARTS[name];
   const folder = join(scratch, name);
   await write(folder);
-  const programs = [["ours", () => reelmesh(folder, flags)]];
-  if (!options["no-peer"]) programs.push(["theirs", () => peer(folder)]);
+
+  const programs = [["ours", () => reelmesh(program, folder, flags)]];
+  if (!options["no-peer"]) programs.push(["peer", async () => ({ time: await peer(folder) })]);
+  if (older) programs.push(["released", () => reelmesh(older, folder, flags)]);
+
   const rounds = [];
   while (rounds.length < options.rounds) {
-    const round = {};
-    // The order alternates, because the speed of a machine drifts.
-    for (const [key, measure] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await measure();
+    const round = await measureRound(programs, rounds.length);
     rounds.push(round);
-    const theirs = options["no-peer"] ? "" : `, ${peer.name} ${round.theirs.toFixed(2)} s`;
-    console.log(`${name}, round ${rounds.length}: Reelmesh ${round.ours.time.toFixed(2)} s${theirs}`);
+    const times = programs.map(([key]) => `${key} ${round[key].time.toFixed(2)} s`);
+    console.log(`${name}, round ${rounds.length}: ${times.join(", ")}`);
   }
   removeFolder(folder);
+
+  const has = (key) => key in rounds[0];
   const middle = (value) => median(rounds.map(value)).toFixed(2);
+  const time = (key) => (has(key) ? `${middle((round) => round[key].time)} s` : "");
+  const ratio = (key) => (has(key) && has("peer") ? middle((round) => round[key].time / round.peer.time) : "");
   const memory = Math.max(...rounds.map(({ ours }) => ours.mebibytes)).toFixed(0);
-  const comparison = options["no-peer"]
-    ? ["", ""]
-    : [`${peer.name}, ${middle(({ theirs }) => theirs)} s`, middle(({ ours, theirs }) => ours.time / theirs)];
-  rows.push([title, `${middle(({ ours }) => ours.time)} s`, ...comparison, `${memory} MiB`]);
+  const times = [time("ours"), time("released"), has("peer") ? `${peer.name}, ${time("peer")}` : ""];
+  rows.push([title, ...times, ratio("ours"), ratio("released"), target.toFixed(2), `${memory} MiB`]);
 }
-const head = ["Work", "Reelmesh", "Peer", "Ratio", "Node's peak memory"];
-console.log(`\n${[head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n")}`);
+printTable(["Work", "Reelmesh", "Released", "Peer", "Ratio", "Released ratio", "Target", "Node's peak memory"], rows);

@@ -1,0 +1,31 @@
+// Measures Reelmesh, its previous release and a peer in alternating rounds, and prints tables of the results.
+
+import { existsSync } from "node:fs";
+
+/** The path of the released binary, or null if the options leave it out or the clone couldn't build it. */
+export function releasedBinary({ older, "no-older": isExcluded }) {
+  const path = older || process.env.OLDER;
+  if (isExcluded || !path) return null;
+  if (existsSync(path)) return path;
+  if (path !== "target/older/release") throw new Error(`the released binary ${path} does not exist`);
+
+  console.log(`SKIPPED: ${path} is missing, so there is no comparison with it; set OLDER to a released binary`);
+  return null;
+}
+
+/**
+ * Runs each `[key, measure]` of `programs` once, and returns the results by key. Odd rounds have the reverse order,
+ * because the speed of a machine drifts.
+ */
+export async function measureRound(programs, number) {
+  const round = {};
+  for (const [key, measure] of number % 2 ? programs.toReversed() : programs) round[key] = await measure();
+  return round;
+}
+
+/** Prints a Markdown table, without its empty columns. */
+export function printTable(head, rows) {
+  const isUsed = (_, column) => rows.some((cells) => cells[column] !== "");
+  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.filter(isUsed).join(" | ")} |`);
+  console.log(`\n${lines.join("\n")}`);
+}
