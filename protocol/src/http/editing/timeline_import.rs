@@ -77,6 +77,9 @@ pub struct ImportCandidate {
     /// `out_frame` as a frame number; `null` if the video has no frame numbers.
     #[serde(default)]
     pub out_frame_number: Option<i64>,
+    /// How long the event holds a still, in milliseconds; `null` for other media, or if unknown.
+    #[serde(default)]
+    pub hold_ms: Option<u64>,
     /// In point as a timecode of the video.
     pub start: String,
     /// Out point as a timecode of the video.

@@ -26,6 +26,7 @@ const candidate = (video_id: string, in_frame = 10): Candidate => ({
   end: "01:00:01:10",
   reason: null,
   clip_id: null,
+  hold_ms: null,
 });
 
 const line = (match: CutMatch, ...candidates: Candidate[]): CutLine => ({

@@ -118,8 +118,15 @@ export function choicesForRepeats(
   merged: readonly CutLine[],
   events: readonly CutLine[],
 ): Choices {
+  // A still is only a marker in `merged`, because it can't be a subclip.
   const keyOf = ({ media, start, end, match, candidates }: CutLine) =>
-    JSON.stringify([media, start, end, match, candidates.map(({ video_id }) => video_id)]);
+    JSON.stringify([
+      media,
+      start,
+      end,
+      candidates[0]?.hold_ms ?? match,
+      candidates.map(({ video_id }) => video_id),
+    ]);
   const known = new Map<string, Choice | undefined>();
   // Events with the same frames but different names can be listed separately.
   for (const [index, line] of merged.entries())

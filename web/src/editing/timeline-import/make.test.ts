@@ -23,6 +23,7 @@ const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
       end: "",
       reason: null,
       clip_id: null,
+      hold_ms: null,
     },
   ],
   markers: [],

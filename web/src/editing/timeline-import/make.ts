@@ -5,7 +5,7 @@ import type { MadeClip } from "../../api/types";
 import type { ClipMode, Stringout } from "../../api/types";
 import { createStringout } from "../stringouts/api";
 import { download } from "../../lib/download";
-import { choicesForRepeats, cutsOf, type ChosenCut } from "./choices";
+import { choicesForRepeats, chosenOf, cutsOf, type ChosenCut } from "./choices";
 import { changeList, type OpenList } from "./lists";
 
 /** Cuts in one request: few enough for an answer within seconds, so that the page can show progress. */
@@ -61,13 +61,16 @@ export function withMade(
 export async function makeStringout({ read, choices, file, content, video }: OpenList): Promise<Stringout> {
   // The page lists an event once, even if the timeline repeats it.
   const { lines } = await readCutList(content ?? file, video, true);
-  const items = cutsOf(lines, choicesForRepeats(choices, read?.lines ?? [], lines))
+  const chosen = choicesForRepeats(choices, read?.lines ?? [], lines);
+  const holds = lines.map((line, index) => chosenOf(line, chosen.get(index))?.hold_ms);
+  const items = cutsOf(lines, chosen)
     .filter(({ cut }) => !cut.markers_only)
-    .map(({ cut: { video_id, in_frame, out_frame, name } }) => ({
+    .map(({ index, cut: { video_id, in_frame, out_frame, name } }) => ({
       video: video_id,
       in_frame,
       out_frame,
       name,
+      ...(holds[index] ? { hold_ms: holds[index] } : {}),
     }));
   return createStringout({ name: read?.title || file.name.replace(/\.[^.]+$/, ""), items });
 }

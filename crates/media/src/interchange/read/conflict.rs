@@ -3,6 +3,7 @@
 use protocol::fields::Fields;
 use protocol::media::FrameRate;
 use protocol::media::timecode::Timecode;
+use protocol::stringout::ItemKind;
 use protocol::upload::card::is_camera_folder_name;
 
 use super::names::{is_sibling, key_of_reel, stem};
@@ -13,6 +14,7 @@ use super::{Candidate, Cut, Place, Point, Range};
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Origin {
     pub video_id: String,
+    pub kind: ItemKind,
     /// The cards and folders that contain the file, or that it was uploaded from.
     pub folders: Vec<String>,
     /// The video's fields, which can name its episode.
@@ -51,24 +53,32 @@ impl Conflict {
             Some(_) => "episode or folder",
             None => "folder",
         };
-        let checks: [(&str, Check); 8] = [
+        let checks: [(&str, Check); 5] = [
             ("video id", id),
             ("reel", reel),
             ("card", card),
             (kind_of_place, place),
             ("recording date", date),
+        ];
+        let timing: [(&str, Check); 3] = [
             ("frame rate", rate),
             ("start timecode", start),
             ("duration", duration),
         ];
-        checks.into_iter().find_map(|(property, check)| {
-            let (list, video) = check(cut, video)?;
-            Some(Self {
-                property,
-                list,
-                video,
+        // An NLE gives stills and audio files the timing of its own timeline.
+        let has_timing = !video.is_still_of(cut) && !cut.is_audio_file();
+        let timing = timing.into_iter().filter(|_| has_timing);
+        checks
+            .into_iter()
+            .chain(timing)
+            .find_map(|(property, check)| {
+                let (list, video) = check(cut, video)?;
+                Some(Self {
+                    property,
+                    list,
+                    video,
+                })
             })
-        })
     }
 }
 

@@ -218,6 +218,7 @@ impl Event {
         let is_reel = is_reel(&self.reel);
         let full = reels.get(&self.reel).filter(|_| is_reel).cloned();
         let [start, end, from, to] = self.timecodes;
+        let ticks = Range::Points(Points::timecodes(&from, &to)).ticks();
         let record = [from, to];
         let points = Points {
             per_second,
@@ -238,6 +239,7 @@ impl Event {
             short_reel: full.is_some().then(|| self.reel.clone()),
             reel: full.or_else(|| is_reel.then_some(self.reel)),
             range: Range::Points(native.unwrap_or(points)),
+            record: ticks.map(|(start, end)| (start.cast_signed(), end.cast_signed())),
             markers: self.markers,
             is_audio: self.is_audio,
             grade: grades::of_columns(&self.grade),

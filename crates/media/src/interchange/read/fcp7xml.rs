@@ -191,10 +191,12 @@ impl<'a, 'input> Reader<'a, 'input> {
         }
         // Clip the item to the window.
         let used = (first + (from - start).max(0), last - (end - to).max(0));
+        let count = self.list.cuts.len();
         if let Some(inner) = child(item, "sequence") {
             let id = inner.attribute("id").unwrap_or_default();
             let defined = self.sequences.get(id).copied();
             self.sequence(defined.unwrap_or(inner), Some(used), depth + 1)?;
+            self.list.set_record(count, Some((start, end)));
             return Ok(end);
         }
         self.budget.visit(item, LEVELS_MAX)?;
@@ -210,6 +212,7 @@ impl<'a, 'input> Reader<'a, 'input> {
                 let is_stretched = end - start == last - first;
                 if let Some(cut) = cut(item, file, used, is_stretched, is_audio) {
                     self.list.push(cut, self.budget)?;
+                    self.list.set_record(count, Some((start, end)));
                 }
             }
             None => self.list.left_out.titles += 1,

@@ -196,11 +196,18 @@ impl<'a, 'input> Reader<'a, 'input> {
         let offset = offset.or_else(|| own("offset")).unwrap_or(0);
         let name = node.tag_name().name();
         let referred = node.attribute("ref");
+        let count = self.list.cuts.len();
         match name {
             "spine" if node.attribute("lane").is_some() => {
                 // Offsets in a connected storyline are relative to its start.
                 let inner = (window.0 - offset, window.1 - offset);
-                return self.children(node, inner, depth + 1);
+                self.children(node, inner, depth + 1)?;
+                for cut in &mut self.list.cuts[count..] {
+                    cut.record = cut.record.map(|(start, end)| {
+                        (start.saturating_add(offset), end.saturating_add(offset))
+                    });
+                }
+                return Ok(());
             }
             "spine" => return self.children(node, window, depth + 1),
             "audition" => {
@@ -267,6 +274,11 @@ impl<'a, 'input> Reader<'a, 'input> {
                 _ => self.list.left_out.titles += 1,
             }
         }
+        let record = own("duration")
+            .or(length)
+            .map(|length| (offset, offset.saturating_add(length)));
+        self.list.set_record(count, record);
+
         // Connected clips may be longer than the one that they are connected to.
         for child in node
             .children()

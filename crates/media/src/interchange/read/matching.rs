@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::media::FrameRange;
 use protocol::name::folded;
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::conflict::common_folders;
@@ -226,8 +227,7 @@ impl Library {
         let mut placed: Vec<(Evidence, Offer)> = Vec::new();
         for &(index, evidence) in &known {
             let candidate = &self.candidates[index];
-            if let Some(Placed { frames, doubt }) = cut.range.on(&candidate.clock, candidate.frames)
-            {
+            if let Some(Placed { frames, doubt }) = candidate.locate(cut) {
                 let conflict = Conflict::between(cut, candidate);
                 let is_estimated = candidate.origin.part.is_some_and(|part| !part.is_exact);
                 let doubt = doubt.or_else(|| is_estimated.then_some(Doubt::Part));
@@ -421,6 +421,28 @@ impl Candidate {
     /// The frame of the video at which this file starts.
     pub fn first_frame(&self) -> u64 {
         self.origin.part.map_or(0, |part| part.frame)
+    }
+
+    /// Whether it is a still that the event names. The extension must match, because cameras
+    /// write thumbnails with the names of their videos.
+    pub fn is_still_of(&self, cut: &Cut) -> bool {
+        let is_own = |file: &String| folded(file) == folded(&self.filename);
+        self.origin.kind == ItemKind::Still && cut.files.iter().any(is_own)
+    }
+
+    /// The frames that an event uses; `None` if the file doesn't have them.
+    fn locate(&self, cut: &Cut) -> Option<Placed> {
+        if self.is_still_of(cut) {
+            let frames = FrameRange { start: 0, end: 1 };
+            return Some(Placed {
+                frames,
+                doubt: None,
+            });
+        }
+        if cut.is_audio_file() && self.origin.kind != ItemKind::Audio {
+            return None;
+        }
+        cut.range.on(&self.clock, self.frames)
     }
 
     /// The video's camera card, or else its project. The videos in one list tend to share it.

@@ -4,10 +4,10 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use super::names::{is_audio, is_generated};
-use super::{Budget, CUTS_MAX, Cut, Duplicates, Error, List, Range};
+use super::names::is_generated;
+use super::{Budget, CUTS_MAX, Cut, Duplicates, Error, List, Range, audio_files};
 
-/// Deduplicates the events, and drops those from audio files and generators.
+/// Deduplicates the events, and drops those from generators and most audio files.
 ///
 /// Most formats have separate items for the video and audio of one event, and the audio can start
 /// earlier or end later.
@@ -16,10 +16,11 @@ pub(super) fn merged(
     duplicates: Duplicates,
     budget: &mut Budget,
 ) -> Result<List, Error> {
-    let count = list.cuts.len();
-    list.cuts
-        .retain(|cut| !cut.files.first().is_some_and(|file| is_audio(file)));
-    list.left_out.audio_only += count - list.cuts.len();
+    let audio: Vec<Cut> = list
+        .cuts
+        .extract_if(.., |cut| cut.is_audio_file())
+        .collect();
+    list.left_out.audio_only += audio.len();
     let count = list.cuts.len();
     list.cuts.retain(|cut| {
         let is_generated = !cut.files.is_empty() && cut.files.iter().all(|file| is_generated(file));
@@ -80,7 +81,19 @@ pub(super) fn merged(
         let own = Extent::of(&cut.range);
         !frames.any(|frame| own.is_mostly_in(frame))
     });
+
+    if duplicates == Duplicates::Keep {
+        let mut audio = audio_files::standalone(audio, &each);
+        audio.truncate(CUTS_MAX - each.len());
+        for cut in &mut audio {
+            cut.is_audio = true;
+            budget.match_cut(cut)?;
+        }
+        list.left_out.audio_only -= audio.len();
+        each = audio_files::interleave(audio, each);
+    }
     list.cuts = each;
+    list.set_record(0, None);
     Ok(list)
 }
 

@@ -1,6 +1,7 @@
 //! Pure: timeline import: reads EDLs, timelines and tables, and matches them to videos.
 
 pub(super) mod ale;
+mod audio_files;
 mod cells;
 mod columns;
 mod conflict;
@@ -112,6 +113,8 @@ pub struct Cut {
     /// Frame rate of the file.
     pub media_rate: Option<FrameRate>,
     pub range: Range,
+    /// Start and end on the timeline, in a unit of the list's format. Merging the events clears it.
+    pub record: Option<(i64, i64)>,
     /// Length of the file, at the frame rate of `range`.
     pub media_frames: Option<u64>,
     /// Start timecode of the file in frames since midnight, at the frame rate of `range`.
@@ -245,7 +248,7 @@ fn without_last_empty_rows(bytes: &[u8]) -> &[u8] {
 pub enum Duplicates {
     /// List the first only, as for subclips.
     Merge,
-    /// List each, as for a string-out.
+    /// List each, as for a string-out. Audio files that play between the videos are listed too.
     Keep,
 }
 
@@ -375,6 +378,13 @@ impl List {
         Ok(())
     }
 
+    /// Gives the events from index `first` on the timeline position of the item that contains them.
+    fn set_record(&mut self, first: usize, record: Option<(i64, i64)>) {
+        for cut in &mut self.cuts[first..] {
+            cut.record = record;
+        }
+    }
+
     /// Warnings about the skipped items, as full sentences.
     pub fn warnings(&self) -> Vec<String> {
         let LeftOut {
@@ -442,6 +452,11 @@ impl Cut {
     pub fn media(&self) -> &str {
         let media = self.files.first().or(self.reel.as_ref());
         media.map_or("", String::as_str)
+    }
+
+    /// Whether its file name is that of an audio file.
+    pub fn is_audio_file(&self) -> bool {
+        self.files.first().is_some_and(|file| names::is_audio(file))
     }
 
     /// The folders and the episode that the list gives.

@@ -7,7 +7,7 @@ use protocol::media::{FrameRange, FrameRate};
 use super::json::Value;
 use super::markers::MARKERS_MAX;
 use super::names;
-use super::range::converted;
+use super::range::{MILLISECONDS, converted};
 use super::{
     Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Range, colour, parts,
 };
@@ -93,7 +93,10 @@ fn walk(
     let children = item["children"].as_array().into_iter().flatten();
     let is_track = matches!(kind, "Track" | "Sequence");
     let (mut at, mut longest) = (None, None::<Used>);
+    // Unknown after a child without a readable duration.
+    let mut position_ms = Some(0_i64);
     for child in children.chain(item.get("tracks")) {
+        let count = list.cuts.len();
         // The window in the child's local time; empty if the child is not visible.
         let seen = used.map(|(frames, rate)| {
             let begin = at.map_or(0, |at: Used| converted(at.0.end, at.1, rate));
@@ -110,6 +113,16 @@ fn walk(
         };
         let is_transition = child["OTIO_SCHEMA"].as_str();
         let is_transition = is_transition.is_some_and(|schema| schema.starts_with("Transition"));
+        if is_track && !is_transition {
+            let end_ms = position_ms
+                .zip(length)
+                .and_then(|(start_ms, (frames, rate))| {
+                    let length_ms = converted(frames.len(), rate, MILLISECONDS);
+                    start_ms.checked_add_unsigned(length_ms)
+                });
+            list.set_record(count, position_ms.zip(end_ms));
+            position_ms = end_ms;
+        }
         let Some((frames, rate)) = length.filter(|_| !is_transition) else {
             continue;
         };

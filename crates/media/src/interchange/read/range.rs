@@ -7,6 +7,9 @@ use protocol::subclip::Clock;
 use super::Conflict;
 use super::fcpxml::FLICKS;
 
+/// The rate at which a frame lasts one millisecond.
+pub(super) const MILLISECONDS: FrameRate = FrameRate::new(1000, 1).expect("not zero");
+
 /// An in point and an out point, in the notation of the imported file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Range {
@@ -142,6 +145,33 @@ impl Range {
                 within(start, end.max(start + 1), length, spare)
             })
             .min_by_key(|placed| placed.doubt.is_some())
+    }
+
+    /// The duration of an event that holds a still. Timecodes count at `rate`, unless the list
+    /// gives another one.
+    pub fn duration_ms(&self, rate: FrameRate) -> Option<u64> {
+        const DAY_MS: u64 = 24 * 3_600_000;
+
+        let points = match self {
+            Self::Frames { frames, rate, .. } => {
+                return Some(converted(frames.len(), *rate, MILLISECONDS));
+            }
+            Self::Points(points) => points,
+        };
+        let rate = match points.per_second {
+            Some(listed) if u64::from(listed) != converted(1000, MILLISECONDS, rate) => {
+                FrameRate::new(listed, 1)?
+            }
+            _ => rate,
+        };
+        let clock = Clock::starting(rate, "00:00:00:00").ok()?;
+        let frames = match &points.speed {
+            // A freeze frame has its duration only on the timeline.
+            Some(Speed { record, .. }) => between(&record[0], &record[1], &clock)?,
+            None if points.end.is_none() => return None,
+            None => points.on(&clock, rate.frames_in_ms(DAY_MS))?.frames.len(),
+        };
+        Some(converted(frames, rate, MILLISECONDS))
     }
 
     /// Returns the in and out points as they are written in the imported file.

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 
 use catalog::Catalog;
 use catalog::access::users::{LIBRARY_NAME, Permission, Permissions};
+use catalog::editing::stringout::timeline::kind_of;
 use catalog::library::video::Video;
 use media::interchange::Reel;
 use media::interchange::read::{Candidate, Cut, Library, NameFilter, Origin, PartStart};
@@ -180,6 +181,7 @@ fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
     let recorded_at = probe.found.recording.at.as_deref();
     Origin {
         video_id: video.id.to_string(),
+        kind: kind_of(probe),
         folders: folders.into_iter().map(str::to_owned).collect(),
         fields: video.fields.clone(),
         recorded_on: recorded_at.and_then(|at| at.get(..10)).map(str::to_owned),

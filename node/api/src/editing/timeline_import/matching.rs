@@ -7,13 +7,16 @@
 )]
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use catalog::Catalog;
+use catalog::editing::stringout::timeline::DEFAULT_FORMAT;
 use media::interchange::read::{Candidate, ClipMarker, Cut, List, Match, Offer, stem};
 use protocol::http::editing::timeline_import::{
     Import, ImportCandidate, ImportCut, ImportLine, ImportMarker, ImportMatch,
 };
-use protocol::media::FrameRange;
+use protocol::media::{FrameRange, FrameRate};
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::candidates::CandidateVideos;
@@ -47,6 +50,46 @@ impl MatchedTimeline {
         })
     }
 
+    /// A held still can't become a subclip, or an event of an exported list.
+    pub(super) fn keep_only_markers_of_stills(&mut self) {
+        for (cut, found) in self.list.cuts.iter_mut().zip(&self.matches) {
+            if let Some(offer) = found.offers.first() {
+                let file = self.videos.library.candidate(offer.index);
+                let is_held =
+                    file.is_still_of(cut) && cut.range.on(&file.clock, file.frames).is_none();
+                cut.is_marker |= is_held;
+            }
+        }
+    }
+
+    /// Skips the audio files without a certain match in the videos' project, or all unless
+    /// `can_add`. Music and effects are often not in the library, and must not fail an import.
+    pub(super) fn skip_unusable_audio(&mut self, can_add: bool) {
+        let project_of = |found: &Match| Some(self.videos.ids[found.offers.first()?.index].1);
+        let events: Vec<(Cut, Match)> = std::mem::take(&mut self.list.cuts)
+            .into_iter()
+            .zip(std::mem::take(&mut self.matches))
+            .collect();
+        let projects: BTreeSet<_> = events
+            .iter()
+            .filter(|(cut, _)| !cut.is_audio_file())
+            .filter_map(|(_, found)| project_of(found))
+            .collect();
+
+        for (cut, found) in events {
+            let is_usable = can_add
+                && found.reason.is_none()
+                && project_of(&found)
+                    .is_some_and(|id| projects.is_empty() || projects.contains(&id));
+            if is_usable || !cut.is_audio_file() {
+                self.list.cuts.push(cut);
+                self.matches.push(found);
+            } else {
+                self.list.left_out.audio_only += 1;
+            }
+        }
+    }
+
     /// Lists every event with its candidate videos.
     pub(super) fn preview(self, catalog: &Catalog) -> Import {
         let Self {
@@ -54,8 +97,16 @@ impl MatchedTimeline {
             matches,
             videos,
         } = self;
+        // A string-out gets the rate of its first video.
+        let rate = matches
+            .iter()
+            .filter_map(|found| Some(videos.library.candidate(found.offers.first()?.index)))
+            .find(|file| file.origin.kind == ItemKind::Video)
+            .map_or(DEFAULT_FORMAT.rate, |video| video.clock.rate());
+
         let lines = list.cuts.iter().zip(matches).zip(1..);
-        let lines = lines.map(|((cut, found), number)| line(catalog, &videos, number, cut, found));
+        let lines =
+            lines.map(|((cut, found), number)| line(catalog, &videos, number, cut, found, rate));
         Import {
             format: list.kind.as_str().to_owned(),
             title: list.title.clone(),
@@ -87,6 +138,7 @@ fn line(
     line: u32,
     cut: &Cut,
     found: Match,
+    rate: FrameRate,
 ) -> ImportLine {
     let matched = match &found.reason {
         _ if cut.is_marker => ImportMatch::Marker,
@@ -106,7 +158,7 @@ fn line(
     let candidates = found
         .offers
         .iter()
-        .map(|offer| candidate(catalog, videos, cut, offer));
+        .map(|offer| candidate(catalog, videos, cut, offer, rate));
     let [start, end] = cut.range.describe();
     ImportLine {
         line,
@@ -126,6 +178,7 @@ fn candidate(
     videos: &CandidateVideos,
     cut: &Cut,
     offer: &Offer,
+    rate: FrameRate,
 ) -> ImportCandidate {
     let candidate = videos.library.candidate(offer.index);
     let (video_id, project_id) = videos.ids[offer.index];
@@ -146,6 +199,10 @@ fn candidate(
         out_frame: offer.frames.end,
         in_frame_number: frame_number(video, offer.frames.start),
         out_frame_number: frame_number(video, offer.frames.end),
+        hold_ms: candidate
+            .is_still_of(cut)
+            .then(|| cut.range.duration_ms(rate))
+            .flatten(),
         start: clock.at(offer.frames.start).to_string(),
         end: clock.at(offer.frames.end).to_string(),
         reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),

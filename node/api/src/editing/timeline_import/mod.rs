@@ -32,7 +32,8 @@ pub(crate) struct ImportQuery {
     /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
-    /// Also list events that repeat the frames of an earlier event, as a string-out needs them.
+    /// Also list events that repeat the frames of an earlier event, and the audio files that play
+    /// between the videos, as a string-out needs them.
     #[serde(default)]
     repeats: bool,
 }
@@ -99,5 +100,15 @@ async fn find(
         encodings.push((list, videos));
     }
     let best = blocking(move || MatchedTimeline::best(encodings)).await;
-    Ok(best.expect("there is at least one encoding"))
+    let mut best = best.expect("there is at least one encoding");
+    match duplicates {
+        Duplicates::Merge => best.keep_only_markers_of_stills(),
+        Duplicates::Keep => {
+            let can_add = api
+                .catalog
+                .read(|catalog| catalog.level().has_still_and_audio_items());
+            best.skip_unusable_audio(can_add);
+        }
+    }
+    Ok(best)
 }

@@ -419,6 +419,7 @@ mod tests {
                 out_frame: 9,
                 in_frame_number: None,
                 out_frame_number: None,
+                hold_ms: None,
                 start: String::new(),
                 end: String::new(),
                 reason: None,
