@@ -143,6 +143,7 @@ for (const device of ["mouse", "keyboard @long"])
 
     await test.step("export", async () => {
       await run("Export", "e");
+      await page.getByRole("combobox", { name: "Editing software" }).selectOption("Media Composer");
       const { text } = await download(page, () =>
         activate(button(page.getByRole("group", { name: "Media Composer" }), "EDL")),
       );

@@ -75,6 +75,8 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
 
   const exportAs = async (nle, format) => {
     await press(page, "e");
+    if (nle !== "Current frame")
+      await page.getByRole("combobox", { name: "Editing software" }).selectOption(nle);
     const file = await download(page, () =>
       button(page.getByRole("group", { name: nle }), format).press("Enter"),
     );

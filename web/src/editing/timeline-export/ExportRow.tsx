@@ -1,4 +1,4 @@
-// The rows of the export dialogs: the formats, grouped by NLE.
+// The rows of the export dialogs: the formats and options of the chosen NLE.
 
 import "./export.css";
 import { useId, useState, type ReactNode } from "react";
@@ -11,16 +11,8 @@ import { useSettings } from "../timeline-import/settings";
 import { AleFormatSelect, DEFAULT_ALE_FORMAT } from "./AleFormatSelect";
 import type { Exported, ExportParams } from "./api";
 import { EXPORT } from "./dialogStrings";
+import { NLES, OTHER_FORMATS, useNle } from "./nles";
 import { FORMATS } from "./strings";
-
-/** Each NLE with its formats for clips, and that for markers only. */
-const NLES: readonly (readonly [name: string, ...formats: ExportFormat[]])[] = [
-  ["DaVinci Resolve", "fcpxml-resolve", "resolve-markers"],
-  ["Premiere Pro", "fcp7xml", "premiere-markers"],
-  ["Media Composer", "edl", "ale", "avid-markers"],
-  ["Final Cut Pro", "fcpxml"],
-];
-const OTHERS: readonly ExportFormat[] = ["edl", "otio", "csv"];
 
 interface FormatRowsProps {
   /** The file name without its extension, if the response has none. */
@@ -38,6 +30,8 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
   // The folder depends on the workstation, so the browser remembers it for every export dialog.
   const [{ folder }, changeSettings] = useSettings();
   const hint = useId();
+  const [nle, setNle] = useNle();
+  const formats = NLES.get(nle) ?? OTHER_FORMATS;
 
   const exportAs = async (format: ExportFormat) => {
     try {
@@ -67,14 +61,16 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
   );
   return (
     <>
-      <ExportRow name={EXPORT.linkTo}>
+      <ExportRow name={EXPORT.software}>
         <Select
-          aria-label={EXPORT.linkTo}
-          value={media}
-          onChange={(event) => setMedia(event.currentTarget.value)}
+          aria-label={EXPORT.software}
+          value={nle}
+          onChange={(event) => setNle(event.currentTarget.value)}
         >
-          <option value="originals">{EXPORT.originals}</option>
-          <option value="proxies">{EXPORT.proxies}</option>
+          {[...NLES.keys()].map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+          <option value="">{EXPORT.others}</option>
         </Select>
       </ExportRow>
       <ExportRow name={EXPORT.folder}>
@@ -93,25 +89,37 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
           {EXPORT.folderHint}
         </span>
       </ExportRow>
-      {NLES.map(([name, ...formats]) => (
-        <ExportRow key={name} name={name}>
-          {formats.map(button)}
+      <ExportRow name={nle || EXPORT.others}>{formats.map(button)}</ExportRow>
+      <details className="export-options">
+        <summary>{EXPORT.options}</summary>
+        <ExportRow name={EXPORT.linkTo}>
+          <Select
+            aria-label={EXPORT.linkTo}
+            value={media}
+            onChange={(event) => setMedia(event.currentTarget.value)}
+          >
+            <option value="originals">{EXPORT.originals}</option>
+            <option value="proxies">{EXPORT.proxies}</option>
+          </Select>
         </ExportRow>
-      ))}
-      <ExportRow name={EXPORT.others}>{OTHERS.map(button)}</ExportRow>
-      <ExportRow name={EXPORT.aleFormat}>
-        <AleFormatSelect value={aleFormat} onChange={setAleFormat} />
-      </ExportRow>
-      <ExportRow name={EXPORT.reels}>
-        <Select
-          aria-label={EXPORT.reels}
-          value={longReels}
-          onChange={(event) => setLongReels(event.currentTarget.value)}
-        >
-          <option value="false">{EXPORT.shortReels}</option>
-          <option value="true">{EXPORT.longReels}</option>
-        </Select>
-      </ExportRow>
+        {formats.includes("ale") && (
+          <ExportRow name={EXPORT.aleFormat}>
+            <AleFormatSelect value={aleFormat} onChange={setAleFormat} />
+          </ExportRow>
+        )}
+        {formats.includes("edl") && (
+          <ExportRow name={EXPORT.reels}>
+            <Select
+              aria-label={EXPORT.reels}
+              value={longReels}
+              onChange={(event) => setLongReels(event.currentTarget.value)}
+            >
+              <option value="false">{EXPORT.shortReels}</option>
+              <option value="true">{EXPORT.longReels}</option>
+            </Select>
+          </ExportRow>
+        )}
+      </details>
     </>
   );
 }

@@ -6,6 +6,8 @@ export const EXPORT = texts("EXPORT", {
   hint: "Export subclips as a timeline, or comments as markers.",
   stringoutHint: "Export the string-out as a timeline, or its comments as markers.",
   stringoutEmpty: "Add a video or subclip first.",
+  software: "Editing software",
+  options: "More options",
   linkTo: "Link to",
   folder: "Media folder",
   folderHint: "The folder on the editing workstation. {card} is replaced with the card’s name.",
