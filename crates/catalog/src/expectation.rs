@@ -132,6 +132,12 @@ impl Stringout {
         let edited = (&self.name, self.rate, self.size, &self.items);
         // The format level is fixed, so that nodes of all versions compute the same hash.
         let bytes = codec::encode_reduced(FormatLevel::THIRD, &edited);
-        BlobHash::of(&bytes.unwrap_or_default()).short()
+        let mut bytes = bytes.unwrap_or_default();
+        for item in &self.items {
+            if let Some(audio) = item.audio {
+                bytes.extend_from_slice(format!("{}={};", item.id, audio.notation()).as_bytes());
+            }
+        }
+        BlobHash::of(&bytes).short()
     }
 }

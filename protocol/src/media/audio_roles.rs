@@ -128,6 +128,14 @@ pub enum ChoiceError {
 }
 
 impl AudioChoice {
+    /// Plays only `source`.
+    pub fn only(source: AudioSource) -> Self {
+        Self {
+            default: vec![source],
+            solo: Vec::new(),
+        }
+    }
+
     /// Checks that all tracks and channels exist in `probe` and can be played.
     pub fn check(&self, probe: &Probe) -> Result<(), ChoiceError> {
         if self.default.len() > SOURCES_MAX || self.solo.len() > SOLOS_MAX {
@@ -156,6 +164,34 @@ impl AudioSource {
             track,
             channel: None,
         }
+    }
+
+    /// The form that users type: `2` is the second track, and `2:1` is its first channel.
+    pub fn notation(self) -> String {
+        let track = u32::from(self.track) + 1;
+        match self.channel {
+            Some(channel) => format!("{track}:{}", u32::from(channel) + 1),
+            None => track.to_string(),
+        }
+    }
+}
+
+impl std::str::FromStr for AudioSource {
+    type Err = &'static str;
+
+    /// Parses the result of [`Self::notation`].
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let index = |number: &str| {
+            let index = number.parse::<u16>().ok().and_then(|it| it.checked_sub(1));
+            index.ok_or("expected TRACK or TRACK:CHANNEL, counted from 1, such as 2 or 2:1")
+        };
+        let (track, channel) = text
+            .split_once(':')
+            .map_or((text, None), |(track, channel)| (track, Some(channel)));
+        Ok(Self {
+            track: index(track)?,
+            channel: channel.map(index).transpose()?,
+        })
     }
 }
 

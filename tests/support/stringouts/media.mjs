@@ -152,7 +152,7 @@ export class Timeline {
     const { stdout } = await run("ffprobe", ["-v", "error", "-show_entries", entries, "-of", "json", file]);
     const { packets, streams } = JSON.parse(stdout);
     assert.deepEqual(
-      streams.map((stream) => stream.start_pts),
+      streams.slice(0, 2).map((stream) => stream.start_pts),
       [0, 0],
     );
     const ticks = (Number(streams[0].time_base.split("/")[1]) * this.rate.den) / this.rate.num;

@@ -44,6 +44,7 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
         name,
         frames: None,
         follows_newest: false,
+        audio: None,
     };
     let (items, before) = (vec![item; 240], None);
     let batch = StringoutCommand::Edit(id, Edit::Add { items, before });

@@ -9,12 +9,14 @@ use catalog::editing::stringout::timeline::{ItemSource, Timeline, TimelineId};
 use media::interchange;
 use protocol::http::editing::stringout as body;
 use protocol::http::editing::subclip::ClipStatus;
+use protocol::media::audio_roles::AudioSource;
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::damage;
 use super::stills::thumbnails;
 use super::video::{error, stored};
+use crate::editing::stringout::audio;
 use crate::playback::hls_audio_sync::peaks_url;
 
 /// The record timecode of a string-out. Every displayed position uses it, so that it matches the
@@ -63,6 +65,7 @@ pub(crate) fn summary(
         approvals: super::approvals(catalog, timeline.id.for_guests()),
         private: catalog.is_playback_private(),
         items: Vec::new(),
+        cut_comments: Vec::new(),
         revision: String::new(),
         thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
         status,
@@ -79,7 +82,20 @@ pub(crate) fn summary(
 }
 
 pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stringout {
-    let items = catalog.timeline_of(stringout).items.into_iter();
+    let timeline = catalog.timeline_of(stringout);
+    let cut_comments = catalog
+        .cut_comments(stringout, &timeline)
+        .into_iter()
+        .filter_map(|comment| {
+            Some(body::CutComment {
+                id: comment.id,
+                video_id: comment.video,
+                filename: catalog.video(comment.video)?.filename.clone(),
+            })
+        })
+        .collect();
+
+    let items = timeline.items.into_iter();
     let items = items.map(|item| body::StringoutItem {
         id: item.id,
         start_frame: item.record.start,
@@ -88,6 +104,7 @@ pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stri
     });
     body::Stringout {
         items: items.collect(),
+        cut_comments,
         revision: stringout.revision(),
         ..summary(catalog, stringout, &catalog.needed_timelines(catalog.at()))
     }
@@ -102,6 +119,7 @@ fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource
     let comments = catalog.markers_of_video(video.id);
     let comments = comments.filter(|it| conform.offsets(it.frames).is_some());
     let is_audio = source.kind == ItemKind::Audio;
+    let audio_rendition = audio::rendition(catalog, &source);
     Some(body::StringoutSource {
         video_id: video.id,
         filename: video.filename.clone(),
@@ -114,6 +132,11 @@ fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource
         out_timecode: timecode(conform.source.end),
         hold_frames: (source.kind == ItemKind::Still).then(|| conform.frames()),
         is_audio,
+        audio_track: source
+            .audio
+            .map_or_else(|| body::DEFAULT_AUDIO.to_owned(), AudioSource::notation),
+        audio_channels: audio::channels(catalog, video.id),
+        audio_rendition,
         follow_newest: source.follows_newest,
         version: versions.iter().take_while(|id| **id != video.id).count() as u64 + 1,
         versions: versions.len() as u64,

@@ -1,7 +1,5 @@
 //! `reelmesh audio-tracks`: shows and overrides which audio tracks a video plays.
 
-use std::num::NonZeroU16;
-
 use protocol::http::library::video::Video;
 use protocol::http::playback::audio_choice::{AudioChoiceStatus, AudioSelection};
 use protocol::media::audio_roles::{AudioChoice, AudioSource};
@@ -29,10 +27,15 @@ pub(crate) enum Action {
         /// Name or ID of the video.
         video: String,
         /// Tracks or channels to play by default, separated by commas. Several are mixed.
-        #[arg(long, value_name = "TRACKS", value_delimiter = ',', value_parser = parse_source, required_unless_present = "solo")]
+        #[arg(
+            long,
+            value_name = "TRACKS",
+            value_delimiter = ',',
+            required_unless_present = "solo"
+        )]
         default: Vec<AudioSource>,
         /// Channels to offer as audio tracks of their own, separated by commas.
-        #[arg(long, value_name = "CHANNELS", value_delimiter = ',', value_parser = parse_source)]
+        #[arg(long, value_name = "CHANNELS", value_delimiter = ',')]
         solo: Vec<AudioSource>,
     },
     /// Revert to the automatic choice, and re-render the video.
@@ -120,31 +123,17 @@ fn names(sources: &[AudioSource]) -> String {
     names.join(", ")
 }
 
-fn parse_source(text: &str) -> Result<AudioSource, &'static str> {
-    let index = |number: &str| {
-        let index = number.parse::<NonZeroU16>().map(|it| it.get() - 1);
-        index.map_err(|_| "expected TRACK or TRACK:CHANNEL, counted from 1, such as 2 or 2:1")
-    };
-    let (track, channel) = text
-        .split_once(':')
-        .map_or((text, None), |(a, b)| (a, Some(b)));
-    Ok(AudioSource {
-        track: index(track)?,
-        channel: channel.map(index).transpose()?,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn users_count_tracks_and_channels_from_1() {
-        let sources = ["1", "3:2"].map(|text| parse_source(text).unwrap());
+        let sources = ["1", "3:2"].map(|text| text.parse::<AudioSource>().unwrap());
         assert_eq!((sources[1].track, sources[1].channel), (2, Some(1)));
         assert_eq!(names(&sources), "track 1, track 3 channel 2");
         for text in ["0", "1:0", "1:", "left"] {
-            assert!(parse_source(text).is_err(), "{text}");
+            assert!(text.parse::<AudioSource>().is_err(), "{text}");
         }
     }
 }

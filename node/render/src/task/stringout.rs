@@ -11,6 +11,7 @@ use catalog::editing::stringout::render::Content;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use protocol::failure::{Failure, FailureClass};
+use protocol::media::audio_roles::AudioChoice;
 use protocol::worker::{StringoutAudioTask, StringoutPieceTask, Task};
 
 use super::{Resources, missing, no_encoder, recording};
@@ -58,6 +59,18 @@ pub(super) fn task(
             let (_, recording) = recording(catalog, video).ok_or_else(recording_unavailable)?;
             task.recording = Some(Box::new(recording));
         }
+    }
+
+    let chosen = generation
+        .stringout
+        .as_ref()
+        .and_then(|recipe| recipe.audio);
+    let audible = match &mut task.recording {
+        Some(recording) => Some(&mut recording.probe),
+        None => task.probe.as_mut(),
+    };
+    if let Some((audio, probe)) = chosen.zip(audible) {
+        probe.found.audio_choice = Some(AudioChoice::only(audio));
     }
     Ok(Task::StringoutPiece(Box::new(task)))
 }

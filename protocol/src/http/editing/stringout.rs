@@ -4,9 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::http::editing::subclip::ClipStatus;
 use crate::http::library::video::{Thumbnail, VideoError};
-use crate::id::{BinId, ClipId, ProjectId, StringoutId, VideoId};
+use crate::id::{BinId, ClipId, MarkerId, ProjectId, StringoutId, VideoId};
 use crate::media::{FrameRate, Resolution};
 use crate::time::Timestamp;
+
+/// The `audio_track` of an item that plays its video's default audio.
+pub const DEFAULT_AUDIO: &str = "default";
 
 /// A string-out: an ordered list of subclips and whole videos from one project.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -37,6 +40,10 @@ pub struct Stringout {
     pub private: bool,
     /// The items in order. Empty in lists of string-outs.
     pub items: Vec<StringoutItem>,
+    /// The comments whose frames were removed or trimmed away, without those that are older than
+    /// the string-out. Empty in lists of string-outs.
+    #[serde(default)]
+    pub cut_comments: Vec<CutComment>,
     /// Changes with the name, the format and the items. Send it as `expected` to apply an edit only
     /// to this state. Empty in lists of string-outs.
     #[serde(default)]
@@ -58,6 +65,39 @@ pub struct Stringout {
     pub deleted_at: Option<Timestamp>,
     /// When it will be permanently deleted from the trash.
     pub kept_until: Option<Timestamp>,
+}
+
+/// A comment on frames that a string-out no longer shows.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CutComment {
+    pub id: MarkerId,
+    pub video_id: VideoId,
+    pub filename: String,
+}
+
+/// The part of a transcript's cue that an item plays.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutCue {
+    /// The ID of the item.
+    pub item: u32,
+    /// Timeline frames from the start of the item to the start of the cue.
+    pub offset_frames: u64,
+    pub speaker: Option<String>,
+    /// Plain text on one line.
+    pub text: String,
+}
+
+/// A spoken sentence, with the frames of an item or a subclip that plays it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SpokenSentence {
+    pub in_frame: u64,
+    /// First frame after the sentence.
+    pub out_frame: u64,
+    /// Plain text on one line.
+    pub text: String,
 }
 
 /// An item of a string-out.
@@ -101,6 +141,17 @@ pub struct StringoutSource {
     /// Whether it is an audio-only file, which plays over black.
     #[serde(default)]
     pub is_audio: bool,
+    /// The audio that plays: `default`, a track such as `2`, or a channel such as `2:1`, counted
+    /// from 1. If the video has a synced recording, these are the recording's tracks.
+    #[serde(default)]
+    pub audio_track: String,
+    /// The number of channels in each of those tracks; 0 if a track can't be played.
+    #[serde(default)]
+    pub audio_channels: Vec<u16>,
+    /// The position of `audio_track` among the audio renditions of the video's playlist, counted
+    /// from 0. `null` if it has no rendition, so that only the rendered string-out plays it.
+    #[serde(default)]
+    pub audio_rendition: Option<u16>,
     pub follow_newest: bool,
     /// The video's version number, starting at 1. `versions` is the total.
     pub version: u64,
@@ -156,6 +207,12 @@ pub struct NewStringoutItem {
     /// How long a still is held, in frames at the string-out's current rate. Defaults to 5 seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_frames: Option<u64>,
+    /// The same in milliseconds, which are rounded to the nearest frame.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hold_ms: Option<u64>,
+    /// `default`, a track such as `2`, or a channel such as `2:1`, counted from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audio_track: Option<String>,
     pub name: Option<String>,
     /// Always show the newest version of the video.
     pub follow_newest: Option<bool>,
@@ -184,6 +241,9 @@ pub struct StringoutItemChange {
     /// How long a still is held, in timeline frames.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_frames: Option<u64>,
+    /// `default`, a track such as `2`, or a channel such as `2:1`, counted from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audio_track: Option<String>,
     /// `false` keeps the version that the item shows now.
     pub follow_newest: Option<bool>,
 }

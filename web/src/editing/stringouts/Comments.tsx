@@ -6,8 +6,10 @@ import { useHasLevel } from "../../access/projectRole";
 import type { StringoutItem, StringoutSource } from "../../api/types";
 import { messageOf } from "../../lib/errors";
 import { useNow } from "../../lib/hooks";
+import { navigate } from "../../lib/router";
 import type { Playhead } from "../../playback/player/playhead";
 import { placeText, UNMARKED } from "../../playback/timeline/marks";
+import { placeUrl } from "../../playback/video-page/deepLink";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { CommentForm } from "../../review/comments/CommentForm";
 import { useMarkerUpdate } from "../../review/comments/queries";
@@ -21,30 +23,36 @@ import { OUTBOX } from "../../review/outbox/strings";
 import { Avatar } from "../../ui/Avatar";
 import { notify } from "../../ui/notify";
 import type { Engine } from "./player/Engine";
+import { saveFrame } from "./player/useEngine";
 import { STRINGOUTS as S } from "./strings";
 import { offsetOf } from "./timeline";
 import type { Workspace } from "./useWorkspace";
 
 export function Comments({ workspace }: { workspace: Workspace }) {
-  const { stringout, comments, shownComment, engine, can, item, source } = workspace;
+  const { stringout, comments, cutComments, shownComment, engine, can, item, source } = workspace;
   const user = { id: useWriter().id, isManager: useHasLevel(stringout.project, "manager") };
   const update = useMarkerUpdate();
   const now = useNow(30_000);
-  const unsent = useOutbox().filter(({ video }) =>
-    stringout.items.some((each) => each.source?.video_id === video),
+  const unsent = useOutbox().filter(
+    ({ video }) =>
+      stringout.items.some((each) => each.source?.video_id === video) ||
+      cutComments.some(({ marker }) => marker.video_id === video),
   );
   const [hideResolved, setHideResolved] = useState(false);
   const open = comments.filter(({ resolved_at }) => resolved_at === null);
   const shown = hideResolved ? open : comments;
-  const list = useRef<HTMLUListElement>(null);
+  const openCut = cutComments.filter(({ marker }) => marker.resolved_at === null);
+  const shownCut = hideResolved ? openCut : cutComments;
+  const total = comments.length + cutComments.length;
+  const list = useRef<HTMLDivElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new comment may be outside the visible part.
   useLayoutEffect(() => {
     list.current?.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest" });
-  }, [shownComment, comments.length]);
+  }, [shownComment, total]);
   return (
     <section className="comments" aria-label={M.title}>
-      <div className="panel-scroll">
-        {open.length < comments.length && (
+      <div className="panel-scroll" ref={list}>
+        {open.length + openCut.length < total && (
           <div className="comments-filters">
             <label className="check">
               <input type="checkbox" checked={hideResolved} onChange={() => setHideResolved(!hideResolved)} />
@@ -52,12 +60,12 @@ export function Comments({ workspace }: { workspace: Workspace }) {
             </label>
           </div>
         )}
-        {shown.length + unsent.length === 0 && (
+        {shown.length + shownCut.length + unsent.length === 0 && (
           <p className="panel-empty hint">
-            {comments.length > 0 ? M.allResolved : can.comment ? M.none : M.noneToRead}
+            {total > 0 ? M.allResolved : can.comment ? M.none : M.noneToRead}
           </p>
         )}
-        <ul ref={list}>
+        <ul>
           {shown.map(({ id, original, in_frame, out_frame }) => (
             <Thread
               key={id}
@@ -85,6 +93,31 @@ export function Comments({ workspace }: { workspace: Workspace }) {
               </li>
             ))}
         </ul>
+        {shownCut.length > 0 && (
+          <>
+            <h2 className="stringout-cut-comments">{S.cutComments(shownCut.length)}</h2>
+            <ul>
+              {shownCut.map(({ marker, filename }) => (
+                <Thread
+                  key={marker.id}
+                  marker={marker}
+                  unsent={unsent.filter(({ thread }) => thread === marker.id)}
+                  user={can.comment ? user : null}
+                  place={filename}
+                  isStill={false}
+                  isShown={marker.id === shownComment}
+                  now={now}
+                  update={update}
+                  playhead={playheadIn(engine, marker.video_id, marker.in_frame)}
+                  onGo={() => {
+                    saveFrame(engine);
+                    navigate(placeUrl(marker.video_id, { kind: "comment", id: marker.id }));
+                  }}
+                />
+              ))}
+            </ul>
+          </>
+        )}
       </div>
       {can.comment &&
         (item && source ? (

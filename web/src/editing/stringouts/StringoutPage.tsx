@@ -26,6 +26,7 @@ import { Inspector } from "./items/Inspector";
 import { ItemList } from "./items/ItemList";
 import { Player } from "./player/Player";
 import { STRINGOUTS as S } from "./strings";
+import { Transcript } from "./transcript/Transcript";
 import { useWorkspace, type Workspace } from "./useWorkspace";
 
 export default function StringoutPage({ id }: { id: string }) {
@@ -90,14 +91,17 @@ function Panel({ workspace }: { workspace: Workspace }) {
   const { tab, setTab } = workspace;
   const tabs = [
     ["items", S.items, workspace.stringout.items.length],
-    ["comments", TABS.comments, workspace.comments.length],
+    ["comments", TABS.comments, workspace.comments.length + workspace.cutComments.length],
+    ["transcript", TABS.transcript, 0],
   ] as const;
   const onKeyDown = (event: KeyboardEvent) => {
     // After a click, the arrow keys move the playhead.
     if (!["ArrowLeft", "ArrowRight"].includes(event.key) || hasPointerFocus()) return;
     event.preventDefault();
-    event.currentTarget.querySelector<HTMLElement>("[aria-selected=false]")?.focus();
-    setTab(tab === "items" ? "comments" : "items");
+    const by = event.key === "ArrowLeft" ? -1 : 1;
+    const next = tabs.at((tabs.findIndex(([key]) => key === tab) + by) % tabs.length)?.[0] ?? tab;
+    event.currentTarget.querySelector<HTMLElement>(`#tab-${next}`)?.focus();
+    setTab(next);
   };
   return (
     <aside className="panel surround" aria-label={S.panel}>
@@ -111,6 +115,7 @@ function Panel({ workspace }: { workspace: Workspace }) {
               id={`tab-${key}`}
               type="button"
               role="tab"
+              data-tab={key}
               aria-selected={key === tab}
               aria-controls="panel"
               tabIndex={key === tab ? 0 : -1}
@@ -120,7 +125,7 @@ function Panel({ workspace }: { workspace: Workspace }) {
             </button>
           ))}
         </div>
-        {workspace.can.edit && tab === "items" && (
+        {workspace.can.edit && tab !== "comments" && (
           <div>
             {(["undo", "redo"] as const).map((step) => (
               <button
@@ -139,9 +144,9 @@ function Panel({ workspace }: { workspace: Workspace }) {
         )}
       </div>
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
-        {tab === "comments" ? (
-          <Comments workspace={workspace} />
-        ) : (
+        {tab === "comments" && <Comments workspace={workspace} />}
+        {tab === "transcript" && <Transcript workspace={workspace} />}
+        {tab === "items" && (
           <>
             {workspace.isLocked && (
               <p className="panel-waiting">

@@ -3,7 +3,7 @@
 import { useQuery, type QueryClient } from "@tanstack/react-query";
 import { ApiError, BASE, encode, newIdempotencyKey, request } from "../../api/client";
 import { usePolling } from "../../api/queries";
-import type { NewStringoutItem, Page, Stringout, StringoutChange, Video } from "../../api/types";
+import type { Body, NewStringoutItem, Page, Stringout, StringoutChange, Video } from "../../api/types";
 import type { Edit } from "./edits";
 
 type Filter = { project?: string; video?: string; trashed?: boolean };
@@ -28,6 +28,8 @@ export const purgeStringout = (id: string) => request<void>("DELETE", `/trash${p
 export const renderStringout = (id: string) => request<Stringout>("POST", `${pathOf(id)}/render`);
 export const saveAsVideo = (id: string) => request<Video>("POST", `${pathOf(id)}/video`);
 export const downloadUrl = (id: string) => `${BASE}${pathOf(id)}/download`;
+export const fetchCues = (id: string, signal?: AbortSignal) =>
+  request<Page<Body<"StringoutCue">>>("GET", `${pathOf(id)}/transcript`, { signal });
 export const addItems = (id: string, items: NewStringoutItem[]) =>
   sendEdit(id, { kind: "restore", ids: [], items, before: null });
 

@@ -3,7 +3,9 @@
 import type { NewStringoutItem, StringoutItem, StringoutSource } from "../../api/types";
 import { conformedFrames, type Timeline } from "./timeline";
 
-const EDITABLE = ["name", "in_frame", "out_frame", "hold_frames", "follow_newest"] as const;
+export const DEFAULT_AUDIO = "default";
+
+const EDITABLE = ["name", "in_frame", "out_frame", "hold_frames", "follow_newest", "audio_track"] as const;
 
 export type ItemChange = Partial<Pick<StringoutSource, (typeof EDITABLE)[number]>>;
 
@@ -71,7 +73,7 @@ export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
 }
 
 function newItemOf(source: StringoutSource): NewStringoutItem {
-  const { in_frame, out_frame, hold_frames, name, follow_newest } = source;
+  const { in_frame, out_frame, hold_frames, name, follow_newest, audio_track } = source;
   // Without a range or a name, an item takes those of its video, also after a new version.
   const isWhole = in_frame === 0 && out_frame === source.video_frames;
   return {
@@ -79,6 +81,7 @@ function newItemOf(source: StringoutSource): NewStringoutItem {
     follow_newest,
     ...(!isWhole && { in_frame, out_frame }),
     ...(hold_frames ? { hold_frames } : {}),
+    ...(audio_track !== DEFAULT_AUDIO && { audio_track }),
     ...(name !== source.filename && { name }),
   };
 }

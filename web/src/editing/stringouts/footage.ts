@@ -1,12 +1,20 @@
-// Pure: turns selected videos, subclips or a bin into items for a string-out.
+// Pure: turns selected videos, subclips, sentences or a bin into items for a string-out.
 
 import type { NewStringoutItem, Video } from "../../api/types";
 import type { Range } from "../../playback/timeline/marks";
 
 export type FootageVideo = Pick<Video, "id" | "project" | "duration_frames" | "clips">;
 
+export interface Sentence {
+  video: string;
+  project: string;
+  in_frame: number;
+  out_frame: number;
+}
+
 export type Footage =
   | { videos: readonly FootageVideo[]; range?: Range | null }
+  | { sentences: readonly Sentence[] }
   | { clips: readonly { id: string; project: string }[] }
   | { bin: { id: string; name: string; project: string } };
 
@@ -20,6 +28,13 @@ export interface Addition {
 export function additionOf(footage: Footage): Addition {
   if ("bin" in footage)
     return { items: [{ bin: footage.bin.id }], projects: [footage.bin.project], leftOut: 0 };
+  // The words don't become the item's name, which guests would see even after a trim.
+  if ("sentences" in footage)
+    return {
+      items: footage.sentences.map(({ video, in_frame, out_frame }) => ({ video, in_frame, out_frame })),
+      projects: projectsOf(footage.sentences),
+      leftOut: 0,
+    };
   if ("clips" in footage)
     return {
       items: footage.clips.map(({ id }) => ({ clip: id })),

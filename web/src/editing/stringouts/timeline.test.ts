@@ -20,6 +20,7 @@ const source = (in_frame: number, out_frame: number, frame_rate = fps(25)) =>
     name: "a.mov",
     filename: "a.mov",
     video_frames: 100,
+    audio_track: "default",
     follow_newest: false,
     in_frame,
     out_frame,

@@ -3,10 +3,10 @@
 import { useEffect, useMemo, useState } from "react";
 import { QueryObserver, useQueryClient } from "@tanstack/react-query";
 import { usePolling } from "../../api/queries";
-import type { Marker } from "../../api/types";
+import type { Marker, Stringout } from "../../api/types";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { listMarkers } from "../../review/comments/api";
-import { placeComments, type PlacedComment, type Timeline } from "./timeline";
+import { placeComments, type PlacedComment } from "./timeline";
 
 let queue: Promise<unknown> = Promise.resolve();
 
@@ -17,13 +17,20 @@ function listInTurn(video: string, signal: AbortSignal): ReturnType<typeof listM
   return page;
 }
 
-export function useComments(timeline: Timeline): PlacedComment[] {
+interface StringoutComments {
+  comments: PlacedComment[];
+  /** Those whose frames were cut, with the names of their videos. */
+  cutComments: { marker: Marker; filename: string }[];
+}
+
+export function useComments(timeline: Stringout): StringoutComments {
   const client = useQueryClient();
   const refetchInterval = usePolling();
   const hidden = useDeletedIds();
   const [loaded, setLoaded] = useState<ReadonlyMap<string, readonly Marker[]>>(new Map());
   const videos = useMemo(() => {
     const ids = timeline.items.flatMap(({ source }) => (source?.comments ? source.video_id : []));
+    ids.push(...timeline.cut_comments.map(({ video_id }) => video_id));
     return [...new Set(ids)].sort().join();
   }, [timeline]);
   useEffect(() => {
@@ -49,7 +56,13 @@ export function useComments(timeline: Timeline): PlacedComment[] {
     };
   }, [client, videos, refetchInterval]);
   return useMemo(
-    () => placeComments(timeline, loaded).filter(({ original }) => !hidden.has(original.id)),
+    () => ({
+      comments: placeComments(timeline, loaded).filter(({ original }) => !hidden.has(original.id)),
+      cutComments: timeline.cut_comments.flatMap(({ id, video_id, filename }) => {
+        const marker = loaded.get(video_id)?.find((each) => each.id === id);
+        return marker && !hidden.has(id) ? { marker, filename } : [];
+      }),
+    }),
     [timeline, loaded, hidden],
   );
 }

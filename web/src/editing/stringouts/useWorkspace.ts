@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { usePermissions } from "../../access/permissions";
-import type { Stringout } from "../../api/types";
+import type { Stringout, StringoutItem } from "../../api/types";
 import { navigate } from "../../lib/router";
 import { videoQuery } from "../../library/useVideo";
 import { timecodeAt } from "../../playback/timecode";
@@ -13,6 +13,7 @@ import { SUBCLIPS } from "../subclips/strings";
 import { trimChange, trimLimits, type ItemChange } from "./edits";
 import { saveFrame, useEngine, useEngineValue } from "./player/useEngine";
 import { STRINGOUTS as S } from "./strings";
+import { quoteOf, useWords } from "./transcript/useWords";
 import { useComments } from "./useComments";
 import { firstNumberOf } from "../../playback/sequence/numbers";
 import { useEdits } from "./undo/useEdits";
@@ -50,7 +51,9 @@ export function useWorkspace(saved: Stringout) {
   const nameOf = (from: number, to: number) =>
     from === to ? (items[from]?.source?.name ?? S.gapCount(1)) : S.itemCount(to - from + 1);
 
-  const [tab, setTab] = useState<"items" | "comments">(() => (linkedComment ? "comments" : "items"));
+  const [tab, setTab] = useState<"items" | "transcript" | "comments">(() =>
+    linkedComment ? "comments" : "items",
+  );
   const [dialog, setDialog] = useState<DialogName | null>(null);
   /** The field that has been asked to take the focus. */
   const [field, setField] = useState<"name" | "comment" | null>(null);
@@ -85,6 +88,8 @@ export function useWorkspace(saved: Stringout) {
     edit({ kind: "move", ids: idsOf(from, to), before: items[slot]?.id ?? null });
     announce(SUBCLIPS.moved(nameOf(from, to), slot < from ? slot + 1 : slot - (to - from), items.length));
   };
+  const { comments, cutComments } = useComments(stringout);
+  const words = useWords(stringout);
   const firstNumber = firstNumberOf(video);
 
   return {
@@ -102,7 +107,14 @@ export function useWorkspace(saved: Stringout) {
     /** The source video of the current item, once it is loaded. */
     video,
     selection: { first, last },
-    comments: useComments(stringout),
+    comments,
+    cutComments,
+    words,
+    /** An item's own name, or else its words, or else its video's name. */
+    titleOf({ id, source }: StringoutItem): string {
+      if (!source) return S.gap;
+      return (source.name === source.filename && quoteOf(words.data?.get(id))) || source.name;
+    },
     shownComment,
     setShownComment,
     drawing,
@@ -141,7 +153,10 @@ export function useWorkspace(saved: Stringout) {
       change(trimChange(source, edge, frame));
     },
     remove() {
-      if (can.edit && item) edit({ kind: "remove", ids: idsOf(first, last) }, S.removed(nameOf(first, last)));
+      if (!can.edit || !item) return;
+      const text = [S.removed(nameOf(first, last))];
+      if (items.slice(first, last + 1).some((each) => each.source?.comments)) text.push(S.commentsKept);
+      edit({ kind: "remove", ids: idsOf(first, last) }, text.join(" "));
     },
     openSource() {
       if (!source) return;

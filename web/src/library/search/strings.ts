@@ -41,6 +41,9 @@ export const FILTERS = texts("FILTERS", {
   clear: "Clear filters",
   rule: "Create proxy rule…",
   dates: "Dates",
+  addSentences: "Add sentences to string-out",
+  addWhole: "Add whole videos",
+  noSentences: "No spoken sentence matches this search.",
   addAll: "Add all to string-out",
   tooMany: (limit: number) =>
     `A string-out can have at most ${grouped(limit)} items. Narrow your search first.`,

@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 
 use protocol::Record;
 use protocol::id::VideoId;
+use protocol::media::audio_roles::AudioSource;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::ItemKind;
 
@@ -50,6 +51,12 @@ pub enum Edit {
         before: Option<u32>,
     } = 3,
     Remove(Vec<u32>) = 4,
+    /// Chooses an item's audio; `None` restores the default.
+    #[since(5)]
+    SetAudio {
+        item: u32,
+        audio: Option<AudioSource>,
+    } = 5,
 }
 
 /// An item to add.
@@ -60,6 +67,8 @@ pub struct NewItem {
     /// `None` for the whole video. For a still, `end` is its duration in timeline frames.
     pub frames: Option<FrameRange>,
     pub follows_newest: bool,
+    #[since(5)]
+    pub audio: Option<AudioSource>,
 }
 
 /// Changes an item. The points are frames of the version that it shows now. For a still, `end` is
@@ -96,6 +105,10 @@ impl Catalog {
                 Edit::Change(change) => self.change_item(&mut stringout, change)?,
                 Edit::Move { items, before } => stringout.move_items(&items, before)?,
                 Edit::Remove(ids) => stringout.items.retain(|item| !ids.contains(&item.id)),
+                Edit::SetAudio { item, audio } => {
+                    let position = stringout.position(item)?;
+                    stringout.items[position].audio = audio;
+                }
             }
         }
         let name = &stringout.name;
@@ -161,6 +174,7 @@ impl Catalog {
                 is_whole: new.frames.is_none(),
                 follows_newest: new.follows_newest,
                 kind,
+                audio: new.audio,
             });
         }
         stringout.items.extend(following);

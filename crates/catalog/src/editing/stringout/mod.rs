@@ -3,6 +3,7 @@
 //! An item only refers to its video, so deleting, moving or restoring the video changes no
 //! string-out. [`timeline`] decides what each item shows now.
 
+pub mod cut_comments;
 pub mod edit;
 pub mod render;
 pub mod timeline;
@@ -10,7 +11,8 @@ pub mod timeline;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{GenerationId, ProjectId, StringoutId, VideoId};
+use protocol::id::{GenerationId, MarkerId, ProjectId, StringoutId, VideoId};
+use protocol::media::audio_roles::AudioSource;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::ItemKind;
 use protocol::time::Timestamp;
@@ -43,6 +45,9 @@ pub struct Stringout {
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub trashed: Option<Trashed>,
+    /// The comments whose frames edits have removed, in the order of the edits.
+    #[since(5)]
+    pub cut_comments: Vec<MarkerId>,
 }
 
 /// When a string-out was moved to the trash, and when it expires.
@@ -69,6 +74,9 @@ pub struct Item {
     /// It never changes, so the item skips versions of another kind.
     #[since(4)]
     pub kind: ItemKind,
+    /// The track or channel that plays instead of the default audio.
+    #[since(5)]
+    pub audio: Option<AudioSource>,
 }
 
 /// Changes to string-outs. Append only.
@@ -196,8 +204,13 @@ impl Catalog {
         if new == *old {
             return Ok(Reply::Already);
         }
-        let revision = |stringout| self.timeline_of(stringout).revision();
-        new.is_requested = old.is_requested && revision(old) == revision(&new);
+
+        let before = self.timeline_of(old);
+        let after = self.timeline_of(&new);
+        new.is_requested = old.is_requested && before.revision() == after.revision();
+        if self.level.keeps_cut_comments() {
+            new.cut_comments = self.cut_comments_after_edit(old, &before, &after);
+        }
         new.updated_at = context.at;
         Ok(self.put_stringout(context, new))
     }

@@ -12,6 +12,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, StringoutId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
+use protocol::media::audio_roles::AudioSource;
 use protocol::stringout::{Format, Piece};
 use protocol::time::Timestamp;
 
@@ -39,6 +40,13 @@ const WINDOW: usize = 200;
 pub struct Recipe {
     pub key: BlobHash,
     pub content: Content,
+    /// The track or channel that a piece plays instead of the default audio.
+    #[since(5)]
+    pub audio: Option<AudioSource>,
+    /// Whether a string-out's MP4 file with this audio has a timecode track. Files that were
+    /// rendered at earlier format levels keep their bytes.
+    #[since(5)]
+    pub has_timecode: bool,
 }
 
 /// Append only.
@@ -263,6 +271,7 @@ impl Catalog {
             let source = item.source.as_ref();
             let video = source.map_or(owner, |source| source.video);
             let fingerprint = source.and_then(|source| self.source_fingerprint(source.video));
+            let audio = source.and_then(|source| source.audio);
             let probe = source.and_then(|_| self.video(video)?.probe.as_deref());
             let can_seek = probe.is_none_or(|probe| probe.video.random_access);
             let gops = if can_seek {
@@ -282,7 +291,7 @@ impl Catalog {
                     start: item.record.start + start,
                     end: item.record.start + end,
                 };
-                let step = self.step(video, fingerprint, Content::Piece(piece), record);
+                let step = self.step(video, fingerprint, audio, Content::Piece(piece), record);
                 let audible = step.published().filter(|_| source.is_some());
                 inputs.extend(audible.map(|generation| AudioInput {
                     video,
@@ -299,7 +308,7 @@ impl Catalog {
                 frames: end,
                 inputs,
             });
-            steps.push(self.step(owner, None, audio, FrameRange { start: 0, end }));
+            steps.push(self.step(owner, None, None, audio, FrameRange { start: 0, end }));
         }
         steps
     }
@@ -308,14 +317,24 @@ impl Catalog {
         &self,
         video: VideoId,
         fingerprint: Option<BlobHash>,
+        audio: Option<AudioSource>,
         content: Content,
         record: FrameRange,
     ) -> Step {
         let key = hash(&(video, fingerprint, &content));
+        // Pieces with the default audio keep their released keys.
+        let key = audio.map_or(key, |audio| hash(&(key, audio.track, audio.channel)));
+        let has_timecode =
+            self.level.adds_stringout_timecode() && matches!(content, Content::Audio(_));
         let id = self.index.generations.by_recipe.get(&key);
         Step {
             video,
-            recipe: Recipe { key, content },
+            recipe: Recipe {
+                key,
+                content,
+                audio,
+                has_timecode,
+            },
             record,
             generation: id.and_then(|id| self.generation(*id)).cloned(),
         }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use bincode::Encode;
 use protocol::Record;
 use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
+use protocol::media::audio_roles::{AudioChoice, AudioSource};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::{Conform, Format, ItemKind};
@@ -19,7 +20,7 @@ use crate::library::video::Video;
 use crate::render::plan::fit;
 
 /// The format of a string-out that has never had a video.
-const DEFAULT_FORMAT: Format = Format {
+pub const DEFAULT_FORMAT: Format = Format {
     size: Resolution {
         width: 1920,
         height: 1080,
@@ -75,6 +76,8 @@ pub struct ItemSource {
     pub kind: ItemKind,
     pub conform: Conform,
     pub follows_newest: bool,
+    /// `None` for the default audio, which also replaces a track that the file no longer has.
+    pub audio: Option<AudioSource>,
 }
 
 impl Timeline {
@@ -176,6 +179,7 @@ impl Catalog {
                 kind: kind_of(probe),
                 conform,
                 follows_newest: false,
+                audio: None,
             }),
         };
         Some(Timeline {
@@ -216,6 +220,11 @@ impl Catalog {
                         ItemKind::Video | ItemKind::Audio => conform,
                     },
                     follows_newest: item.follows_newest,
+                    audio: item.audio.filter(|audio| {
+                        self.audio_file_of(video.id)
+                            .and_then(|file| file.probe.as_deref())
+                            .is_some_and(|probe| AudioChoice::only(*audio).check(probe).is_ok())
+                    }),
                 }),
             }
         });
@@ -226,6 +235,13 @@ impl Catalog {
             format,
             items: items.collect(),
         }
+    }
+
+    /// The file whose audio an item of `video` plays: its synced recording, or else the video.
+    pub fn audio_file_of(&self, video: VideoId) -> Option<&Video> {
+        let synced = self.active_recording(video);
+        let file = self.video(synced.map_or(video, |pair| pair.recording))?;
+        Some(file.as_ref())
     }
 
     /// The kind of item that `video` becomes, with its probe result; `None` if it can't be added.
@@ -292,7 +308,7 @@ pub fn kind_of(probe: &Probe) -> ItemKind {
 }
 
 /// The source's own format, scaled down to HD. An unusual frame rate is rounded.
-pub(super) fn default_format(probe: &Probe) -> Format {
+pub fn default_format(probe: &Probe) -> Format {
     let own = probe.video.frame_rate;
     let whole = u32::try_from(own.frames_in_ms(1000).min(FPS_MAX)).ok();
     let is_standard = is_supported(own) && matches!(own.den(), 1 | 1001);

@@ -6,7 +6,8 @@ use catalog::editing::stringout::render::{Audio, AudioInput, Content, Recipe};
 use catalog::editing::stringout::timeline::TimelineId;
 use catalog::editing::stringout::{Item, Stringout, StringoutCommand, Trashed};
 use catalog::snapshot::Record;
-use protocol::id::{ProjectId, StringoutId};
+use protocol::id::{MarkerId, ProjectId, StringoutId};
+use protocol::media::audio_roles::AudioSource;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::{Conform, Format, ItemKind, Piece};
 use testkit::world::{at_ms, blob, clip_id, video_id};
@@ -19,6 +20,10 @@ const FORMAT: Format = Format {
     },
     rate: FrameRate::new(30_000, 1001).expect("a rate"),
 };
+const CHANNEL: Option<AudioSource> = Some(AudioSource {
+    track: 1,
+    channel: Some(2),
+});
 
 fn id() -> StringoutId {
     StringoutId::derived(at_ms(0), 1, 60)
@@ -43,6 +48,7 @@ pub(super) fn commands() -> [Command; 8] {
         name: "Wide".to_owned(),
         frames: Some(FRAMES),
         follows_newest: true,
+        audio: None,
     };
     let edits = vec![
         Edit::Set {
@@ -83,6 +89,30 @@ pub(super) fn commands() -> [Command; 8] {
     .map(Command::Stringout)
 }
 
+pub(super) fn with_audio_tracks() -> Command {
+    let items = vec![NewItem {
+        video: video_id(1),
+        name: String::new(),
+        frames: None,
+        follows_newest: false,
+        audio: CHANNEL,
+    }];
+    Command::Stringout(StringoutCommand::Create {
+        stringout: id(),
+        name: "Selects".to_owned(),
+        edits: vec![
+            Edit::Add {
+                items,
+                before: None,
+            },
+            Edit::SetAudio {
+                item: 1,
+                audio: CHANNEL,
+            },
+        ],
+    })
+}
+
 pub(super) fn records() -> Vec<(&'static str, Record)> {
     let item = Item {
         id: 7,
@@ -93,6 +123,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         is_whole: false,
         follows_newest: true,
         kind: ItemKind::Video,
+        audio: None,
     };
     let stringout = Stringout {
         rate: Some(FORMAT.rate),
@@ -108,6 +139,9 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     };
     let mut with_still = stringout.clone();
     with_still.items[0].kind = ItemKind::Still;
+    let mut edited = stringout.clone();
+    edited.items[0].audio = CHANNEL;
+    edited.cut_comments = vec![MarkerId::derived(at_ms(0), 1, 61)];
     let piece = Content::Piece(Piece {
         format: FORMAT,
         item: Some(Conform {
@@ -126,7 +160,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             start_sample: 1602,
         }],
     });
-    let generation = |content| {
+    let generation = |content, audio, has_timecode| {
         let found = super::records()
             .into_iter()
             .find_map(|(_, record)| match record {
@@ -134,13 +168,24 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 _ => None,
             });
         let (mut generation, key) = (found.expect("a sample"), blob(1));
-        generation.stringout = Some(Box::new(Recipe { key, content }));
+        generation.stringout = Some(Box::new(Recipe {
+            key,
+            content,
+            audio,
+            has_timecode,
+        }));
         Record::Generation(generation)
     };
     vec![
         ("stringout", Record::Stringout(stringout)),
         ("stringout_still", Record::Stringout(with_still)),
-        ("stringout_piece", generation(piece)),
-        ("stringout_audio", generation(audio)),
+        ("stringout_piece", generation(piece.clone(), None, false)),
+        ("stringout_audio", generation(audio.clone(), None, false)),
+        ("stringout_timecode", generation(audio, None, true)),
+        ("stringout_track_and_cut_comment", Record::Stringout(edited)),
+        (
+            "stringout_piece_of_track",
+            generation(piece, CHANNEL, false),
+        ),
     ]
 }

@@ -352,6 +352,7 @@ impl Studio {
             name: String::new(),
             frames: Some(FrameRange { start: 5, end: 15 }),
             follows_newest: true,
+            audio: None,
         }];
         let edits = vec![Edit::Add {
             items,

@@ -147,6 +147,7 @@ fn review_files_and_string_outs_follow_the_default_audio() {
         name: String::new(),
         frames: None,
         follows_newest: false,
+        audio: None,
     }];
     farm.must(Command::Stringout(StringoutCommand::Create {
         stringout,

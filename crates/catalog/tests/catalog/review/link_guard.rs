@@ -57,6 +57,7 @@ fn studio(level: FormatLevel) -> World {
         name: String::new(),
         frames: None,
         follows_newest: true,
+        audio: None,
     };
     for command in [
         Command::CreateClip(CreateClip {
@@ -360,6 +361,7 @@ fn a_new_version_does_not_fill_a_gap_in_a_shared_stringout() {
             name: String::new(),
             frames: Some(FrameRange { start: 5, end: 10 }),
             follows_newest: true,
+            audio: None,
         };
         let add = Edit::Add {
             items: vec![item],

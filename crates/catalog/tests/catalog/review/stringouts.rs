@@ -31,6 +31,7 @@ fn item(video: u64, start: u64, end: u64) -> NewItem {
         name: String::new(),
         frames: Some(FrameRange { start, end }),
         follows_newest: false,
+        audio: None,
     }
 }
 

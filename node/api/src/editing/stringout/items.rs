@@ -5,17 +5,18 @@ use axum::extract::{Path, State};
 use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::editing::stringout::edit::{ChangeItem, Edit, ITEMS_MAX, NewItem};
-use catalog::editing::stringout::timeline::footage_probe;
+use catalog::editing::stringout::timeline::{DEFAULT_FORMAT, default_format, footage_probe};
 use protocol::http::editing::stringout::{
     NewStringoutItem, NewStringoutItems, Stringout, StringoutItemChange, StringoutMove,
     StringoutRemoval,
 };
 use protocol::http::problem::Problem;
+use protocol::http::transcript::frame_at;
 use protocol::id::{ProjectId, StringoutId, VideoId};
-use protocol::media::FrameRange;
+use protocol::media::{FrameRange, FrameRate};
 use protocol::stringout::ItemKind;
 
-use super::{check_edits, edit, timeline};
+use super::{audio, check_edits, edit, timeline};
 use crate::access::permissions::{Access, check_synced};
 use crate::editing::subclip::Source;
 use crate::error::Error;
@@ -25,7 +26,7 @@ use crate::state::Api;
 
 /// Room for items in one command, and the most that an item needs besides its name.
 const BATCH_BYTES: usize = 56_000;
-const ITEM_BYTES: usize = 40;
+const ITEM_BYTES: usize = 48;
 
 /// Add videos, stills, audio files, subclips or bins to a string-out
 #[utoipa::path(post, path = "/api/v1/stringouts/{id}/items", tag = "stringouts",
@@ -39,20 +40,34 @@ pub(crate) async fn add_stringout_items(
     Query(expected): Query<Expected>,
     Json(new): Json<NewStringoutItems>,
 ) -> Result<Json<Stringout>, Error> {
-    let (stringout, items) = api.catalog.read(|catalog| {
+    let (stringout, resolved) = api.catalog.read(|catalog| {
         let stringout = catalog.stringout(id);
         let stringout = stringout.ok_or_else(|| Error::stringout_not_found(id))?;
-        let (_, items) = resolve(catalog, &access, Some(stringout.project), &new.items)?;
-        Ok::<_, Error>((stringout.clone(), items))
+        let resolved = resolve(
+            catalog,
+            &access,
+            Some(stringout.project),
+            stringout.rate,
+            &new.items,
+        )?;
+        Ok::<_, Error>((stringout.clone(), resolved))
     })?;
-    let edits = batches(items, new.before);
+    let mut edits = batches(resolved.items, new.before);
+    if resolved.new_rate.is_some() {
+        let set = Edit::Set {
+            name: None,
+            rate: resolved.new_rate,
+            size: None,
+        };
+        edits.insert(0, set);
+    }
     if edits.len() > 1 {
         check_edits(&api, stringout, &edits)?;
     }
     edit(&api, caller, id, &expected, edits).await
 }
 
-/// Trim or rename an item, or choose whether it follows the newest version
+/// Trim or rename an item, or choose its audio track or whether it follows the newest version
 #[utoipa::path(patch, path = "/api/v1/stringouts/{id}/items/{item}", tag = "stringouts",
     params(("id" = StringoutId, Path), ("item" = u32, Path), Expected), request_body = StringoutItemChange,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
@@ -65,7 +80,8 @@ pub(crate) async fn change_stringout_item(
 ) -> Result<Json<Stringout>, Error> {
     let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
     let mut items = timeline(&api, id)?.items.into_iter();
-    if let Some(source) = items.find(|it| it.id == item).and_then(|it| it.source) {
+    let source = items.find(|it| it.id == item).and_then(|it| it.source);
+    if let Some(source) = &source {
         let has_points = change.in_frame.is_some() || change.out_frame.is_some();
         check_timing(source.kind, has_points, change.hold_frames)?;
         Source::of(&api, source.video)?.checked(FrameRange {
@@ -73,14 +89,31 @@ pub(crate) async fn change_stringout_item(
             end: change.out_frame.unwrap_or(source.conform.source.end),
         })?;
     }
-    let change = Edit::Change(ChangeItem {
+
+    let mut edits = Vec::new();
+    if let Some(track) = &change.audio_track {
+        let source = source
+            .ok_or_else(|| invalid("The item is a gap or was removed, so it has no audio."))?;
+        let audio = api
+            .catalog
+            .read(|catalog| audio::parse(catalog, source.video, track))?;
+        edits.push(Edit::SetAudio { item, audio });
+    }
+    let change = ChangeItem {
         item,
         name: change.name.map(|name| name.trim().to_owned()),
         start: change.in_frame,
         end: change.out_frame.or(change.hold_frames),
         follows_newest: change.follow_newest,
-    });
-    edit(&api, caller, id, &expected, vec![change]).await
+    };
+    let unchanged = ChangeItem {
+        item,
+        ..ChangeItem::default()
+    };
+    if edits.is_empty() || change != unchanged {
+        edits.push(Edit::Change(change));
+    }
+    edit(&api, caller, id, &expected, edits).await
 }
 
 /// Reorder the items of a string-out
@@ -114,17 +147,27 @@ pub(crate) async fn remove_stringout_items(
     edit(&api, caller, id, &expected, vec![Edit::Remove(items)]).await
 }
 
-/// Resolves subclips and bins into ranges of videos. Also returns their project, which must be
-/// `project` if that is given.
+/// New items as ranges of videos.
+pub(super) struct Resolved {
+    pub(super) project: Option<ProjectId>,
+    pub(super) items: Vec<NewItem>,
+    /// The rate of the first video, if the string-out must get it first, because the durations of
+    /// stills count in it.
+    pub(super) new_rate: Option<FrameRate>,
+}
+
+/// Resolves subclips and bins. `project` and `rate` are those of the string-out, if it has them.
 pub(super) fn resolve(
     catalog: &Catalog,
     access: &Access,
     mut project: Option<ProjectId>,
+    rate: Option<FrameRate>,
     requested: &[NewStringoutItem],
-) -> Result<(Option<ProjectId>, Vec<NewItem>), Error> {
+) -> Result<Resolved, Error> {
     check_count(requested.len())?;
     let visible = |id| catalog.video(id).filter(|it| access.0.sees(it.project));
     let mut items = Vec::new();
+    let mut holds_ms = Vec::new();
     for new in requested {
         let (videos, subclip) = match (new.video, new.clip, new.bin) {
             (Some(id), None, None) => (vec![id], None),
@@ -158,15 +201,35 @@ pub(super) fn resolve(
                 )));
             }
             let name = new.name.as_ref().or_else(|| subclip.map(|it| &it.name));
+            holds_ms.extend(new.hold_ms.map(|ms| (items.len(), ms)));
             items.push(NewItem {
                 video: id,
                 name: name.map_or("", |name| name.trim()).to_owned(),
                 frames: frames(catalog, id, new, subclip.map(|it| it.frames))?,
                 follows_newest: new.follow_newest.unwrap_or_default(),
+                audio: match &new.audio_track {
+                    Some(track) => audio::parse(catalog, id, track)?,
+                    None => None,
+                },
             });
         }
     }
-    Ok((project, items))
+
+    let new_rate = items
+        .iter()
+        .find_map(|item| footage_probe(catalog.video(item.video)?, ItemKind::Video))
+        .filter(|_| rate.is_none() && !holds_ms.is_empty())
+        .map(|probe| default_format(probe).rate);
+    let rate = rate.or(new_rate).unwrap_or(DEFAULT_FORMAT.rate);
+    for (index, ms) in holds_ms {
+        let end = frame_at(rate, ms).max(1);
+        items[index].frames = Some(FrameRange { start: 0, end });
+    }
+    Ok(Resolved {
+        project,
+        items,
+        new_rate,
+    })
 }
 
 /// The validated range of a new item, or `None` for the whole video.
@@ -193,7 +256,10 @@ fn frames(
         start: new.in_frame.unwrap_or(default.start),
         end: new.out_frame.unwrap_or(default.end),
     };
-    check_timing(kind, frames != whole, new.hold_frames)?;
+    if new.hold_frames.is_some() && new.hold_ms.is_some() {
+        return Err(invalid("Set either `hold_frames` or `hold_ms`."));
+    }
+    check_timing(kind, frames != whole, new.hold_frames.or(new.hold_ms))?;
     if let Some(end) = new.hold_frames {
         return Ok(Some(FrameRange { start: 0, end }));
     }
@@ -202,12 +268,12 @@ fn frames(
 }
 
 /// Checks that only a still gets a duration, and that it gets no in or out point.
-fn check_timing(kind: ItemKind, has_points: bool, hold_frames: Option<u64>) -> Result<(), Error> {
+fn check_timing(kind: ItemKind, has_points: bool, hold: Option<u64>) -> Result<(), Error> {
     match kind {
         ItemKind::Still if has_points => Err(invalid(
             "A still has no in or out point. Set its duration instead.",
         )),
-        ItemKind::Video | ItemKind::Audio if hold_frames.is_some() => Err(invalid(
+        ItemKind::Video | ItemKind::Audio if hold.is_some() => Err(invalid(
             "Only a still has a duration of its own. Set the item's in or out point instead.",
         )),
         _ => Ok(()),

@@ -1,5 +1,6 @@
 //! Serves `/api/v1/stringouts`: creates, lists, renders and deletes string-outs.
 
+pub(crate) mod audio;
 pub(crate) mod items;
 
 use std::cmp::Reverse;
@@ -96,14 +97,18 @@ pub(crate) async fn create_stringout(
     access: Access,
     Json(new): Json<NewStringout>,
 ) -> Result<(StatusCode, Json<Stringout>), Error> {
-    let (project, items) = api
-        .catalog
-        .read(|catalog| items::resolve(catalog, &access, new.project, &new.items))?;
+    let items::Resolved {
+        project,
+        items,
+        new_rate,
+    } = api.catalog.read(|catalog| {
+        items::resolve(catalog, &access, new.project, new.frame_rate, &new.items)
+    })?;
     let project = access.project(&api.catalog, project)?;
     let (id, name) = (StringoutId::from_uuid(new_id()), new.name.trim().to_owned());
     let mut edits = vec![Edit::Set {
         name: None,
-        rate: new.frame_rate,
+        rate: new.frame_rate.or(new_rate),
         size: new.size,
     }];
     edits.extend(items::batches(items, None));

@@ -11,6 +11,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use catalog::editing::stringout::render::Rendered;
+use catalog::editing::stringout::timeline::Timeline;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
@@ -65,15 +66,15 @@ pub(crate) async fn of_video(
     Ok(respond(api, Layout::of(api, source).await?, &name, headers))
 }
 
-/// Like [`of_video`], for a rendered timeline. `name` becomes the file's name.
+/// Like [`of_video`], for a rendered timeline.
 pub(crate) async fn of_timeline(
     api: &Api,
-    rendered: &Rendered,
-    name: &str,
+    timeline: &Timeline,
+    rendered: Rendered,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let layout = Layout::of(api, Source::Timeline(rendered.clone())).await?;
-    Ok(respond(api, layout, name, headers))
+    let layout = Layout::of(api, Source::of_timeline(api, timeline, rendered)).await?;
+    Ok(respond(api, layout, &timeline.name, headers))
 }
 
 fn respond(api: &Api, layout: Arc<Layout>, name: &str, headers: &HeaderMap) -> Response {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::editing::stringout::render::Rendered;
+use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::render::generation::Generation;
 use media::hls::audio_sync::RecordingOffset;
 use media::hls::concat::Concat;
@@ -19,11 +20,12 @@ use worker::container::mp4::remux::AAC_FRAME;
 use crate::error::Error;
 use crate::playback::{hls, hls_audio_sync, offline, timeline};
 use crate::state::Api;
+use crate::view::stringout::record_clock;
 
 /// The content of a file, as far as the catalogue knows it.
 #[derive(Debug)]
 pub(super) enum Source {
-    Timeline(Rendered),
+    Timeline(Rendered, Option<Timecode>),
     Video {
         generation: Arc<Generation>,
         /// `None` for an audio file, whose placeholder video is left out.
@@ -52,6 +54,18 @@ pub(super) struct Tracks {
 }
 
 impl Source {
+    /// A string-out gets its record timecode.
+    pub(super) fn of_timeline(api: &Api, timeline: &Timeline, rendered: Rendered) -> Self {
+        let recipe = rendered.audio.stringout.as_deref();
+        let has_timecode = matches!(timeline.id, TimelineId::Stringout(_))
+            && recipe.is_some_and(|recipe| recipe.has_timecode);
+        let timecode = has_timecode.then(|| {
+            api.catalog
+                .read(|catalog| record_clock(catalog, timeline).start())
+        });
+        Self::Timeline(rendered, timecode)
+    }
+
     /// Also returns the file's name without an extension.
     pub(super) fn of_video(
         catalog: &Catalog,
@@ -104,7 +118,9 @@ impl Source {
     /// Identifies the content within this process.
     pub(super) fn key(&self) -> BlobHash {
         match self {
-            Self::Timeline(rendered) => rendered.key,
+            Self::Timeline(rendered, timecode) => {
+                BlobHash::of(format!("{} {timecode:?}", rendered.key).as_bytes())
+            }
             Self::Video {
                 generation,
                 rendition,
@@ -121,7 +137,7 @@ impl Source {
     /// Reads the manifests.
     pub(super) async fn tracks(&self, api: &Api) -> Result<Tracks, Error> {
         match self {
-            Self::Timeline(rendered) => {
+            Self::Timeline(rendered, timecode) => {
                 let index = timeline::index(api, rendered).await?;
                 Ok(Tracks {
                     video: index.tracks.first().cloned(),
@@ -129,7 +145,7 @@ impl Source {
                     timing: Timing {
                         rate: rendered.format.rate,
                         frames: rendered.frames,
-                        timecode: None,
+                        timecode: *timecode,
                         audio_start: 0,
                     },
                 })

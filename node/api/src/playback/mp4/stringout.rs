@@ -48,7 +48,7 @@ pub(crate) async fn download_stringout(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let (timeline, rendered) = find(&api, id)?;
-    super::of_timeline(&api, &rendered, &timeline.name, &headers).await
+    super::of_timeline(&api, &timeline, rendered, &headers).await
 }
 
 /// Save a rendered string-out as a video
@@ -82,7 +82,7 @@ pub(crate) async fn save_stringout_as_video(
 
     // The task continues if the client disconnects.
     let task = spawn(async move {
-        let layout = Layout::of(&api, Source::Timeline(rendered)).await?;
+        let layout = Layout::of(&api, Source::of_timeline(&api, &timeline, rendered)).await?;
         let size_bytes = layout.size_bytes();
         let file = GeneratedFile {
             filename: super::filename(&timeline.name),

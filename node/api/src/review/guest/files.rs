@@ -134,7 +134,7 @@ pub(super) async fn download_shared_mp4(
     let id = guest.named("video")?;
     if let Some(shown) = guest.timeline(&api).filter(|it| guest.can_download(it.id)) {
         let rendered = timeline::rendered(&api, &shown).ok_or_else(Error::object_not_found)?;
-        return mp4::of_timeline(&api, &rendered, &shown.name, &headers).await;
+        return mp4::of_timeline(&api, &shown, rendered, &headers).await;
     }
     if !guest.share.options.offers_mp4 || !guest.sees_whole(&api, id) {
         return Err(Error::video_not_found(id));

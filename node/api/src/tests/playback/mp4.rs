@@ -177,6 +177,11 @@ async fn a_stringout_downloads_and_is_saved_as_the_same_file() {
 
     let file = node.get(&format!("/api/v1/stringouts/{id}/download")).await;
     assert_eq!(samples(&file, Kind::Video), frames(item_frames()));
+    // 01:00:00;00 in drop-frame timecode.
+    assert_eq!(
+        samples(&file, Kind::Timecode)[0].1,
+        107_892_u32.to_be_bytes()
+    );
 
     let saved = node
         .call(

@@ -6,6 +6,7 @@ use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
 use protocol::http::Page;
 use protocol::http::editing::stringout::Stringout;
+use protocol::http::editing::timeline_import::{Import, ImportMatch};
 use protocol::http::review::inbox::InboxItem;
 use protocol::http::review::review_link::SharedComment;
 use protocol::id::MarkerId;
@@ -183,6 +184,98 @@ async fn a_stringout_can_have_only_stills_and_audio_files() {
         " AA    C        00:00:00:00 00:00:00:10 01:00:02:00 01:00:02:10",
     ] {
         assert!(edl.contains(event), "{edl}");
+    }
+
+    for format in ["otio", "fcp7xml", "fcpxml", "edl"] {
+        let file = node.get(&format!("{path}/export?format={format}")).await;
+        let file = std::str::from_utf8(&file.body).unwrap();
+        let import = node
+            .call(Method::POST, "/api/v1/imports?repeats=true", &[], file)
+            .await;
+        let lines = import.json::<Import>().lines;
+        assert!(
+            lines.iter().all(|line| line.matched == ImportMatch::Sure),
+            "{lines:?}"
+        );
+
+        let events: Vec<_> = lines
+            .iter()
+            .flat_map(|line| &line.candidates)
+            .map(|file| (file.filename.as_str(), file.out_frame, file.hold_ms))
+            .collect();
+        assert_eq!(
+            events,
+            [("title.png", 1, Some(2000)), ("voice.m4a", 10, None)],
+            "{format}"
+        );
+    }
+
+    // The duration counts at the rate of the video that follows the still.
+    let probe = ProbeBuilder::new(1280, 720, 10).frame_rate(50, 1).build();
+    let (video, _) = fixture::probed_as(&node.catalog, 3, "50.mov", b"50", probe).await;
+    items[0]["hold_ms"] = json!(1020);
+    items[1] = json!({ "video": video });
+    let new = json!({ "name": "Imported", "items": items }).to_string();
+    let created = node.json(Method::POST, "/api/v1/stringouts", &new).await;
+    assert_eq!(created.json::<Stringout>().items[0].duration_frames, 51);
+}
+
+#[tokio::test]
+async fn a_comment_stays_listed_after_its_item_is_removed() {
+    let (node, video) = Node::studio().await;
+    let item = |start: u64| json!({ "video": video, "in_frame": start, "out_frame": start + 10 });
+    let new = json!({ "name": "Selects", "items": [item(30), item(10)] });
+    let id = post(&node, "/stringouts", new).await.json::<Stringout>().id;
+    let guest = Browser::new(&node, &node.share(json!({ "stringouts": [id] })).await);
+    guest.review().await;
+    let new = json!({ "in_frame": 3, "text": "Cut this", "name": "Guest" });
+    let path = format!("/videos/{id}/notes");
+    let comment: SharedComment = guest.ask(Method::POST, &path, &new).await.json();
+
+    let path = format!("/stringouts/{id}/items");
+    let removed = post(&node, &format!("{path}/remove"), json!({ "items": [1] })).await;
+    let cut = removed.json::<Stringout>().cut_comments;
+    assert!(cut.iter().map(|it| it.id).eq([comment.id]));
+
+    let restored = post(&node, &path, json!({ "items": [item(30)] })).await;
+    assert!(restored.json::<Stringout>().cut_comments.is_empty());
+}
+
+#[tokio::test]
+async fn an_item_plays_its_own_audio_track() {
+    let node = Node::new().await;
+    let track = || stereo_track("aac", 2_000_000_000);
+    let probe = ProbeBuilder::new(1280, 720, 50)
+        .audio(track())
+        .audio(track())
+        .build();
+    let (video, _) = fixture::probed_as(&node.catalog, 1, "INT.mov", b"1", probe).await;
+    let items = json!([{ "video": video }, { "video": video, "audio_track": "2:1" }]);
+    let new = json!({ "name": "Selects", "items": items }).to_string();
+    let created: Stringout = node
+        .json(Method::POST, "/api/v1/stringouts", &new)
+        .await
+        .json();
+    let path = format!("/api/v1/stringouts/{}", created.id);
+
+    // The same frames with other audio are another piece.
+    node.call(Method::POST, &format!("{path}/render"), &[], "")
+        .await;
+    assert_eq!(node.catalog.read(|all| all.recipe_generations().count()), 2);
+
+    let path = format!("{path}/items/2");
+    for track in ["3", "1:3", "left"] {
+        let change = json!({ "audio_track": track }).to_string();
+        let refused = node.json(Method::PATCH, &path, &change).await;
+        refused.check_problem(422, "bad_audio_choice");
+    }
+    for (track, has_rendition) in [("2", true), ("1:2", false), ("default", true)] {
+        let change = json!({ "audio_track": track }).to_string();
+        let changed: Stringout = node.json(Method::PATCH, &path, &change).await.json();
+        let source = changed.items[1].source.as_ref().unwrap();
+        assert_eq!(source.audio_track, track);
+        assert_eq!(source.audio_rendition.is_some(), has_rendition);
+        assert_ne!(changed.revision, created.revision);
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use protocol::http::Page;
 use protocol::http::editing::stringout::{
-    NewStringoutItems, Stringout, StringoutItem, StringoutItemChange, StringoutMove,
-    StringoutRemoval,
+    DEFAULT_AUDIO, NewStringoutItems, Stringout, StringoutCue, StringoutItem, StringoutItemChange,
+    StringoutMove, StringoutRemoval,
 };
 use protocol::media::timecode::{Counting, Timecode};
 use protocol::subclip::Clock;
@@ -14,6 +15,7 @@ use super::selection::{Points, Selection};
 use super::{find, report};
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, position, table};
 
 #[derive(Debug, clap::Args)]
@@ -172,6 +174,9 @@ pub(super) fn print(stringout: &Stringout) {
         };
         row[5] = format!("v{}{follows}", source.version);
         row[6].clone_from(&source.filename);
+        if table::is_terminal() && !["", DEFAULT_AUDIO].contains(&source.audio_track.as_str()) {
+            row[6] = format!("{} (audio {})", source.filename, source.audio_track);
+        }
         if source.name != source.filename {
             row[7].clone_from(&source.name);
         }
@@ -184,6 +189,38 @@ pub(super) fn print(stringout: &Stringout) {
         ],
         &rows,
     );
+}
+
+/// Prints a paragraph for each item that has words.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(super) async fn print_words(client: &Client, stringout: &Stringout) {
+    let path = format!("/stringouts/{}/transcript", stringout.id);
+    let cues = match client.fetch::<Page<StringoutCue>>(&path, &[]).await {
+        Ok(page) => page.items,
+        Err(error) => {
+            // Older nodes don't have the route.
+            if error.kind() != Kind::NotFound {
+                print_notice(&format!("The transcript could not be read: {error}"));
+            }
+            return;
+        }
+    };
+
+    for turn in cues.chunk_by(|cue, next| cue.item == next.item && cue.speaker == next.speaker) {
+        let first = &turn[0];
+        let Some(index) = stringout
+            .items
+            .iter()
+            .position(|item| item.id == first.item)
+        else {
+            continue;
+        };
+        let speaker = first.speaker.iter().map(|name| format!("{name}:"));
+        let words: Vec<String> = speaker
+            .chain(turn.iter().map(|cue| cue.text.clone()))
+            .collect();
+        println!("\n{}. {}", index + 1, table::printable(&words.join(" ")));
+    }
 }
 
 /// Formats a number of timeline frames as a timecode.

@@ -41,7 +41,7 @@ enum Action {
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
     },
-    /// Show a string-out and the positions of its items.
+    /// Show a string-out and the positions of its items. A terminal also shows their words.
     #[command(after_help = examples!("stringouts show Selects"))]
     Show {
         /// Name or ID of the string-out.
@@ -54,7 +54,7 @@ enum Action {
     #[command(after_help = examples!("stringouts create Selects --project Documentary --fps 25", "stringouts create \"Day 4\" --card A004", "stringouts create Assembly --timeline cut.edl"))]
     Create(Box<CreateArgs>),
     /// Add videos, stills, audio files, a range, subclips, search results or the events of a timeline.
-    #[command(after_help = examples!("stringouts add Selects interview.mov --in 10s --out 25s --name Intro", "stringouts add Selects --bin Interviews --follow-newest", "stringouts add Selects --tag best --subclips --position 1"))]
+    #[command(after_help = examples!("stringouts add Selects interview.mov --in 10s --out 25s --name Intro", "stringouts add Selects --bin Interviews --follow-newest", "stringouts add Selects --tag best --subclips --position 1", "stringouts add Selects --search storm --sentences"))]
     Add(Box<items::AddArgs>),
     /// Change the name, frame rate or size of a string-out, or change one item.
     #[command(after_help = examples!("stringouts set Selects --fps 23.976 --size 3840x2160", "stringouts set Selects --item 3 --name Intro --follow-newest"))]
@@ -108,7 +108,7 @@ struct FormatArgs {
 }
 
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("change").required(true).multiple(true).args(["name", "fps", "size", "follow_newest", "pin"]))]
+#[command(group = clap::ArgGroup::new("change").required(true).multiple(true).args(["name", "fps", "size", "follow_newest", "pin", "audio_track"]))]
 struct SetArgs {
     /// Name or ID of the string-out.
     stringout: String,
@@ -126,6 +126,9 @@ struct SetArgs {
     /// Keep the version that the item shows now.
     #[arg(long, requires = "item", conflicts_with_all = ["fps", "size"])]
     pin: bool,
+    /// Audio that the item plays: a track (2), a channel (2:1), or `default`.
+    #[arg(long, value_name = "TRACK", requires = "item", conflicts_with_all = ["fps", "size"])]
+    audio_track: Option<String>,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -216,6 +219,9 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     if !shared.json && !one.items.is_empty() {
         println!();
         items::print(&one);
+        if table::is_terminal() {
+            items::print_words(client, &one).await;
+        }
     }
     Ok(())
 }
@@ -240,6 +246,7 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         let change = StringoutItemChange {
             name: args.name,
             follow_newest: (args.follow_newest || args.pin).then_some(args.follow_newest),
+            audio_track: args.audio_track,
             ..StringoutItemChange::default()
         };
         return items::change(shared, client, &stringout, position, &change).await;

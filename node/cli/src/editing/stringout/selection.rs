@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use protocol::http::editing::stringout::NewStringoutItem;
+use protocol::http::Page;
+use protocol::http::editing::stringout::{NewStringoutItem, SpokenSentence};
 use protocol::http::editing::timeline_import::{Import, ImportMatch};
 use protocol::http::library::video::Video;
 use protocol::id::{ClipId, ProjectId};
@@ -45,9 +46,15 @@ pub(super) struct Selection {
     /// Always show the newest version of each video, including versions added later.
     #[arg(long)]
     follow_newest: bool,
+    /// Audio to play instead of the default: a track (2) or a channel (2:1), counted from 1.
+    #[arg(long, value_name = "TRACK")]
+    audio_track: Option<String>,
     /// Add the videos that match these search terms and the filters below.
     #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     search: Option<String>,
+    /// Add the spoken sentences that match --search instead of the whole videos.
+    #[arg(long, requires = "search", conflicts_with = "subclips")]
+    sentences: bool,
     /// Order of the matching videos, as in `reelmesh ls` [default: the order of the saved search,
     /// or `filename`].
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = ls::sort_field)]
@@ -102,7 +109,10 @@ impl Selection {
             }
             let has_kind = query.iter().any(|(name, _)| *name == "kind");
             let found = ls::find(client, &query, usize::MAX).await?;
-            self.items_of(&footage(found, has_kind)?)?
+            match &self.search {
+                Some(search) if self.sentences => sentences(client, &found, search).await?,
+                _ => self.items_of(&footage(found, has_kind)?)?,
+            }
         } else {
             let mut videos = Vec::new();
             for name in &self.videos {
@@ -117,6 +127,7 @@ impl Selection {
         for item in &mut items {
             item.name = self.name.clone().or_else(|| item.name.take());
             item.follow_newest = Some(self.follow_newest);
+            item.audio_track.clone_from(&self.audio_track);
         }
         Ok((project, items))
     }
@@ -196,6 +207,7 @@ impl Selection {
                 video: Some(video.video_id),
                 in_frame: Some(video.in_frame),
                 out_frame: Some(video.out_frame),
+                hold_ms: video.hold_ms,
                 name: line.name,
                 ..NewStringoutItem::default()
             });
@@ -215,6 +227,37 @@ impl Selection {
         }
         Ok(items)
     }
+}
+
+/// An item for each sentence of `videos` that matches `search`.
+async fn sentences(
+    client: &Client,
+    videos: &[Video],
+    search: &str,
+) -> Result<Vec<NewStringoutItem>, Error> {
+    let query = [("q", search.to_owned())];
+    let mut items = Vec::new();
+    for video in videos {
+        let Some(spoken) = video.spoken_matches.first() else {
+            continue;
+        };
+        let path = format!(
+            "/videos/{}/transcripts/{}/sentences",
+            video.id, spoken.transcript
+        );
+        let page: Page<SpokenSentence> = client.fetch(&path, &query).await?;
+        items.extend(page.items.iter().map(|sentence| NewStringoutItem {
+            video: Some(video.id),
+            in_frame: Some(sentence.in_frame),
+            out_frame: Some(sentence.out_frame),
+            ..NewStringoutItem::default()
+        }));
+    }
+
+    if items.is_empty() {
+        return Err(Error::new(Kind::NotFound, "no spoken sentence matches"));
+    }
+    Ok(items)
 }
 
 fn subclip(id: ClipId) -> NewStringoutItem {

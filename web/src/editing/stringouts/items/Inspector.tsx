@@ -1,4 +1,4 @@
-// The selected item's name, in and out points or duration, version setting and actions.
+// The selected item's name, in and out points or duration, audio, version setting and actions.
 
 import { useState } from "react";
 import type { StringoutSource } from "../../../api/types";
@@ -12,6 +12,7 @@ import { framesIn, secondsOf } from "../player/capture";
 import { STRINGOUTS as S } from "../strings";
 import { clamp } from "../timeline";
 import type { Edge, Workspace } from "../useWorkspace";
+import { AudioField } from "./AudioField";
 import { SourceWaveform } from "./SourceWaveform";
 
 /** The waveform of an in or out point shows this much on each side of the cut. */
@@ -80,9 +81,7 @@ export function Inspector({ workspace }: { workspace: Workspace }) {
               </>
             )}
           </div>
-          <p className="stringout-audio hint">
-            {source.is_audio ? S.overBlack : source.peaks_url && S.audioHint}
-          </p>
+          <AudioField workspace={workspace} source={source} />
           <div className="composer-foot">
             <label className="check">
               <input

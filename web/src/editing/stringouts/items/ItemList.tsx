@@ -7,6 +7,7 @@ import { TABS } from "../../../playback/video-page/strings";
 import { Icon } from "../../../ui/Icon";
 import { STRINGOUTS as S } from "../strings";
 import { clamp, durationLabel } from "../timeline";
+import { quoteOf } from "../transcript/useWords";
 import type { Workspace } from "../useWorkspace";
 import { startDrag } from "./drag";
 import { Thumbnail } from "./Thumbnail";
@@ -110,6 +111,10 @@ export function ItemList({ workspace }: { workspace: Workspace }) {
 
 function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspace }) {
   const { source } = item;
+  const title = workspace.titleOf(item);
+  const quote = quoteOf(workspace.words.data?.get(item.id));
+  // The second line has the words of a named item, or else the video that they come from.
+  const detail = source && quote && (quote === title ? source.filename : quote);
   const rate = source && !source.is_audio && !source.hold_frames && frameRate(source.frame_rate);
   return (
     <>
@@ -123,9 +128,10 @@ function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspac
       <span className="stringout-summary">
         <span
           className={source ? "stringout-name" : "stringout-name warn"}
-          title={[...new Set([source?.name, source?.filename])].join("\n")}
+          title={[...new Set([source?.name, source?.filename, quote])].filter(Boolean).join("\n")}
+          dir="auto"
         >
-          {source?.name ?? S.gap}
+          {title}
         </span>
         <span className="stringout-facts numeric">
           <span>{durationLabel(workspace.stringout, item.duration_frames)}</span>
@@ -142,6 +148,11 @@ function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspac
               <span className="sr-only">{TABS.comments}</span>
               {source.comments}
             </span>
+          )}
+          {detail && (
+            <bdi className="stringout-detail" title={detail}>
+              {detail}
+            </bdi>
           )}
         </span>
       </span>

@@ -5,7 +5,6 @@ import type { StringoutItem } from "../../../api/types";
 import { frameUnder, type View } from "../../../playback/timeline/zoom";
 import { framesIn, secondsOf } from "../player/capture";
 import { trimLimits } from "../edits";
-import { STRINGOUTS as S } from "../strings";
 import { clamp, endOf, indexAt, sourceView } from "../timeline";
 import type { Edge, Workspace } from "../useWorkspace";
 import { startDrag } from "./drag";
@@ -105,7 +104,7 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
       <div key={each.id} className="stringout-block" data-gap={!each.source} style={style}>
         {style.width >= DETAIL_MIN_PX && (
           <>
-            <span className="stringout-block-name">{each.source?.name ?? S.gap}</span>
+            <span className="stringout-block-name">{workspace.titleOf(each)}</span>
             {each.source && <Thumbnail source={each.source} />}
           </>
         )}

@@ -58,16 +58,22 @@ export class Deck {
     return this.started !== null && this.attachment === this.feed?.attachment;
   }
 
-  assign(item: number, video: string): void {
+  assign(item: number, source: StringoutSource): void {
     this.pause();
     this.item = item;
     // A frame of the previous item could also be inside this one, and would flash at the cut.
     this.hold(null);
     this.seek = null;
     this.retries = 0;
-    if (this.feed?.video === video && !this.feed.problem) return;
+    if (this.feed?.plays(source) && !this.feed.problem) return;
     this.feed?.close();
-    this.feed = new Feed(video, this.element, this.client, this.onChange);
+    this.feed = new Feed(
+      source.video_id,
+      source.audio_rendition ?? 0,
+      this.element,
+      this.client,
+      this.onChange,
+    );
   }
 
   eject(): void {

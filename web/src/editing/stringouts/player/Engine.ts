@@ -277,20 +277,20 @@ export class Engine {
   }
 
   private deckOf({ id, source }: StringoutItem): Deck | undefined {
-    return this.decks.find(({ item, feed }) => item === id && feed?.video === source?.video_id);
+    return this.decks.find(({ item, feed }) => item === id && feed?.plays(source));
   }
 
   /** Returns an item's deck. A newly assigned one preferably has the same video already. */
   private load(item: StringoutItem): Deck | undefined {
     const assigned = this.deckOf(item);
     if (assigned || !item.source) return assigned;
-    const video = item.source.video_id;
+    const { source } = item;
     const needed = this.window()
       .flatMap((by) => this.neighbour(by) ?? [])
       .map((each) => this.deckOf(each));
     const free = this.decks.filter((deck) => !needed.includes(deck));
-    const deck = free.find(({ feed }) => feed?.video === video) ?? free.find(({ feed }) => !feed) ?? free[0];
-    deck?.assign(item.id, video);
+    const deck = free.find(({ feed }) => feed?.plays(source)) ?? free.find(({ feed }) => !feed) ?? free[0];
+    deck?.assign(item.id, source);
     this.loadedAt = this.tickedAt;
     return deck;
   }

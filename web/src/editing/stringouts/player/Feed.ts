@@ -5,7 +5,7 @@ import { QueryObserver, type QueryClient } from "@tanstack/react-query";
 import type Hls from "hls.js";
 import { hasRole } from "../../../access/projectRole";
 import { at } from "../../../api/endpoint";
-import type { Me, Video } from "../../../api/types";
+import type { Me, StringoutSource, Video } from "../../../api/types";
 import { videoQuery } from "../../../library/useVideo";
 import { largeImage } from "../../../playback/still/image";
 import { GrantRenewal, requestGrant } from "../../../playback/streaming/grant";
@@ -42,6 +42,8 @@ export class Feed {
 
   constructor(
     readonly video: string,
+    /** The position of the audio rendition in the playlist. */
+    readonly audio: number,
     private readonly element: HTMLVideoElement,
     private readonly client: QueryClient,
     private readonly onChange: () => void,
@@ -55,6 +57,11 @@ export class Feed {
     };
     this.unsubscribe = observer.subscribe(update);
     update();
+  }
+
+  /** Whether it has an item's video and audio. Switching the audio instead would flush the buffer at a cut. */
+  plays(source: StringoutSource | null): boolean {
+    return this.video === source?.video_id && this.audio === (source.audio_rendition ?? 0);
   }
 
   limitBuffer(seconds: number): void {
@@ -148,6 +155,9 @@ export class Feed {
       });
       hls.on(Hls.Events.FRAG_BUFFERED, () => {
         bandwidth = hls.bandwidthEstimate;
+      });
+      hls.on(Hls.Events.AUDIO_TRACKS_UPDATED, (_event, { audioTracks }) => {
+        if (this.audio > 0 && this.audio < audioTracks.length) hls.audioTrack = this.audio;
       });
       // Error recovery attaches the element again.
       hls.on(Hls.Events.MEDIA_ATTACHED, () => this.onAttached());

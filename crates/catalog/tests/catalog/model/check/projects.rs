@@ -34,6 +34,7 @@ const UNBOUND_FIELDS: &[(&str, &str)] = &[
     // These have no effect until the video is moved back.
     ("Moved", "bins"),
     ("Share", "items"),
+    ("Stringout", "cut_comments"),
     ("Stringout", "video"),
     // Only the folder's path is used, in the video's own project.
     ("Destination", "into"),

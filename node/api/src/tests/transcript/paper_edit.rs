@@ -1,0 +1,44 @@
+//! Tests of string-outs that are built from sentences.
+
+use protocol::http::Page;
+use protocol::http::editing::stringout::{SpokenSentence, StringoutCue};
+
+use super::*;
+use crate::tests::review::guests::Browser;
+
+#[tokio::test]
+async fn the_team_reads_each_items_words_and_guests_only_the_shared_ones() {
+    let (node, video, path) = Box::pin(subtitled()).await;
+    let found: Page<SpokenSentence> = node.get(&format!("{path}/sentences?q=LATER")).await.json();
+    assert_eq!(found.items.len(), 1);
+    let sentence = &found.items[0];
+    assert_eq!((sentence.in_frame, sentence.out_frame), (416, 456));
+
+    let item =
+        |start: u64, end: u64| json!({ "video": video, "in_frame": start, "out_frame": end });
+    let new =
+        json!({ "name": "Selects", "items": [item(416, 456), item(600, 700), item(100, 300)] });
+    let stringout = node.post_value("/stringouts", new).await;
+    let id = stringout["id"].as_str().unwrap();
+    let cues: Page<StringoutCue> = node
+        .get(&format!("/api/v1/stringouts/{id}/transcript"))
+        .await
+        .json();
+    let cues: Vec<_> = cues
+        .items
+        .iter()
+        .map(|cue| (cue.item, cue.offset_frames, cue.text.as_str()))
+        .collect();
+    assert_eq!(
+        cues,
+        [(1, 4, "later"), (3, 50, "inside"), (3, 170, "crossing")]
+    );
+
+    let link = node
+        .post_value("/shares", json!({ "stringouts": [id] }))
+        .await;
+    let guest = Browser::new(&node, &serde_json::from_value(link).unwrap());
+    assert!(words(guest.get("/review").await.utf8()).is_empty());
+    let subtitles = guest.get(&format!("/videos/{id}/subtitles")).await;
+    assert_eq!(words(subtitles.utf8()), ["inside", "later"]);
+}
