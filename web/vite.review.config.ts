@@ -61,6 +61,10 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
     chunkSizeWarningLimit: 700,
-    rolldownOptions: { input: "review.html" },
+    rolldownOptions: {
+      input: "review.html",
+      // Code that lazy modules share with the page would otherwise become a second script.
+      output: { codeSplitting: { groups: [{ name: "review", tags: ["$initial"] }] } },
+    },
   },
 });

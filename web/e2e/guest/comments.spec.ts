@@ -48,6 +48,10 @@ test("a guest at a desktop uses the player's shortcuts", { tag: "@long" }, async
   await expectPosition(page, "01:00:00:10");
   await press(page, "]");
   await expect(page.getByRole("img", { name: "Drawing by Mia" })).toBeVisible();
+
+  await button(page, "Reply to Mia").click();
+  await enter(page, "Agreed");
+  await expect(page.locator(".reply .text")).toHaveText("Agreed");
 });
 
 test.describe("on a phone", () => {
@@ -152,6 +156,16 @@ test.describe("on a phone", () => {
     await test.step("a new comment is scrolled into view", async () => {
       for (const text of ["First", "Second", "Third", "Fourth"]) await send(ben, text);
       await expect(thread(ben, "Fourth")).toBeInViewport({ ratio: 0.9 });
+    });
+
+    await test.step("the comment bar doesn't cover a reply's Send button", async () => {
+      await ben.setViewportSize({ width: 390, height: 664 });
+      await button(thread(ben, "Lovely"), "Reply to Ben").click();
+      const submit = button(thread(ben, "Lovely"), "Send");
+      await expect(submit).toBeInViewport({ ratio: 1 });
+      const { y, height } = await submit.boundingBox();
+      expect(y + height).toBeLessThanOrEqual((await ben.locator(".composer").boundingBox()).y);
+      await button(ben, "Cancel").click();
     });
   });
 

@@ -7,7 +7,7 @@ import { Brand } from "../ui/Brand";
 import { Icon } from "../ui/Icon";
 import type { Action } from "../playback/shortcuts/keys";
 import { inOrder } from "../review/comments/order";
-import { Layer, Tools, usePen } from "./comments/DrawingBoard";
+import { useDrawingBoard } from "./comments/useDrawingBoard";
 import { Cell } from "./cell";
 import { Composer } from "./comments/Composer";
 import { EMPTY, isEmpty, useDraft } from "./comments/draft";
@@ -131,7 +131,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
   const revision = timeline?.revision;
   const [draft, change] = useDraft(session.link, film.id, film.numbering?.first ?? 0, revision);
   const [isDrawing, setDrawing] = useState(false);
-  const [pen, setPen] = usePen();
+  const drawing = useDrawingBoard(isDrawing);
   const field = useRef<HTMLTextAreaElement>(null);
   const report = useProgress(session, film.id);
   const show = (frame: number) => {
@@ -205,14 +205,21 @@ function FilmView({ session, state, review, video, film, player, together, visit
           } as unknown as ReviewNote,
         ]
       : [];
-  const board = isDrawing
+  const board = drawing
     ? {
-        layer: <Layer pen={pen} aspect={film.aspect} strokes={draft.strokes} onChange={setStrokes} />,
-        tools: (
-          <Tools
-            pen={pen}
+        layer: (
+          <drawing.Layer
+            pen={drawing.pen}
+            aspect={film.aspect}
             strokes={draft.strokes}
-            onPen={setPen}
+            onChange={setStrokes}
+          />
+        ),
+        tools: (
+          <drawing.Tools
+            pen={drawing.pen}
+            strokes={draft.strokes}
+            onPen={drawing.setPen}
             onChange={setStrokes}
             onClose={() => setDrawing(false)}
           />
@@ -309,6 +316,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
           </section>
         )}
         {film.url && <Together leading={review.leading} together={together} />}
+        {film.url && <Present leading={review.leading} together={together} />}
       </main>
       {review.comments && film.url && (
         <Composer

@@ -14,6 +14,7 @@ import { tell, UNDO_MS } from "../toast";
 import type { ReviewComment, ReviewNote } from "../types";
 import { isNewText, type Visit } from "../visit";
 import { W } from "../i18n";
+import { submitOnEnter } from "./submitOnEnter";
 
 interface NotesProps {
   session: Session;
@@ -236,6 +237,7 @@ function TextForm({ label, text, action, onChange, onCancel, onSave }: TextFormP
         aria-label={label}
         value={text}
         onInput={({ currentTarget }) => onChange(currentTarget.value)}
+        onKeyDown={submitOnEnter}
       />
       <div className="row">
         <button className="button" type="button" onClick={onCancel}>
@@ -251,5 +253,7 @@ function TextForm({ label, text, action, onChange, onCancel, onSave }: TextFormP
 
 /** A field that was just opened takes the focus, but not one that the page opens by itself when it loads. */
 function focusOnce(field: HTMLTextAreaElement | null) {
-  if (navigator.userActivation?.isActive ?? true) field?.focus({ preventScroll: true });
+  if (navigator.userActivation?.isActive === false) return;
+  field?.focus({ preventScroll: true });
+  field?.form?.scrollIntoView({ block: "nearest" });
 }

@@ -6,6 +6,7 @@ import { useValue, type Cell } from "../cell";
 import { isEmpty, type Draft, type Pin } from "./draft";
 import { isOnWhole, itemAt, placeOf, rangeOf, type Film } from "../video";
 import { W } from "../i18n";
+import { submitOnEnter } from "./submitOnEnter";
 
 interface ComposerProps {
   film: Film;
@@ -115,18 +116,8 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
             onChange({ text: value, pin: value || draft.strokes.length > 0 ? pin : null })
           }
           onKeyDown={(event) => {
-            // On a phone, Enter makes a new line.
-            const isPhone = matchMedia("(pointer: coarse)").matches;
             if (event.key === "Escape") event.currentTarget.blur();
-            if (
-              event.key !== "Enter" ||
-              event.shiftKey ||
-              ("isComposing" in event && event.isComposing) ||
-              isPhone
-            )
-              return;
-            event.preventDefault();
-            event.currentTarget.form?.requestSubmit();
+            submitOnEnter(event);
           }}
         />
         <button className="control send" type="submit" aria-label={W.send} title={W.send} disabled={!canSend}>

@@ -1,6 +1,5 @@
-// Drawing on the frame of a note. Loaded when somebody wants to draw.
+// The layer and the tools for drawing on a comment's frame.
 
-import { useState } from "react";
 import type { Colour } from "../../api/types";
 import { DrawingBoard } from "../../review/drawings/DrawingBoard";
 import { DrawingTools } from "../../review/drawings/DrawingTools";
@@ -11,11 +10,6 @@ import { W } from "../i18n";
 export interface Pen {
   shape: Shape;
   colour: Colour;
-}
-
-export function usePen(): [Pen, (part: Partial<Pen>) => void] {
-  const [pen, setPen] = useState<Pen>({ shape: "pen", colour: "red" });
-  return [pen, (part) => setPen({ ...pen, ...part })];
 }
 
 interface LayerProps {

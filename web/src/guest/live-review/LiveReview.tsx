@@ -10,7 +10,7 @@ interface TogetherProps {
   together: ReturnType<typeof useTogether>;
 }
 
-/** The header's button, which starts and stops presenting. */
+/** Starts and stops presenting. The style sheet shows it in the header or, on a phone, below the comments. */
 export function Present({ leading, together: { isLeading, lead, stop } }: TogetherProps) {
   if (!isLeading && leading && !leading.is_me) return null;
   return (
