@@ -43,6 +43,7 @@ test(
         await page.locator("#comment").fill(text);
         await button(page, "Add comment").click();
         await expect(page.locator("#comment")).toHaveValue("");
+        await expect(button(page, "Add comment")).toBeEnabled();
       }
       await page.reload();
       const list = page.getByRole("region", { name: "Comments", exact: true });

@@ -44,6 +44,20 @@ test("a late response keeps new input, and deletions and restores by others", as
     await press(page, "Escape");
   });
 
+  await test.step("Enter queues a comment on its own frame while another is saving", async () => {
+    await page.getByRole("textbox", { name: /^Comment at/ }).clear();
+    const release = await holdResponse(page, `**${path}/markers`);
+    await enter(page, "One");
+    await press(page, "Shift+ArrowRight", "m");
+    await enter(page, "Two");
+    await press(page, "End");
+    release();
+    await poll(() => api.list(`${path}/markers`)).toMatchObject([
+      { text: "One", in_frame: 0 },
+      { text: "Two", in_frame: 25 },
+    ]);
+  });
+
   await test.step("subclips", async () => {
     const release = await holdResponse(page, `**${path}/clips`);
     await press(page, "Home", "i", "Shift+ArrowRight", "o", "Enter");

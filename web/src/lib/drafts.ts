@@ -1,6 +1,6 @@
 // What was typed or marked on a video and not saved yet. The browser keeps it for each video, over navigation and reloads.
 
-import { useCallback, useRef, useState } from "react";
+import { useCallback, useState } from "react";
 
 export interface Draft {
   /** By what the text is for, such as `comment` or `reply:ID`. */
@@ -80,32 +80,21 @@ export function saveDraftText(video: string, key: string, text: string) {
   change(video, { texts: text.trim() === "" ? others : { ...others, [key]: text } });
 }
 
-/**
- * The state of a text field that survives until it is saved. Call `beginSave` when the text is sent. Its result returns
- * what has been typed since, which the field should hold once the text is saved.
- */
+/** The state of a text field that survives until it is saved. */
 export function useDraftText(
   video: string,
   key: string,
   initial = "",
-): [text: string, setText: (text: string) => void, beginSave: () => () => string] {
+): [text: string, setText: (text: string) => void] {
   const [text, setText] = useState(() => readDraft(video).texts[key] ?? initial);
-  /** `sent` is empty once the user has changed that part of the text. */
-  const field = useRef({ text, sent: "" });
   const set = useCallback(
     (next: string) => {
-      const { sent } = field.current;
-      field.current = { text: next, sent: next.startsWith(sent) ? sent : "" };
       setText(next);
       saveDraftText(video, key, next === initial ? "" : next);
     },
     [video, key, initial],
   );
-  const beginSave = () => {
-    field.current.sent = text;
-    return () => field.current.text.slice(field.current.sent.length).trimStart();
-  };
-  return [text, set, beginSave];
+  return [text, set];
 }
 
 /** Removes old drafts. Called once for each visit. */

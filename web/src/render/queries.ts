@@ -5,8 +5,7 @@ import { usePolling } from "../api/queries";
 import { useRecheck } from "../api/useRecheck";
 import { isWaiting } from "./waiting";
 import { cancelJob, fetchJobLog, listJobs, prioritiseJob, retryJob, type JobFilter } from "./api";
-import type { Job, Priority, RenderAgain } from "../api/types";
-import { renderVideo } from "../library/api";
+import type { Job, Priority } from "../api/types";
 import { notify } from "../ui/notify";
 
 /** Polling interval for jobs without events: on-demand jobs, and all unfinished jobs on a video's page. */
@@ -49,10 +48,6 @@ function useJobMutation<Argument, Result>(action: (argument: Argument) => Promis
 
 export function useRetryJobs() {
   return useJobMutation((ids: string[]) => Promise.all(ids.map(retryJob)));
-}
-
-export function useRenderVideo() {
-  return useJobMutation(({ id, ...options }: RenderAgain & { id: string }) => renderVideo(id, options));
 }
 
 export function usePrioritiseJob() {

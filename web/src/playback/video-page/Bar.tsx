@@ -4,8 +4,9 @@ import { lazy, Suspense, useState, type RefObject } from "react";
 import { deleteVideos } from "../../library/trash/deleteVideos";
 import type { Permissions } from "../../access/permissions";
 import { useMe } from "../../access/api";
-import type { Video } from "../../api/types";
-import { useRenderVideo } from "../../render/queries";
+import type { RenderAgain, Video } from "../../api/types";
+import { renderVideo } from "../../library/api";
+import { useChange } from "../../api/useChange";
 import { ArchiveChip, VideoChip } from "../../ui/StateChip";
 import { PageBar } from "../../app/pageBar";
 import { navigate } from "../../lib/router";
@@ -139,24 +140,16 @@ interface ActionsProps {
 }
 
 function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
-  const render = useRenderVideo();
-  const renderAgain = (missing: boolean) =>
-    render.mutate(
-      { id: video.id, missing },
-      {
-        onSuccess: (started) => notify(RENDER_AGAIN.started(started)),
-        onError: (error: Error) => notify(error.message, { tone: "bad" }),
-      },
-    );
-  const renderLazy = () =>
-    render.mutate(
-      { id: video.id, all_renditions: true },
-      {
-        onSuccess: ({ renditions }) =>
-          notify(renditions ? RENDER_AGAIN.lazyStarted : RENDER_AGAIN.lazyAlready),
-        onError: (error: Error) => notify(error.message, { tone: "bad" }),
-      },
-    );
+  const { run } = useChange("jobs", "videos", "video");
+  const render = (options: RenderAgain) => run(() => renderVideo(video.id, options));
+  const renderAgain = async (missing: boolean) => {
+    const started = await render({ missing });
+    if (started) notify(RENDER_AGAIN.started(started));
+  };
+  const renderLazy = async () => {
+    const started = await render({ all_renditions: true });
+    if (started) notify(started.renditions ? RENDER_AGAIN.lazyStarted : RENDER_AGAIN.lazyAlready);
+  };
   const remove = () => {
     deleteVideos([video.id], video.filename, can, () => navigate(`/videos/${video.id}`));
     navigate("/");

@@ -15,7 +15,6 @@ import { timecodeAt } from "../timecode";
 import type { Editor, Tab } from "./useEditor";
 import { SUBCLIPS } from "../../editing/subclips/strings";
 import { TABS } from "./strings";
-import { LeftNotes } from "../../review/versions/EarlierComments";
 import { LazyApprovals } from "../../review/approvals/LazyApprovals";
 import { isPlayable } from "./Stage";
 import { OriginalNote } from "../../library/originals/OriginalNote";
@@ -26,6 +25,7 @@ import { firstNumberOf } from "../sequence/numbers";
 import { uploadTarget } from "../../upload/project";
 
 const ExportDialog = lazy(() => import("../../editing/timeline-export/ExportDialog"));
+const EarlierComments = lazy(() => import("../../review/versions/EarlierComments"));
 const NextVersion = lazy(() => import("../../review/versions/NextVersion"));
 const Subclips = lazy(() => import("../../editing/subclips/Subclips"));
 const SyncQuestion = lazy(async () => ({
@@ -108,7 +108,7 @@ export function Panel({ video, editor, player }: PanelProps) {
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === "comments" && (
           <>
-            <LeftNotes video={video} />
+            <Suspense fallback={null}>{video.versions > 1 && <EarlierComments video={video} />}</Suspense>
             <Comments
               video={video.id}
               project={video.project}

@@ -12,6 +12,7 @@ import { markedAround, placeText, type Range } from "../../playback/timeline/mar
 import type { PlayerHandle } from "../../playback/player/Player";
 import { useRestingFrame } from "../../playback/player/playhead";
 import type { Editor } from "../../playback/video-page/useEditor";
+import { useCommentDraft } from "./useCommentDraft";
 import { useFormError } from "./useFormError";
 import { useWriter } from "./useWriter";
 
@@ -25,7 +26,7 @@ interface CommentFormProps {
 
 export function CommentForm({ video, editor, player, label }: CommentFormProps) {
   const frame = useRestingFrame(editor.playhead);
-  const [text, setText, beginSave] = useDraftText(video, "comment");
+  const { text, setText, isSaving, isFinished, send } = useCommentDraft(video, "comment");
   /** Where the text was begun: it stays there while the video is moved on. */
   const [begun, setBegun] = useDraftText(video, "comment-at");
   const [colour, setColour] = useState<Colour>("red");
@@ -38,11 +39,12 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
   /** Whether the form is in use. On a phone, it is otherwise folded to one line. */
   const [isActive, setActive] = useState(false);
   const form = useRef<HTMLFormElement>(null);
-  const [busy, setBusy] = useState(false);
   const field = useRef<HTMLTextAreaElement>(null);
   const { marks, asked, drawing } = editor;
   const here = markedAround(marks, frame) ?? { in: frame, out: frame + 1 };
-  const range = drawing.range ?? parseRange(begun, editor.first) ?? here;
+  const range = drawing.range ?? parseRange(text && begun, editor.first) ?? here;
+  const isEmpty = text === "" && drawing.range === null;
+  const pin = (at: Range) => setBegun(`${editor.first + at.in}-${editor.first + at.out}`);
   const title = editor.isStill ? M.onImage : M.at(placeText(range, label));
 
   useLayoutEffect(() => {
@@ -60,34 +62,43 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
 
   const submit = async (event?: FormEvent) => {
     event?.preventDefault();
-    if (busy) return;
-    setBusy(true);
-    const unsent = beginSave();
+    const strokes = [...drawing.strokes];
     setAuthor(name);
+    setProblem(null);
+    drawing.clear();
     // At once, so that no key is lost while the node answers.
     player.current?.focus();
-    const error = await editor.addMarker(range, {
-      text: text.trim(),
-      colour,
-      author: name.trim(),
-      shared,
-      strokes: [...drawing.strokes],
+    const isSaved = await send(async (sent) => {
+      const error = await editor.addMarker(range, {
+        text: sent,
+        colour,
+        author: name.trim(),
+        shared,
+        strokes,
+      });
+      if (error !== null) setProblem(error);
+      return error === null;
     });
-    setBusy(false);
-    setProblem(error);
-    if (error !== null) return field.current?.focus();
+
+    if (!isSaved) {
+      pin(range);
+      // The text returns to the field, where it must not become visible to guests.
+      if (!shared) setShared(false);
+      if (strokes.length > 0) drawing.begin(range);
+      for (const stroke of strokes) drawing.add(stroke);
+      return field.current?.focus();
+    }
     setAnnouncement(M.added);
-    setActive(false);
-    setText(unsent());
-    setBegun("");
-    drawing.clear();
     setNaming(name.trim() === "");
+    if (!isFinished()) return;
+    setActive(document.activeElement === field.current);
+    setBegun("");
   };
   return (
     <form
       ref={form}
       className="composer"
-      data-folded={!isActive && text === "" && drawing.range === null}
+      data-folded={!isActive && isEmpty}
       onSubmit={(event) => void submit(event)}
       onKeyDown={(event) => {
         if (event.key !== "Escape") return;
@@ -141,7 +152,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
           player.current?.pause();
         }}
         onText={(next) => {
-          if (text === "" && next !== "") setBegun(`${editor.first + here.in}-${editor.first + here.out}`);
+          if (text === "" && next !== "") pin(here);
           if (next === "") setBegun("");
           setText(text === "" && next !== "" ? commentPrefix.text + next : next);
           setProblem(null);
@@ -189,8 +200,8 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
           <input type="checkbox" checked={shared} onChange={(event) => setShared(event.target.checked)} />
           {M.visible}
         </label>
-        <button className="button button-small button-primary" type="submit" disabled={busy}>
-          {busy ? M.saving : M.save}
+        <button className="button button-small button-primary" type="submit" disabled={isSaving && isEmpty}>
+          {isSaving ? M.saving : M.save}
         </button>
       </div>
       {problem && (

@@ -11,7 +11,7 @@ import { Icon } from "../../ui/Icon";
 import { CommentForm } from "./CommentForm";
 import type { PlayerHandle } from "../../playback/player/Player";
 import { placeText } from "../../playback/timeline/marks";
-import { Thread } from "./Thread";
+import { useThread } from "./useThread";
 import { Avatar } from "../../ui/Avatar";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
@@ -32,6 +32,7 @@ interface CommentsProps {
 }
 
 export function Comments({ video, project, editor, player, label }: CommentsProps) {
+  const Thread = useThread();
   const update = useMarkerUpdate();
   const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
   const canComment = editor.can.comment;
@@ -51,7 +52,7 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new comment may stand outside the visible part.
   useLayoutEffect(() => {
     list.current?.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest" });
-  }, [shownComment, markers.length]);
+  }, [shownComment, markers.length, Thread]);
   return (
     <section className="comments" aria-label={M.title}>
       <div className="panel-scroll">
@@ -111,22 +112,24 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
                   </QueuedMessage>
                 </li>
               ) : (
-                <Thread
-                  key={row.id}
-                  marker={row}
-                  unsent={unsent.filter(({ thread }) => thread === row.id)}
-                  user={canComment ? user : null}
-                  place={placeText({ in: row.in_frame, out: row.out_frame }, label)}
-                  isStill={editor.isStill}
-                  isShown={row.id === shownComment}
-                  now={now}
-                  update={update}
-                  playhead={editor.playhead}
-                  onGo={() => {
-                    editor.showComment(row.id);
-                    player.current?.show(row.in_frame);
-                  }}
-                />
+                Thread && (
+                  <Thread
+                    key={row.id}
+                    marker={row}
+                    unsent={unsent.filter(({ thread }) => thread === row.id)}
+                    user={canComment ? user : null}
+                    place={placeText({ in: row.in_frame, out: row.out_frame }, label)}
+                    isStill={editor.isStill}
+                    isShown={row.id === shownComment}
+                    now={now}
+                    update={update}
+                    playhead={editor.playhead}
+                    onGo={() => {
+                      editor.showComment(row.id);
+                      player.current?.show(row.in_frame);
+                    }}
+                  />
+                )
               ),
             )}
           </ul>

@@ -6,6 +6,7 @@ import { useDraftText } from "../../lib/drafts";
 import { takeFocus, useOnce } from "../../lib/hooks";
 import { MentionField } from "../mentions/MentionField";
 import { COMMENTS as M } from "./strings";
+import { useCommentDraft } from "./useCommentDraft";
 import { useWriter } from "./useWriter";
 
 interface TextFormProps {
@@ -91,7 +92,8 @@ interface ReplyFormProps {
 }
 
 export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose, onSend }: ReplyFormProps) {
-  const [text, setText, beginSave] = useDraftText(video, `reply:${id}`);
+  const draft = useCommentDraft(video, `reply:${id}`);
+  const { text, setText } = draft;
   const [name, setName] = useState(author);
   // A draft keeps its visibility, so that a reload never turns an internal reply into one for guests.
   const [draftShared, setDraftShared] = useDraftText(video, `reply-shared:${id}`);
@@ -101,21 +103,21 @@ export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose
     setShared(nextShared);
     setDraftShared(nextText && nextShared ? "yes" : "");
   };
-  const [busy, setBusy] = useState(false);
   const isNameless = useState(() => author() === "")[0];
   const asksName = useWriter().name === null && isNameless;
   const send = async (event?: FormEvent) => {
     event?.preventDefault();
-    if (busy || !text.trim()) return;
-    setBusy(true);
-    const unsent = beginSave();
+    if (!text.trim()) return;
     setAuthor(name);
-    if (await onSend(text.trim(), name.trim(), mayShare && shared)) {
-      const rest = unsent();
-      change(rest, shared);
-      if (rest === "") onClose();
+    const isSaved = await draft.send((sent) => onSend(sent, name.trim(), mayShare && shared));
+    if (draft.isFinished()) {
+      setDraftShared("");
+      onClose();
+    } else if (!isSaved && !shared) {
+      // The text returns to the field, where it must not become visible to guests.
+      setShared(false);
+      setDraftShared("");
     }
-    setBusy(false);
   };
   return (
     <form
@@ -158,8 +160,8 @@ export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose
           {M.visible}
         </label>
       )}
-      <button className="button button-small button-primary" type="submit" disabled={busy || !text.trim()}>
-        {mayShare ? (shared ? M.sendShared : M.sendInternal) : M.send}
+      <button className="button button-small button-primary" type="submit" disabled={!text.trim()}>
+        {draft.isSaving && !text ? M.saving : mayShare ? (shared ? M.sendShared : M.sendInternal) : M.send}
       </button>
     </form>
   );

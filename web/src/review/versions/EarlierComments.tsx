@@ -6,8 +6,8 @@ import { Link } from "../../lib/router";
 import { VERSIONS as V } from "./strings";
 import { useVersions } from "./versions";
 
-export function LeftNotes({ video }: { video: Video }) {
-  const all = useVersions(video, video.versions > 1).data?.versions ?? [];
+export default function EarlierComments({ video }: { video: Video }) {
+  const all = useVersions(video).data?.versions ?? [];
   const at = all.findIndex((version) => version.video === video.id);
   const [own, older] = [all[at], all[at - 1]];
   if (!own || !older || (own.gone_notes.length === 0 && !own.awaits_notes)) return null;
