@@ -18,10 +18,11 @@ export function useMe() {
   });
 }
 
-export function usePeople() {
+export function usePeople(enabled = true) {
   return useQuery({
     queryKey: ["people"],
     queryFn: ({ signal }) => request<Page<Person>>("GET", "/people", { signal }),
+    enabled,
   });
 }
 

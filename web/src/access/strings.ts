@@ -143,7 +143,7 @@ export const PROJECTS = texts("PROJECTS", {
     manager: "Can also manage members and settings",
   },
   archived: "Archived",
-  archive: "Archive project",
+  archive: "Archive and hide",
   archiveNote:
     "Hides the project’s videos, and stops its review and upload links, until you unarchive it. To free disk space, archive its originals under Storage instead.",
   unarchive: "Unarchive project",

@@ -1,6 +1,7 @@
 // The library, a project or a folder without any videos.
 
 import { useMe } from "../access/api";
+import { FirstRun } from "../access/first-run/FirstRun";
 import { ApiError } from "../api/client";
 import { Icon } from "../ui/Icon";
 import { Notice } from "../ui/states";
@@ -30,14 +31,17 @@ export default function EmptyLibrary({ project, folder }: { project: string | nu
     );
   }
   return (
-    <div className="empty">
-      <Icon name="upload" />
-      <h2>{project ? UPLOAD.noVideos : UPLOAD.first}</h2>
-      <p>{UPLOAD.firstHint}</p>
-      <div className="empty-actions">
-        <PickButton className="button button-primary" />
-        <PickButton className="button" isFolder />
+    <>
+      {!project && me && (me.is_admin || !me.has_people) && <FirstRun me={me} />}
+      <div className="empty">
+        <Icon name="upload" />
+        <h2>{project ? UPLOAD.noVideos : UPLOAD.first}</h2>
+        <p>{UPLOAD.firstHint}</p>
+        <div className="empty-actions">
+          <PickButton className="button button-primary" />
+          <PickButton className="button" isFolder />
+        </div>
       </div>
-    </div>
+    </>
   );
 }

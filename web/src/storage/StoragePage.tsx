@@ -17,6 +17,7 @@ import { hasUnsafe, SafetyAlert } from "../library/originals/SafetyAlert";
 import { ActionMenu } from "../ui/menus/ActionMenu";
 import { LoadFailed } from "../ui/LoadFailed";
 import { Section } from "../ui/PageHeader";
+import { Snippet } from "../ui/Snippet";
 import { NameCell, Table, type Column } from "../ui/Table";
 import {
   useArchives,
@@ -37,6 +38,10 @@ type Node = StorageReport["nodes"][number];
 
 /** Projects have no cache. */
 const PROJECT_KINDS = ["originals", "trash", "archived", "renditions", "proxies"] as const;
+
+const ARCHIVE_EXAMPLE = `[[archive]]
+name = "nas"
+url = "/mnt/nas/archive"`;
 
 function sizeColumn<Row>(name: string, size: (row: Row) => number | null): Column<Row> {
   const cell = (row: Row) => {
@@ -111,7 +116,7 @@ function Nodes({ nodes }: { nodes: readonly Node[] }) {
     return full_at && growth ? S.fullAt(dayText(full_at), bytes(growth)) : S.noEstimate;
   };
   return (
-    <Section title={S.nodes}>
+    <Section title={S.nodes} hint={S.otherHint}>
       <Table<Node>
         label={S.nodes}
         rows={nodes}
@@ -185,13 +190,19 @@ function Archives({ archives, report }: { archives: readonly ArchiveInfo[]; repo
     ) : (
       <Notes tone="warn" notes={[!is_available && S.unavailable, ...(details?.problems ?? [])]} />
     );
+  if (archives.length === 0) {
+    return (
+      <Section title={S.archives} hint={`${S.noArchives} ${S.archiveUrl}`}>
+        <Snippet text={ARCHIVE_EXAMPLE} />
+      </Section>
+    );
+  }
   return (
     <Section title={S.archives}>
       <Table<ArchiveInfo>
         label={S.archives}
         rows={archives}
         keyOf={({ name }) => name}
-        empty={S.noArchives}
         columns={[
           {
             name: ACCESS.name,

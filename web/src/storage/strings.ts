@@ -30,7 +30,10 @@ export const STORAGE = texts("STORAGE", {
   archives: "Archives",
   archive: "Archive",
   noArchives:
-    "No archives yet. Add an [[archive]] section to cluster.toml to move originals to a bucket or folder.",
+    "No archives yet. To add one, put a section like this into cluster.toml on each node, and restart the nodes.",
+  archiveUrl: "The url is an existing folder, or a bucket such as s3://studio-archive/originals.",
+  otherHint:
+    "“Other” is everything else on the disk: other programs’ files, the catalogue, unfinished renders, and renditions if the origin is there.",
   cold: "Cold storage",
   retained: "Keeps deleted files",
   coldHint: "A restore from this cold archive can take hours and cost money.",

@@ -3,15 +3,13 @@
 import { useState } from "react";
 import { grouped } from "../../lib/format";
 import { Link, navigate, useSearch } from "../../lib/router";
-import { Field } from "../../ui/Field";
-import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { NameCell, Table } from "../../ui/Table";
 import { useMe, useProjects } from "../api";
 import { Settings } from "../Settings";
-import { createProject } from "../settingsApi";
 import { ACCESS, ACCOUNT, GROUPS, PROJECTS as P } from "../strings";
+import { NewProject } from "./NewProject";
 import { ProjectBadges, ProjectDetails, storageText } from "./ProjectDetails";
 
 const pathOf = (id: string) => `/projects?project=${id}`;
@@ -66,27 +64,7 @@ export default function Projects() {
           ]}
         />
       )}
-      {creating && <NewProject onClose={() => setCreating(false)} />}
+      {creating && <NewProject onCreated={(id) => navigate(pathOf(id))} onClose={() => setCreating(false)} />}
     </Settings>
-  );
-}
-
-function NewProject({ onClose }: { onClose: () => void }) {
-  const create = async (fields: FormData) => {
-    const { id } = await createProject(String(fields.get("name")).trim());
-    navigate(pathOf(id));
-  };
-  return (
-    <FormDialog
-      title={P.add}
-      action={P.create}
-      refetch={["projects", "me"]}
-      onSubmit={create}
-      onClose={onClose}
-    >
-      <Field label={ACCESS.name}>
-        <input className="text-field" name="name" maxLength={100} autoComplete="off" required />
-      </Field>
-    </FormDialog>
   );
 }

@@ -39,14 +39,16 @@ function addToProject({ person }: Invitation, { project, level }: Membership): P
 }
 
 export function InviteDialog({
+  initialProject = "",
   onInvited,
   onClose,
 }: {
+  initialProject?: string | undefined;
   onInvited: (invited: Invited) => void;
   onClose: () => void;
 }) {
   const projects = useMe().data?.projects.filter(({ level }) => level === "manager") ?? [];
-  const [projectId, setProjectId] = useState("");
+  const [projectId, setProjectId] = useState(initialProject);
   const project = projects.find(({ id }) => id === projectId);
   const invite = async (fields: FormData) => {
     const invitation = await invitePerson({

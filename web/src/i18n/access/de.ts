@@ -141,6 +141,14 @@ export default {
     notAdded: (name, project) =>
       `${name} wurde eingeladen, aber das Hinzufügen zu ${project} ist fehlgeschlagen.`,
   },
+  FIRST_RUN: {
+    title: "Erste Schritte",
+    signIn: "Anmeldung aktivieren",
+    setUp: "Anmeldung einrichten",
+    project: "Erstes Projekt erstellen",
+    invite: "Team einladen",
+    inviteHint: "Kunden brauchen kein Konto: Sie können ihnen Review-Links senden.",
+  },
   GROUPS: {
     title: "Gruppen",
     one: "Gruppe",
@@ -176,7 +184,7 @@ export default {
       manager: "Kann auch Mitglieder und Einstellungen verwalten",
     },
     archived: "Archiviert",
-    archive: "Projekt archivieren",
+    archive: "Archivieren und ausblenden",
     archiveNote:
       "Blendet die Videos des Projekts aus und deaktiviert seine Review- und Upload-Links, bis Sie die Archivierung aufheben. Um Platz freizugeben, archivieren Sie stattdessen unter „Speicher“ seine Originale.",
     unarchive: "Archivierung aufheben",

@@ -142,6 +142,14 @@ export default {
     added: (name, project, role) => `${name} a rejoint ${project} avec le rôle ${role}.`,
     notAdded: (name, project) => `L’invitation de ${name} a été créée, mais l’ajout à ${project} a échoué.`,
   },
+  FIRST_RUN: {
+    title: "Premiers pas",
+    signIn: "Activer la connexion",
+    setUp: "Configurer la connexion",
+    project: "Créer votre premier projet",
+    invite: "Inviter votre équipe",
+    inviteHint: "Vos clients n’ont pas besoin de compte : envoyez-leur des liens de révision.",
+  },
   GROUPS: {
     title: "Groupes",
     one: "Groupe",
@@ -177,7 +185,7 @@ export default {
       manager: "Peut aussi gérer les membres et les réglages",
     },
     archived: "Archivé",
-    archive: "Archiver le projet",
+    archive: "Archiver et masquer",
     archiveNote:
       "Masque les vidéos du projet et suspend ses liens de révision et d’import jusqu’à ce que vous le désarchiviez. Pour libérer de l’espace, archivez plutôt ses originaux sous Stockage.",
     unarchive: "Désarchiver le projet",

@@ -2,6 +2,7 @@
 
 import type { ACCESS, ACCOUNT, GROUPS, USERS, PROJECTS, SEALING, SETTINGS } from "../../access/strings";
 import type { TWO_FACTOR } from "../../access/account/strings";
+import type { FIRST_RUN } from "../../access/first-run/strings";
 import type { ACTIVITY } from "../../access/audit-log/strings";
 import type { UPLOAD_LINKS } from "../../access/upload-links/strings";
 import type { BRANDING } from "../../access/branding/strings";
@@ -11,6 +12,7 @@ export interface Translation {
   ACCESS: Text<typeof ACCESS>;
   ACCOUNT: Text<typeof ACCOUNT>;
   ACTIVITY: Text<typeof ACTIVITY>;
+  FIRST_RUN: Text<typeof FIRST_RUN>;
   GROUPS: Text<typeof GROUPS>;
   PROJECTS: Text<typeof PROJECTS>;
   SEALING: Text<typeof SEALING>;

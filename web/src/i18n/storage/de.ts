@@ -32,7 +32,10 @@ export default {
     archives: "Archive",
     archive: "Archiv",
     noArchives:
-      "Noch keine Archive. Mit einem Abschnitt [[archive]] in cluster.toml können Sie Originale in einen Bucket oder Ordner verschieben.",
+      "Noch keine Archive. Fügen Sie auf jedem Knoten einen solchen Abschnitt in cluster.toml ein und starten Sie die Knoten neu.",
+    archiveUrl: "Die url ist ein vorhandener Ordner oder ein Bucket wie s3://studio-archive/originals.",
+    otherHint:
+      "„Sonstiges“ ist alles Übrige auf dem Datenträger: Dateien anderer Programme, der Katalog, unfertige Renderings und Qualitätsstufen, falls der Origin dort liegt.",
     cold: "Cold Storage",
     retained: "Behält gelöschte Dateien",
     coldHint: "Das Wiederherstellen aus diesem Archiv kann Stunden dauern und Kosten verursachen.",

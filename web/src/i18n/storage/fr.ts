@@ -32,7 +32,10 @@ export default {
     archives: "Archives",
     archive: "Archive",
     noArchives:
-      "Aucune archive. Ajoutez une section [[archive]] à cluster.toml pour déplacer des originaux vers un bucket ou un dossier.",
+      "Aucune archive. Ajoutez une section comme celle-ci à cluster.toml sur chaque nœud, puis redémarrez les nœuds.",
+    archiveUrl: "L’url est un dossier existant ou un bucket tel que s3://studio-archive/originals.",
+    otherHint:
+      "« Autre » désigne le reste du disque : les fichiers d’autres programmes, le catalogue, les rendus inachevés et les qualités si l’origine s’y trouve.",
     cold: "Stockage froid",
     retained: "Conserve les fichiers supprimés",
     coldHint: "Une restauration depuis cette archive peut prendre des heures et être facturée.",
