@@ -1,16 +1,24 @@
 // The notifications in the corner.
 
+import { useId, useLayoutEffect } from "react";
 import { Link } from "../lib/router";
-import { dismiss, pauseToasts, runAction, useToasts } from "./notify";
+import { captureToasts, dismiss, pauseToasts, runAction, useToasts } from "./notify";
 import { SHELL } from "../app/strings";
 import { Icon } from "./Icon";
 
-export function Toasts() {
-  const toasts = useToasts();
+/** The notifications that arrive while the surrounding dialog is open. */
+export function DialogToasts() {
+  const id = useId();
+  useLayoutEffect(() => captureToasts(id), [id]);
+  return <Toasts dialog={id} />;
+}
+
+export function Toasts({ dialog }: { dialog?: string }) {
+  const toasts = useToasts().filter((toast) => toast.dialog === dialog);
   return (
     <section
       className="toasts"
-      aria-label={SHELL.notifications}
+      aria-label={dialog ? undefined : SHELL.notifications}
       aria-live="polite"
       onPointerEnter={() => pauseToasts(true)}
       onPointerLeave={() => pauseToasts(false)}

@@ -10,6 +10,8 @@ export interface Toast {
   /** Where one can read more. */
   link: { name: string; to: string } | null;
   leftMs: number;
+  /** The ID of the dialog that shows it. Without one, the page does. */
+  dialog: string | undefined;
   /** Called when the notification disappears without its action being used. */
   onExpire: (() => void) | null;
 }
@@ -19,6 +21,8 @@ const VISIBLE_MS = 8000;
 const TICK_MS = 250;
 
 let toasts: readonly Toast[] = [];
+/** The IDs of the open dialogs, with the topmost last. */
+let dialogs: readonly string[] = [];
 let lastId = 0;
 let isPaused = false;
 let timer: ReturnType<typeof setInterval> | undefined;
@@ -65,12 +69,29 @@ export function notify(
     action: null,
     link: null,
     onExpire: null,
+    dialog: dialogs.at(-1),
     ...part,
   };
   // At most four are visible: the oldest makes room.
   const surplus = toasts.length >= 4 ? toasts[0] : undefined;
   setToasts([...toasts.filter((each) => each !== surplus), { ...toast, leftMs: VISIBLE_MS }]);
   surplus?.onExpire?.();
+}
+
+/**
+ * Sends new notifications to a modal dialog, because the page behind it is blurred and inert.
+ * Call the result when the dialog closes, to pass them on to the dialog or page below.
+ */
+export function captureToasts(dialog: string): () => void {
+  dialogs = [...dialogs, dialog];
+  return () => {
+    dialogs = dialogs.filter((each) => each !== dialog);
+    // A removed element gets no `pointerleave`.
+    isPaused = false;
+    setToasts(
+      toasts.map((toast) => (toast.dialog === dialog ? { ...toast, dialog: dialogs.at(-1) } : toast)),
+    );
+  };
 }
 
 /** Closes a notification early, as if it had expired. */

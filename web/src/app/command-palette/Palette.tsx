@@ -17,6 +17,7 @@ import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
 import { PALETTE } from "./strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Icon, type IconName } from "../../ui/Icon";
+import { DialogToasts } from "../../ui/Toasts";
 import { useModal } from "../../ui/dialogs/useModal";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
@@ -188,6 +189,7 @@ export default function Palette({ onClose }: { onClose: () => void }) {
           </div>
         ))}
       </div>
+      <DialogToasts />
     </dialog>
   );
 }

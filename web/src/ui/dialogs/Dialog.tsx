@@ -2,6 +2,7 @@
 
 import "../styles/dialog.css";
 import type { ReactNode } from "react";
+import { DialogToasts } from "../Toasts";
 import { useModal } from "./useModal";
 
 interface DialogProps {
@@ -30,6 +31,7 @@ export function Dialog({ title, onClose, wide = false, children }: DialogProps) 
         <h2>{title}</h2>
         {children}
       </div>
+      <DialogToasts />
     </dialog>
   );
 }
