@@ -199,7 +199,7 @@ async function inTheBrowser(name, browser, port) {
     if (sent.url().startsWith("https:") && !`${sent.url()}/`.startsWith(`${base}/`)) outside.push(sent.url());
   });
   await page.goto(base);
-  await page.getByRole("heading", { name: "Library" }).waitFor();
+  await page.getByRole("heading", { name: "All items" }).waitFor();
   // Another tab receives the events.
   const events = await context.newPage();
   await events.goto(`${base}/docs`);
@@ -336,7 +336,7 @@ async function atWork(browser, base) {
     await page.getByRole("link", { name: "Nodes" }).first().click();
     await page.getByText(node).first().waitFor();
     await page.getByRole("link", { name: "Library" }).first().click();
-    await page.getByRole("heading", { name: "Library" }).waitFor();
+    await page.getByRole("heading", { name: "All items" }).waitFor();
     await uploads.locator(".upload-row[data-phase=done]").waitFor({ timeout: 180_000 });
     for (const tab of [page, uploads])
       assert.deepEqual(await tab.evaluate(() => [...globalThis.errors]), [], "no errors are shown");

@@ -101,7 +101,7 @@ const inPage = async (cluster, browser, home, comeBack) => {
     await page.goto(`${home}/api/v1/sign-in`);
     await page.locator("input[name=token]").fill(token);
     await page.keyboard.press("Enter");
-    await page.getByRole("heading", { name: "Library" }).waitFor();
+    await page.getByRole("heading", { name: "All items" }).waitFor();
   }
   await page.goto(`${home}/upload`);
   await page.getByTestId("file-picker").waitFor({ state: "attached" });

@@ -5,7 +5,7 @@ import { expect, poll, test } from "../support/fixtures.mjs";
 import { createLink } from "../support/guest.mjs";
 import {
   button,
-  chooseFromMenu,
+  chooseForSelection,
   expectText,
   menuItem,
   navigate,
@@ -74,7 +74,7 @@ test("asks before a move that affects a bin, a review link and a string-out, and
   await currentProject.toBe(source);
 
   await selectVideos(page, 0);
-  await chooseFromMenu(page, "Move to another project", "Coast");
+  await chooseForSelection(page, "Move to another project", "Coast");
   await expectText(dialog, "Cut 3");
   await expect(dialog.getByRole("list", { name: /will have gaps/ })).toHaveText("Assembly");
   await expectAccessible(page, "move dialog");

@@ -6,7 +6,7 @@ import { choosePassword } from "../support/page.mjs";
 import { PASSWORD } from "../support/seeds.mjs";
 import {
   button,
-  chooseFromMenu,
+  chooseForSelection,
   expectText,
   heading,
   navigate,
@@ -72,7 +72,7 @@ test("the first administrator invites an editor, who works in one project until 
   await test.step("a video that is moved into the project appears without a reload", async () => {
     await openLibrary(ana, "?q=A003_C012");
     await selectVideos(ana, 0);
-    await chooseFromMenu(ana, "Move to another project", "Coast");
+    await chooseForSelection(ana, "Move to another project", "Coast");
     await expectText(ana, "1 item moved to Coast.");
     await expect(card(ben, videos.main.filename)).toBeVisible();
   });
@@ -114,7 +114,7 @@ test.describe("with users", () => {
 
     await openLibrary(page);
     await selectVideos(page, 0);
-    await chooseFromMenu(page, "Move to another project", "Coast");
+    await chooseForSelection(page, "Move to another project", "Coast");
     const dialog = page.getByRole("dialog");
     for (const text of ["Move 2 items to Coast?", "Selects", "Masters", "Locked originals stay locked"])
       await expectText(dialog, text);

@@ -185,6 +185,6 @@ inEachLayout(() => {
     await page.getByRole("textbox").first().fill("ben@studio.example");
     await page.getByLabel("Password").fill(PASSWORD);
     await press(page, "Enter");
-    await expect(heading(page, "Library")).toBeVisible();
+    await expect(heading(page, "All items")).toBeVisible();
   });
 });

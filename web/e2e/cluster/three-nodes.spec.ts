@@ -31,7 +31,7 @@ test(
     // Playwright intercepts file choosers only some time after the first listener is added.
     page.on("filechooser", () => {});
     await page.goto("/");
-    await expect(heading(page, "Library")).toBeVisible();
+    await expect(heading(page, "All items")).toBeVisible();
     await runCommand(page, "Upload videos");
     // All nodes are on one machine, so any of them can answer fastest.
     await expectText(page, /Uploading to (north|south)-\d at \1/);
@@ -43,7 +43,7 @@ test(
     await expect.poll(() => api.countVideos("status=ready"), { timeout: 600_000 }).toBe(CLIPS);
 
     await runCommand(page, "Go to library");
-    await expect(heading(page, "Library")).toBeVisible();
+    await expect(heading(page, "All items")).toBeVisible();
     await press(page, "/");
     await page.keyboard.type("take 07");
     await expect(page.locator("a.card")).toHaveCount(1);

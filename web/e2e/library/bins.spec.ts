@@ -25,6 +25,14 @@ test("adds tags and bins to several videos and filters by them", async ({ page, 
   await openLibrary(page);
   await selectVideos(page, 0, 3);
   await openDialog();
+  await test.step("a comma separates tags, and Undo works above the dialog", async () => {
+    await dialog.getByRole("textbox", { name: "Add a tag" }).fill("boats, storm damage");
+    await press(page, "Enter");
+    await expect(dialog.getByText("Tags boats, storm damage added to 2 items.")).toBeVisible();
+    expect(await api.countVideos("tags=storm damage")).toBe(2);
+    await button(dialog, "Undo").click();
+    for (const tag of ["boats", "storm damage"]) await poll(() => api.countVideos(`tags=${tag}`)).toBe(0);
+  });
   await dialog.getByRole("textbox", { name: "Add a tag" }).fill("Hero");
   await press(page, "Enter");
   await poll(() => api.countVideos("tags=hero")).toBe(2);

@@ -159,9 +159,9 @@ test("keeps the library while offline, catches up afterwards, and copes with a s
 
 test("uses the browser's language", async ({ newPage }) => {
   for (const [locale, lang, title] of [
-    ["de-AT", "de", "Bibliothek"],
-    ["fr-FR", "fr", "Bibliothèque"],
-    ["sv-SE", "en", "Library"],
+    ["de-AT", "de", "Alle Dateien"],
+    ["fr-FR", "fr", "Tous les éléments"],
+    ["sv-SE", "en", "All items"],
   ]) {
     const page = await newPage({ locale });
     await page.goto("/");

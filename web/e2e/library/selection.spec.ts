@@ -2,6 +2,7 @@ import { expect, poll, test } from "../support/fixtures.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
 import {
   button,
+  chooseForSelection,
   chooseFromMenu,
   download,
   dropFiles,
@@ -11,8 +12,8 @@ import {
   openLibrary,
   press,
   runCommand,
-  selectVideos,
   selectionBar,
+  selectVideos,
 } from "../support/ui.mjs";
 
 test("selects with mouse and keyboard, and deletes with undo", async ({ page, api }) => {
@@ -89,7 +90,7 @@ test(
       await api.post(`/videos/${id}/clips`, { name: `From ${filename}`, in_frame: 3, out_frame: 40 });
     await openLibrary(page);
     await selectVideos(page, 0, 1);
-    await button(selectionBar(page), "Export subclips and comments").click();
+    await chooseForSelection(page, "Export subclips and comments");
     const { name, text } = await download(page, () => menuItem(page, /^OTIO/).click());
     expect(name).toMatch(/\.otio$/);
     for (const { filename } of [videos.main, videos.second]) expect(text).toContain(`From ${filename}`);

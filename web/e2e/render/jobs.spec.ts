@@ -4,6 +4,7 @@ import { makeVideo } from "../support/media.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
 import {
   button,
+  chooseForSelection,
   chooseFromMenu,
   editResponses,
   expectText,
@@ -12,7 +13,6 @@ import {
   openLibrary,
   openVideo,
   press,
-  selectionBar,
   selectVideos,
 } from "../support/ui.mjs";
 
@@ -62,7 +62,7 @@ test(
     );
     await openLibrary(page, "?q=New");
     await selectVideos(page, 0);
-    await button(selectionBar(page), "Retry").click();
+    await chooseForSelection(page, "Retry");
     await expectText(page, /^Retrying \d+ jobs?\./);
 
     await cancel();

@@ -5,6 +5,7 @@ import { makeVideo } from "../support/media.mjs";
 import { shownFrame } from "../support/page.mjs";
 import {
   button,
+  chooseForSelection,
   chooseFromMenu,
   dropFiles,
   enter,
@@ -58,7 +59,7 @@ test(
       await api.delete(`/videos/${newer.id}/versions`);
       await openLibrary(page, "?q=cut_v");
       await selectVideos(page, 0, 1);
-      await button(page, "Stack as versions").click();
+      await chooseForSelection(page, "Stack as versions");
       await expectText(page, "cut_v4.mov is now a new version of cut_v3.mov.");
       await versions.toBe(2);
       await button(page, "Undo").click();

@@ -61,7 +61,7 @@ export async function choosePassword(page, link, password) {
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.getByLabel("Confirm password").fill(password);
   await page.getByRole("button", { name: "Save and sign in" }).click();
-  await page.getByRole("heading", { name: "Library" }).waitFor();
+  await page.getByRole("heading", { name: "All items" }).waitFor();
 }
 
 /** Saves a picture of the page in the folder SCREENSHOTS, if that is set. */

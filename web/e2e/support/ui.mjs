@@ -49,6 +49,12 @@ export async function chooseFromMenu(page, menu, item) {
   await menuItem(page, item).press("Enter");
 }
 
+/** Chooses an action from the selection bar's menu, followed by the items of its submenu. */
+export async function chooseForSelection(page, ...items) {
+  await button(selectionBar(page), "More actions").click();
+  for (const item of items) await menuItem(page, item).click();
+}
+
 /** Opens the account menu. */
 export const openAccountMenu = (page) => button(page, /^Account and settings/).click();
 

@@ -17,7 +17,7 @@ test("uploads a file and plays it, during and after rendering", async ({ page, c
   const pause = () => page.$eval("video", (video) => video.pause());
 
   await page.goto("/");
-  await expect(heading(page, "Library")).toBeVisible();
+  await expect(heading(page, "All items")).toBeVisible();
   await page.getByRole("link", { name: "Upload" }).first().click();
   await page.getByTestId("file-picker").setInputFiles(file);
   const id = await page.locator(".upload-row[data-phase=done][data-video]").getAttribute("data-video");

@@ -157,6 +157,21 @@ export function Library() {
     onDelete: remove,
     onMenu: (request: MenuRequest) => isLoadingAll || setMenu(request),
   };
+  const chips = (filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
+    <div className="chips">
+      <Suspense fallback={null}>
+        {filterCount > 0 && (
+          <Chips view={view} total={total} isWholeFolder={isWholeFolder} onChange={change} />
+        )}
+      </Suspense>
+      <Suspense fallback={null}>
+        <ViewActions view={view} videos={items} />
+      </Suspense>
+      <Suspense fallback={null}>
+        {canAddAll && <AddResults total={total} isStale={!isLoaded} load={videos.loadRange} />}
+      </Suspense>
+    </div>
+  );
 
   return (
     <section className="library">
@@ -184,6 +199,7 @@ export function Library() {
             <Icon name="list" />
             {LIBRARY.browse}
           </button>
+          {isWholeFolder && chips}
         </div>
         {!isEmpty && (
           <Filters
@@ -197,19 +213,7 @@ export function Library() {
             onTileSize={setTileSize}
           />
         )}
-        {(filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
-          <div className="chips">
-            <Suspense fallback={null}>
-              {filterCount > 0 && <Chips view={view} total={total} onChange={change} />}
-            </Suspense>
-            <Suspense fallback={null}>
-              <ViewActions view={view} videos={items} />
-            </Suspense>
-            <Suspense fallback={null}>
-              {canAddAll && <AddResults total={total} isStale={!isLoaded} load={videos.loadRange} />}
-            </Suspense>
-          </div>
-        )}
+        {!isWholeFolder && chips}
         <Suspense fallback={null}>
           {view.card || view.folder ? (
             <FolderNav view={view} total={total} />

@@ -7,7 +7,7 @@ const items = (number: number) => count(number, "item");
 
 export const LIBRARY = texts("LIBRARY", {
   skipped: (number: number) => `Skipped ${items(number)} that you can no longer access.`,
-  title: "Library",
+  title: "All items",
   /** The button that shows the sidebar on small screens. */
   browse: "Browse",
   waiting: "Awaiting your approval",

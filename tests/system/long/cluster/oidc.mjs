@@ -95,7 +95,7 @@ const link = new URL(cli("people", "add", "ana@studio.example", "--admin").trim(
 
 const browser = await openBrowser(["--ignore-certificate-errors"]);
 const open = async () => (await browser.newContext({ viewport: { width: 1280, height: 800 } })).newPage();
-const library = (one) => one.getByRole("heading", { name: "Library" }).waitFor();
+const library = (one) => one.getByRole("heading", { name: "All items" }).waitFor();
 /** Signs in at the provider's own pages. */
 const atProvider = async (one, name) => {
   await one.locator("input[name=login]").fill(name);

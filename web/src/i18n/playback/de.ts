@@ -136,6 +136,7 @@ export default {
   },
   FACTS: {
     title: "Originaldatei",
+    dailies: "Sync, Grading und Frame-Nummern",
     storageAndJobs: "Speicher und Jobs",
     resolution: "Auflösung",
     rate: "Framerate",

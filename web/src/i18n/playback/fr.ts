@@ -137,6 +137,7 @@ export default {
   },
   FACTS: {
     title: "Fichier original",
+    dailies: "Synchro, étalonnage et numéros d’image",
     storageAndJobs: "Stockage et tâches",
     resolution: "Résolution",
     rate: "Cadence",

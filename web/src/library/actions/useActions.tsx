@@ -264,7 +264,6 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     ...only<Action>(allowed.move && projects.length > 1, {
       key: "move",
       name: SELECTION.project,
-      label: SELECTION.moveLabel,
       icon: "list",
       items: projects.map((project) => ({
         key: project.id,
@@ -275,7 +274,6 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     ...only<Action>(exportable.length > 0, {
       key: "export",
       name: SELECTION.export,
-      label: SELECTION.exportLabel,
       icon: "export",
       items: EXPORT_FORMATS.map((format) => ({
         key: format,

@@ -48,7 +48,8 @@ export function FolderLinks({ crumbs, subfolders, isTop, onRetry }: FolderLinksP
   if (isTop && !onRetry && (subfolders ? subfolders.length === 0 : !current.current)) return null;
   return (
     <nav className="folders" aria-label={F.label}>
-      <ol className="folder-crumbs">
+      {/* A top folder's breadcrumb would only repeat the heading. */}
+      <ol className={isTop ? "sr-only" : "folder-crumbs"}>
         {crumbs.slice(0, -1).map(({ name, to }) => (
           <li key={to}>
             <Link to={to} onClick={onClick}>

@@ -7,13 +7,13 @@ import { hasRole } from "../../access/projectRole";
 import { ApiError, request } from "../../api/client";
 import type { Body, Page, ProjectFolder, Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
+import { SHELL } from "../../app/strings";
 import { Link } from "../../lib/router";
 import { Icon } from "../../ui/Icon";
 import { Chip } from "../../ui/StateChip";
 import { EraseStatus, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
 import { urlOf, type View } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
-import { LIBRARY } from "../strings";
 import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
 import { fileDrop } from "./fileDrop";
 import { FolderLinks } from "./FolderLinks";
@@ -36,7 +36,7 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
   const openFolder = in_folder ?? project;
   const urlAt = (id: string) => urlOf({ ...view, in_folder: id === project ? null : id });
   const ids = data ? [...data.folder.ancestors, data.folder.id] : [];
-  const projectName = me?.projects.find(({ id }) => id === project)?.name ?? LIBRARY.title;
+  const projectName = me?.projects.find(({ id }) => id === project)?.name ?? SHELL.pages.library;
   const names = [projectName, ...(data?.folder.path.split("/") ?? [])];
   const dropOn = (folder: ProjectFolder): Drop => ({
     type: DRAGGED_VIDEOS,
@@ -60,13 +60,13 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
         isTop={!in_folder}
         onRetry={isError ? () => void refetch() : null}
       />
-      {openFolder && canEdit && <Sources key={openFolder} folder={openFolder} />}
+      {openFolder && canEdit && <Sources key={openFolder} folder={openFolder} name={data?.folder.name} />}
     </>
   );
 }
 
 /** The cards and uploaded folders that the folder's items came from, newest first. */
-function Sources({ folder }: { folder: string }) {
+function Sources({ folder, name }: { folder: string; name: string | undefined }) {
   const [isOpen, setOpen] = useState(false);
   const { data, isError, isFetchedAfterMount, hasNextPage, fetchNextPage } = useInfiniteQuery({
     queryKey: ["card", "in-folder", folder],
@@ -89,12 +89,15 @@ function Sources({ folder }: { folder: string }) {
   // A cached response may be from before more files were added to a card.
   if (!isFetchedAfterMount || isError || total === 0) return null;
 
+  // The heading already has the open folder's name.
+  const labelOf = (card: Body<"Card">) =>
+    card.name !== name ? card.name : card.is_camera_card ? F.sourceCard : F.sourceFolder;
   const list = (
     <ul className="folder-sources">
       {cards.map((card) => (
         <li key={card.id}>
           <Icon name={card.is_camera_card ? "card" : "upload"} />
-          <Link to={`/?card=${card.id}`}>{card.name}</Link>
+          <Link to={`/?card=${card.id}`}>{labelOf(card)}</Link>
           <EraseStatus card={card} />
         </li>
       ))}

@@ -26,10 +26,12 @@ interface ChipsProps {
   view: View;
   /** The number of results. */
   total: number;
+  /** Shows only the actions, because the heading and the breadcrumb name the folder. */
+  isWholeFolder: boolean;
   onChange: (part: Partial<View>) => void;
 }
 
-export default function Chips({ view, total, onChange }: ChipsProps) {
+export default function Chips({ view, total, isWholeFolder, onChange }: ChipsProps) {
   const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
   const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
@@ -74,7 +76,7 @@ export default function Chips({ view, total, onChange }: ChipsProps) {
   if (to) chips.push([F.until, to, { to: null }]);
   return (
     <>
-      {chips.map(([kind, value, without]) => (
+      {(isWholeFolder ? [] : chips).map(([kind, value, without]) => (
         <button
           key={`${kind} ${value}`}
           className="label"
@@ -105,9 +107,15 @@ export default function Chips({ view, total, onChange }: ChipsProps) {
             {F.rule}
           </Link>
         )}
-      <button className="button button-small button-quiet" type="button" onClick={() => onChange(NO_FILTERS)}>
-        {F.clear}
-      </button>
+      {!isWholeFolder && (
+        <button
+          className="button button-small button-quiet"
+          type="button"
+          onClick={() => onChange(NO_FILTERS)}
+        >
+          {F.clear}
+        </button>
+      )}
       {card && mayEdit && <CardSafety key={card} id={card} />}
     </>
   );

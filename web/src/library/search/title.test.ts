@@ -7,8 +7,8 @@ const facets = { bins: [{ id: "b", name: "Selects" }], cards: [{ id: "c", name: 
 const me = { projects: [{ id: "p", name: "Coast" }] } as Me;
 
 it.each([
-  ["", "Library"],
-  ["tag=hero", "Library"],
+  ["", "All items"],
+  ["tag=hero", "All items"],
   ["bin=b&project=p&q=boat", "Selects"],
   ["card=c", "A001"],
   ["card=c&folder=Day 1/Interviews", "Interviews"],

@@ -11,18 +11,10 @@ import { SELECTION } from "./strings";
 import { NestedMenu } from "../actions/NestedMenu";
 
 /** The actions that stay in the bar longest come last. Unlisted ones move into the menu first. */
-const PRIORITY = [
-  "stack",
-  "retry",
-  "proxies",
-  "move",
-  "export",
-  "download",
-  "delete",
-  "labels",
-  "share",
-  "stringout",
-];
+const PRIORITY = ["proxies", "download", "delete", "labels", "share", "stringout"];
+
+/** These apply only to some selections. In the bar, they would displace other buttons as the selection changes. */
+const MENU_ONLY = ["stack", "retry", "export", "originals", "folder", "move"];
 
 interface ToolbarProps {
   count: number;
@@ -41,9 +33,10 @@ export function Toolbar(props: ToolbarProps) {
   const disabled = props.isBusy || isLoadingAll;
   useShown("selection");
   const [anchor, setAnchor] = useState<Anchor | null>(null);
-  const { bar, surplus } = useSurplus(actions);
-  const byPriority = actions.toSorted((a, b) => PRIORITY.indexOf(a.key) - PRIORITY.indexOf(b.key));
-  const isInMenu = (action: Action) => byPriority.indexOf(action) < surplus;
+  const buttons = actions.filter(({ key }) => !MENU_ONLY.includes(key));
+  const { bar, surplus } = useSurplus(buttons);
+  const byPriority = buttons.toSorted((a, b) => PRIORITY.indexOf(a.key) - PRIORITY.indexOf(b.key));
+  const isInMenu = (action: Action) => !byPriority.slice(surplus).includes(action);
 
   // Works with any focus, unless another component handled the key.
   useLayoutEffect(() => {
@@ -90,7 +83,7 @@ export function Toolbar(props: ToolbarProps) {
               </button>
             ),
           )}
-        {surplus > 0 && (
+        {actions.some(isInMenu) && (
           <button
             className="icon-button"
             type="button"

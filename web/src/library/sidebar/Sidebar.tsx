@@ -55,7 +55,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
     <nav aria-label={P.label}>
       <ul>
         <li>
-          <PlaceLink to={at({})} here={here} icon="grid" name={P.all} drops={[LIBRARY_DROP]} />
+          <PlaceLink to={at({})} here={here} icon="grid" name={LIBRARY.title} drops={[LIBRARY_DROP]} />
         </li>
         <li>
           <PlaceLink to={at({ from: week })} here={here} icon="clock" name={P.week} />
@@ -113,7 +113,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
         onChoose={(bin) => onChange({ bin })}
         onVideos={(ids, bin) => {
           const change = { kind: "bin", value: bin.id, add: true } as const;
-          void changeLabels(client, dragged(ids), change, (number) => LABELS.binAdded(number, bin.name));
+          void changeLabels(client, dragged(ids), [change], (number) => LABELS.binAdded(number, bin.name));
         }}
       />
       {hasFolders !== undefined && (

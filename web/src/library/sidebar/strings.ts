@@ -4,7 +4,6 @@ import { texts } from "../../i18n/language";
 
 export const SIDEBAR = texts("SIDEBAR", {
   label: "Sidebar",
-  all: "All items",
   week: "Added this week",
   importTimeline: "Import timeline…",
   bins: "Bins",

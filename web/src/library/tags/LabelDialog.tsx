@@ -9,7 +9,7 @@ import { folded } from "../../lib/text/folded";
 import { LABELS } from "./strings";
 import { Dialog } from "../../ui/dialogs/Dialog";
 import { Icon } from "../../ui/Icon";
-import { changeLabels, hasLabel, type Change } from "./labels";
+import { changeLabels, hasLabel, parseTags, type Change } from "./labels";
 import { NameForm } from "../sidebar/NameForm";
 import { useBinActions, useBins } from "../bins/useBins";
 
@@ -34,12 +34,15 @@ export default function LabelDialog({ videos, onClose }: LabelDialogProps) {
       tag: [LABELS.tagRemoved, LABELS.tagAdded],
       bin: [LABELS.binRemoved, LABELS.binAdded],
     } as const;
-    void changeLabels(client, videos, { kind, value, add }, (number) =>
+    void changeLabels(client, videos, [{ kind, value, add }], (number) =>
       messages[kind][add ? 1 : 0](number, name),
     );
   };
-  const addTag = async (name: string) => {
-    change("tag", name, true, name);
+  const addTags = async (text: string) => {
+    const changes = parseTags(text).map((value): Change => ({ kind: "tag", value, add: true }));
+    void changeLabels(client, videos, changes, (number, added) =>
+      (added.length > 1 ? LABELS.tagsAdded : LABELS.tagAdded)(number, added.join(", ")),
+    );
     return true;
   };
   const addNewBin = async (name: string) => {
@@ -65,7 +68,7 @@ export default function LabelDialog({ videos, onClose }: LabelDialogProps) {
             ))}
           </div>
         )}
-        <NameForm label={LABELS.addTag} action={LABELS.add} maxLength={40} onSave={addTag} />
+        <NameForm label={LABELS.addTag} action={LABELS.add} maxLength={400} onSave={addTags} />
       </section>
       <section className="labels" aria-labelledby="labels-bins">
         <h3 id="labels-bins">{LABELS.bins}</h3>

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Video } from "../../api/types";
-import { hasLabel, labelRequest, withChange } from "./labels";
+import { hasLabel, labelRequest, parseTags, withChange } from "./labels";
 
 const video = { tags: ["Day 4"], bins: ["a"] } as unknown as Video;
 
@@ -9,6 +9,10 @@ it("ignores the case of tags, and does not add them twice", () => {
   expect(withChange(video, { kind: "tag", value: "day 4", add: true })).toBe(video);
   expect(withChange(video, { kind: "tag", value: "day 4", add: false }).tags).toEqual([]);
   expect(withChange(video, { kind: "tag", value: "B-roll", add: true }).tags).toEqual(["B-roll", "Day 4"]);
+});
+
+it("splits tags at commas", () => {
+  expect(parseTags("boats, storm damage,, Boats ,")).toEqual(["boats", "storm damage"]);
 });
 
 it("adds a video to a bin and removes it", () => {

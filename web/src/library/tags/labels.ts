@@ -46,31 +46,50 @@ export function labelRequest(videos: readonly string[], { kind, value, add }: Ch
 
 const inverse = (change: Change): Change => ({ ...change, add: !change.add });
 
-/** Applies the change, and shows the message with an undo button. `message` gets the number of changed videos. */
+/** The distinct tags in a comma-separated list. */
+export function parseTags(text: string): string[] {
+  const tags = text.split(",").map((tag) => tag.trim());
+  return tags.filter((tag, index) => tag && tags.findIndex((each) => folded(each) === folded(tag)) === index);
+}
+
+/**
+ * Applies the changes, and shows one message with an undo button.
+ * `message` gets the number of changed videos, and the values that the node accepted.
+ */
 export async function changeLabels(
   client: QueryClient,
   videos: readonly Video[],
-  change: Change,
-  message: (number: number) => string,
+  changes: readonly Change[],
+  message: (number: number, values: string[]) => string,
 ): Promise<void> {
-  const affected = videos.filter((video) => hasLabel(video, change) !== change.add).map(({ id }) => id);
-  if (affected.length === 0) return;
-  /** Returns the number of changed videos. */
-  const apply = async (change: Change) => {
-    for (const id of affected) changeVideo(client, id, (video) => withChange(video, change));
-    try {
-      const skipped = await label(labelRequest(affected, change));
-      reportSkipped(client, skipped);
-      return affected.length - skipped.length;
-    } catch (error) {
-      for (const id of affected) changeVideo(client, id, (video) => withChange(video, inverse(change)));
-      notify(messageOf(error), { tone: "bad" });
-      return 0;
-    }
+  const results = await Promise.all(
+    changes.map(async (change) => {
+      const affected = videos.filter((video) => hasLabel(video, change) !== change.add).map(({ id }) => id);
+      return { change, ids: await apply(client, affected, change) };
+    }),
+  );
+  const applied = results.filter(({ ids }) => ids.length > 0);
+  if (applied.length === 0) return;
+
+  const undo = () => {
+    for (const { ids, change } of applied) void apply(client, ids, inverse(change));
   };
-  const changed = await apply(change);
-  if (changed > 0)
-    notify(message(changed), {
-      action: { name: SHELL.undo, run: () => void apply(inverse(change)) },
-    });
+  const changed = new Set(applied.flatMap(({ ids }) => ids));
+  const values = applied.map(({ change }) => change.value);
+  notify(message(changed.size, values), { action: { name: SHELL.undo, run: undo } });
+}
+
+/** Returns the IDs of the changed videos. */
+async function apply(client: QueryClient, ids: readonly string[], change: Change): Promise<string[]> {
+  if (ids.length === 0) return [];
+  for (const id of ids) changeVideo(client, id, (video) => withChange(video, change));
+  try {
+    const skipped = await label(labelRequest(ids, change));
+    reportSkipped(client, skipped);
+    return ids.filter((id) => !skipped.includes(id));
+  } catch (error) {
+    for (const id of ids) changeVideo(client, id, (video) => withChange(video, inverse(change)));
+    notify(messageOf(error), { tone: "bad" });
+    return [];
+  }
 }

@@ -16,6 +16,7 @@ export const LABELS = texts("LABELS", {
   some: (number: number, total: number) => `${grouped(number)} of ${grouped(total)}`,
   done: "Done",
   tagAdded: (number: number, tag: string) => `Tag ${tag} added to ${items(number)}.`,
+  tagsAdded: (number: number, tags: string) => `Tags ${tags} added to ${items(number)}.`,
   tagRemoved: (number: number, tag: string) => `Tag ${tag} removed from ${items(number)}.`,
   binAdded: (number: number, bin: string) => `${items(number)} added to ${bin}.`,
   binRemoved: (number: number, bin: string) => `${items(number)} removed from ${bin}.`,

@@ -8,8 +8,6 @@ import { useBins } from "../bins/useBins";
 import { Link } from "../../lib/router";
 import { Section as AudioPlayback } from "../../playback/audio-choice/Section";
 import { VIDEO } from "../../playback/video-page/strings";
-import { Section as SyncedSound } from "../../editing/audio-sync/Section";
-import { Section as Grade } from "../../editing/grades/Section";
 import { Section as StorageInfo } from "../../storage/Section";
 import { Icon } from "../../ui/Icon";
 import { useHasLevel } from "../../access/projectRole";
@@ -24,7 +22,7 @@ import { plainRemarks } from "../warnings";
 import { Fields } from "../fields/Fields";
 import { SequenceInfo } from "../sequence/SequenceInfo";
 import { Description } from "./Description";
-import { FirstFrame } from "./FirstFrame";
+import { Dailies } from "./Dailies";
 
 const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
@@ -49,10 +47,8 @@ export default function Info({ video }: { video: Video }) {
       {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />
       <AudioPlayback video={video} />
-      {video.video_codec !== "image" && <SyncedSound video={video} />}
-      <Grade video={video} />
-      <FirstFrame video={video} />
       <WhoSees video={video} />
+      <Dailies video={video} />
       <StorageAndJobs video={video} />
     </div>
   );

@@ -33,6 +33,7 @@ export const FACTS = texts("FACTS", {
   size: "Size",
   files: "Files",
   firstHash: "BLAKE3 (first file)",
+  dailies: "Sync, grade and frame numbers",
   storageAndJobs: "Storage and jobs",
   renditions: "Renditions",
   onDemand: "rendered when watched",
