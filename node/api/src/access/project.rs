@@ -194,6 +194,9 @@ pub(crate) async fn change(
         .locked_until
         .filter(|date| Some(*date) != old.locked_until);
     clock.check_future("The end of the lock", lock)?;
+    let current_lock = api
+        .catalog
+        .read(|catalog| catalog.project(project)?.locked_until);
 
     if change.pools.is_some() {
         require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
@@ -214,7 +217,7 @@ pub(crate) async fn change(
         editors_share: change.editors_share,
         is_sealed: change.is_sealed,
         is_closed: change.is_closed,
-        locked_until: lock.map(|date| clock.stored(date)),
+        locked_until: lock.map(|date| clock.stored_lock(date, current_lock)),
         quota_bytes: change.quota_bytes,
         copies: change.copies,
         share: change.share,

@@ -70,6 +70,17 @@ impl ClientClock {
         postponed(date, self.lead)
     }
 
+    /// Converts the end of a lock that is stored as `current`. The lead is rounded and includes the
+    /// latency, so a repeated duration can end slightly earlier, which would be refused.
+    pub(crate) fn stored_lock(self, date: Timestamp, current: Option<Timestamp>) -> Timestamp {
+        let end = self.stored(date);
+        let tolerance = self.lead.min(Span::from_millis(2 * MINUTE_MS));
+
+        current
+            .filter(|current| (end..=postponed(end, tolerance)).contains(current))
+            .unwrap_or(end)
+    }
+
     /// Converts a date for a response.
     pub(crate) fn shown(self, date: Timestamp) -> Timestamp {
         // No date moves to before 1970, and "never" doesn't move at all.

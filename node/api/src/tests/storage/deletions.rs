@@ -226,6 +226,28 @@ async fn a_lock_has_its_duration_whatever_the_clocks_say() {
 }
 
 #[tokio::test]
+async fn a_lock_can_be_repeated_but_not_shortened_after_a_fast_clock() {
+    let path = format!("/api/v1/projects/{}", test_project());
+    let token = format!("Bearer {}", secret("admin"));
+    let node = after_fast_clock(0).await;
+
+    // The lead is rounded up by 50 s, and then by 10 s.
+    for (seconds, days, status) in [(50, 90, 200_u16), (70, 90, 200), (70, 89, 409)] {
+        let elapsed = Span::from_secs(seconds);
+        let time = (day(0) + elapsed).to_string();
+        let headers = [
+            ("content-type", "application/json"),
+            ("authorization", token.as_str()),
+            ("reelmesh-client-time", time.as_str()),
+        ];
+        let body = json!({ "locked_until": day(days) + elapsed }).to_string();
+
+        let answer = node.call(Method::PATCH, &path, &headers, &body).await;
+        assert_eq!(answer.status, status);
+    }
+}
+
+#[tokio::test]
 async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
     let (node, video) = Node::studio().await;
     let path = format!("/api/v1/videos/{video}");
