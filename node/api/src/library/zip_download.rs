@@ -33,6 +33,7 @@ use super::sequence::frames::Frames;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::editing::export::model::{MediaFiles, newest_proxy};
+use crate::editing::export::paths::{Link, separate};
 use crate::editing::proxy;
 use crate::error::Error;
 use crate::server::extract::{Form, Id, Json, Query};
@@ -77,6 +78,16 @@ pub(crate) struct ArchiveForm {
     summary: bool,
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct LayoutQuery {
+    /// Put different files with the same name into separate folders instead of numbering them, so
+    /// that an NLE doesn't link to the wrong one. Originals on cards keep their paths.
+    // Not part of the form, because older nodes refuse unknown fields there.
+    #[serde(default)]
+    separate_names: bool,
+}
+
 /// Download the files of several videos as a ZIP archive
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
@@ -85,7 +96,7 @@ pub(crate) struct ArchiveForm {
 /// Videos that don't have the requested file, such as those still being uploaded, are
 /// skipped. Originals that can't be read are listed in `MISSING FILES.txt`, and the header
 /// `Reelmesh-Missing-Files` has their number.
-#[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
+#[utoipa::path(post, path = "/api/v1/archive", tag = "videos", params(LayoutQuery),
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
@@ -96,6 +107,7 @@ pub(crate) async fn of_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     let parse = |text: &str| {
@@ -121,8 +133,12 @@ pub(crate) async fn of_videos(
         MediaFiles::Proxies => BTreeSet::new(),
     };
     let ids: Vec<VideoId> = ids.into_iter().chain(parts.iter().copied()).collect();
-    let files = stream::iter(ids).map(|id| File::of_video(&api, id, form.media));
-    let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
+    let files = stream::iter(ids.clone()).map(|id| File::of_video(&api, id, form.media));
+    let mut files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
+    if layout.separate_names && !form.summary {
+        let catalog = api.catalog.read(Catalog::clone);
+        files = blocking(move || with_separate_names(&catalog, &ids, files)).await;
+    }
     let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
         return Err(Error::no_files(match form.media {
@@ -150,7 +166,7 @@ pub(crate) async fn of_videos(
 ///
 /// The same as `POST /api/v1/archive` without `summary`. Use it in generated clients, which expect
 /// one type of response for each operation.
-#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos",
+#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos", params(LayoutQuery),
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, content_type = "application/zip"),
@@ -159,12 +175,52 @@ pub(crate) async fn download_zip(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     if form.summary {
         return Err(Error::bad_query("For a summary, use POST /api/v1/archive."));
     }
-    Box::pin(of_videos(State(api), caller, access, Form(form))).await
+    Box::pin(of_videos(
+        State(api),
+        caller,
+        access,
+        Query(layout),
+        Form(form),
+    ))
+    .await
+}
+
+/// Moves different files with the same path into folders. `files` has an entry for each of `ids`.
+fn with_separate_names(
+    catalog: &Catalog,
+    ids: &[VideoId],
+    mut files: Vec<Option<File>>,
+) -> Vec<Option<File>> {
+    let mut movable: Vec<&mut File> = Vec::new();
+    let mut links = Vec::new();
+    for (id, file) in ids.iter().zip(&mut files) {
+        let (Some(video), Some(file)) = (catalog.video(*id), file.as_mut()) else {
+            continue;
+        };
+        let is_proxy = matches!(file.content, Content::Proxy(_));
+        let path = match &file.card {
+            None => file.path.clone(),
+            Some((_, card)) if is_proxy => format!("{card}/{}", file.path),
+            // An NLE needs a card's structure to join spanned recordings.
+            Some(_) => continue,
+        };
+
+        let name = file.path.rsplit('/').next().unwrap_or_default();
+        links.push((Link::new(catalog, video, name, is_proxy), path));
+        movable.push(file);
+    }
+
+    for (index, path) in separate(&links) {
+        movable[index].card = None;
+        movable[index].path = path;
+    }
+    files
 }
 
 /// The further files of the videos `ids` that the caller can download and hasn't listed.

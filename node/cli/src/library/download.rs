@@ -46,6 +46,10 @@ pub(crate) struct Args {
     /// 1001,1005.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true, conflicts_with_all = ["proxies", "all"])]
     frames: Option<FrameSet>,
+    /// In a ZIP archive, put different files with the same name into separate folders instead of
+    /// numbering them, so that an NLE doesn't link to the wrong one. Nodes before 0.3.0 ignore this.
+    #[arg(long, conflicts_with_all = ["mp4", "all"])]
+    separate_names: bool,
     /// Replace an existing file without asking.
     #[arg(long)]
     force: bool,
@@ -196,9 +200,12 @@ async fn save(
         let source = source(client, &videos[0], args.proxies).await?;
         client.download_observed(&source, &mut part, &mut see).await
     } else {
-        client
-            .download_form("/archive", &form, &mut part, &mut see)
-            .await
+        let path = if args.separate_names {
+            "/archive?separate_names=true"
+        } else {
+            "/archive"
+        };
+        client.download_form(path, &form, &mut part, &mut see).await
     }?;
     progress.clear();
     part.commit()?;

@@ -2,7 +2,7 @@
 
 mod delivered;
 pub(crate) mod model;
-mod paths;
+pub(crate) mod paths;
 mod proxies;
 pub(crate) mod stringout;
 

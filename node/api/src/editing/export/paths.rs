@@ -24,7 +24,7 @@ const NAMED_MAX: usize = 4;
 
 /// A file that an export links to.
 #[derive(Debug, Clone)]
-pub(super) struct Link {
+pub(crate) struct Link {
     pub(super) video: VideoId,
     /// The hash of an original. Copies of one file can share a path.
     pub(super) blob: Option<BlobHash>,
@@ -42,7 +42,7 @@ pub(super) struct Link {
 
 impl Link {
     /// Links to the original of `video`, or to its edit proxy in the same folder.
-    pub(super) fn new(catalog: &Catalog, video: &Video, name: &str, is_proxy: bool) -> Self {
+    pub(crate) fn new(catalog: &Catalog, video: &Video, name: &str, is_proxy: bool) -> Self {
         let in_place_frames = video
             .sequence()
             .filter(|sequence| sequence.origin.source_storage().is_some());
@@ -130,6 +130,30 @@ pub(super) fn assign(
         *target = location;
     }
     warning
+}
+
+/// Takes the files of a ZIP download with their paths. Returns the indices of those that share a
+/// path with a different file, each with the path at which an export of them all expects it.
+///
+/// No file keeps the shared path, because an export of only the other one would link to it.
+pub(crate) fn separate(files: &[(Link, String)]) -> Vec<(usize, String)> {
+    let links: Vec<&Link> = files.iter().map(|(link, _)| link).collect();
+    let equal = conflicts(&links, files.iter().map(|(_, path)| path.as_str()));
+    let moved: Vec<&Link> = equal.iter().map(|&index| links[index]).collect();
+    let (locations, _) = distinct(&moved, "");
+
+    equal
+        .into_iter()
+        .zip(locations)
+        .map(|(index, location)| {
+            let (link, shared) = &files[index];
+            if folded(location.plain()) == folded(shared) {
+                (index, joined(&link.video.to_string(), &link.path))
+            } else {
+                (index, location.plain().to_owned())
+            }
+        })
+        .collect()
 }
 
 /// Returns the location of each link, and the indices of those that had to be separated.
@@ -265,6 +289,27 @@ mod tests {
         first.blob = Some(BlobHash::of(b"pcm"));
         second.blob = first.blob;
         check(&[&first, &second], "", &["a.wav", "a.wav"]);
+    }
+
+    #[test]
+    fn no_file_in_a_zip_download_keeps_a_shared_path() {
+        let mut files = [
+            (link(1, None, "a.mov"), "a.mov"),
+            (link(2, None, "a.mov"), "a.mov"),
+            (link(3, None, "b.mov"), "b.mov"),
+            (link(4, Some("X"), "C1.mov"), "X/C1.mov"),
+            (link(5, Some("X"), "C1.mov"), "X/C1.mov"),
+            (link(6, Some("Y"), "C1.mov"), "Y/C1.mov"),
+        ]
+        .map(|(link, path)| (link, path.to_owned()));
+        files[1].0.library_folder = Some("Day 2".to_owned());
+
+        let by_id = |index: usize| {
+            let (link, _) = &files[index];
+            (index, format!("{}/{}", link.video, link.path))
+        };
+        let by_folder = (1, "Day 2/a.mov".to_owned());
+        assert_eq!(separate(&files), [by_id(0), by_folder, by_id(3), by_id(4)]);
     }
 
     #[test]

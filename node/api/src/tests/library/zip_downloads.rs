@@ -161,3 +161,17 @@ async fn a_card_is_downloaded_with_its_empty_folders() {
     let names: Vec<String> = files(&zip.body).into_iter().map(|(name, _)| name).collect();
     assert_eq!(names, ["A001/INDEX", "A001/M4ROOT/SUB/"]);
 }
+
+#[tokio::test]
+async fn equal_names_get_separate_folders_on_request() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let (other, _) = fixture::probed(&node.catalog, 2, "Reel é.mov", b"never stored").await;
+
+    let form = format!("videos={video},{other}");
+    let path = "/api/v1/archive?separate_names=true";
+    let answer = node.call(Method::POST, path, &FORM, &form).await;
+
+    let expected = (format!("{video}/Reel é.mov"), ORIGINAL.to_vec());
+    assert_eq!(files(&answer.body)[0], expected);
+}
