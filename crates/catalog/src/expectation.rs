@@ -29,6 +29,9 @@ pub enum Subject {
     Recording(VideoId) = 5,
     Parent(BinId) = 6,
     Role(ProjectId, Member) = 7,
+    /// All fields, as lines of `NAME=VALUE`.
+    #[since(5)]
+    Fields(VideoId) = 8,
 }
 
 impl Subject {
@@ -38,6 +41,7 @@ impl Subject {
             Self::Revision(_) => "the string-out",
             Self::Frames(_) => "the subclip",
             Self::Rating(_) => "the rating of",
+            Self::Fields(_) => "a field of",
             Self::Project(_) => "the project of",
             Self::PreviousVersion(_) => "the version stack of",
             Self::Recording(_) => "the audio of",
@@ -79,6 +83,7 @@ impl Catalog {
             Subject::Role(..) => return None,
             Subject::Frames(id) => self.clip(id)?.video,
             Subject::Rating(id)
+            | Subject::Fields(id)
             | Subject::Project(id)
             | Subject::PreviousVersion(id)
             | Subject::Recording(id) => id,
@@ -98,6 +103,11 @@ impl Catalog {
                 let clip = self.clip(id)?;
                 let frames = format!("{}-{}", clip.frames.start, clip.frames.end);
                 (clip.name.clone(), Some(frames))
+            }
+            Subject::Fields(id) => {
+                let fields = self.video(id)?.fields.iter();
+                let lines: Vec<_> = fields.map(|(name, it)| format!("{name}={it}")).collect();
+                (filename(id)?, Some(lines.join("\n")))
             }
             Subject::Rating(id) => {
                 let rating = self.video(id)?.annotation.rating;

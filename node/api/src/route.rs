@@ -20,6 +20,10 @@ use super::state::Api;
 use crate::access::permissions::Object;
 use crate::server::{idempotency_header, whole_body};
 
+/// Why a retried import skips an entry that differs from the catalogue, as a clause.
+pub(crate) const ALREADY_IMPORTED: &str =
+    "this import was already applied, and a retry changes nothing";
+
 /// Maximum request body size in bytes, unless the route sets another limit. It has room for the
 /// largest group, drawing or set of fields, even in indented JSON with escaped text.
 const BODY_MAX_BYTES: usize = 512 << 10;

@@ -1,11 +1,15 @@
 //! Pure: the free-form fields of a video, such as its shot and artist.
 
+pub mod label;
+
 use std::collections::BTreeMap;
 
 /// Maximum number of fields per video.
 pub const FIELDS_PER_VIDEO_MAX: usize = 32;
 /// Maximum length of a field's name in characters.
 pub const FIELD_NAME_MAX_CHARS: usize = 40;
+/// Maximum length of a field's label in characters.
+pub const FIELD_LABEL_MAX_CHARS: usize = 80;
 /// Maximum length of a field's value in characters.
 pub const FIELD_VALUE_MAX_CHARS: usize = 400;
 
@@ -30,6 +34,10 @@ pub enum Error {
     Value(String),
     #[error("a video can have at most {FIELDS_PER_VIDEO_MAX} fields")]
     Count,
+    #[error("a field label must be one line of 1 to {FIELD_LABEL_MAX_CHARS} characters")]
+    Label,
+    #[error("the field {0} is listed twice")]
+    Duplicate(String),
 }
 
 /// Checks the name of a field.
@@ -50,6 +58,10 @@ pub fn check_name(name: &str) -> Result<(), Error> {
 /// The name is invalid, or the value is too long or contains a control character.
 pub fn check(name: &str, value: &str) -> Result<(), Error> {
     check_name(name)?;
+    check_value(name, value)
+}
+
+fn check_value(name: &str, value: &str) -> Result<(), Error> {
     let value = value.trim();
     if value.chars().count() > FIELD_VALUE_MAX_CHARS || value.chars().any(char::is_control) {
         return Err(Error::Value(name.to_owned()));

@@ -30,13 +30,14 @@ test("edits, shows and filters by fields", async ({ page, api, videos }) => {
   await page.getByRole("menuitem", { name: "Edit fields" }).click();
   await expect(page.getByPlaceholder("Mixed values")).toBeFocused();
   await expectAccessible(page);
-  for (const [index, [name, value]] of Object.entries({ artist: "Ana", vendor: "North" }).entries()) {
+  for (const [index, [name, value]] of Object.entries({ "Lead artist": "Ana", vendor: "North" }).entries()) {
     await page.getByPlaceholder("Add field").nth(index).fill(name);
     await page.getByPlaceholder("Value", { exact: true }).nth(index).fill(value);
   }
   await button(page.getByRole("dialog"), "Save").click();
+  await expect(button(page, "Undo")).toBeVisible();
   await button(page, "Choose columns").click();
-  await page.getByRole("menuitemcheckbox", { name: "artist" }).click();
+  await page.getByRole("menuitemcheckbox", { name: "Lead artist" }).click();
   await page.reload();
   await expect(page.locator("a.row")).toHaveText([/Ana/, /Ana/]);
 
@@ -52,5 +53,5 @@ test("edits, shows and filters by fields", async ({ page, api, videos }) => {
   await button(page, "Edit fields").click();
   await press(page, "x", "Tab", "1", "Enter");
   const fields = poll(async () => (await api.get(`/videos/${videos.main.id}`)).fields);
-  await fields.toEqual({ artist: "Ana", shot: "sh010", vendor: "North", x: "1" });
+  await fields.toEqual({ lead_artist: "Ana", shot: "sh010", vendor: "North", x: "1" });
 });

@@ -239,7 +239,7 @@ class Client:
         return map(Video.parse, self._http.items("/videos", **params))
 
     def set_fields(self, video: Video | str, fields: Mapping[str, str | None]) -> Video:
-        """Sets these fields and keeps the others. `None` removes a field."""
+        """Sets these fields, by name or label, and keeps the others. `None` removes a field."""
         return Video.parse(self._http.change("PATCH", f"{_route(video)}/fields", dict(fields)))
 
     def list_versions(self, video: Video | str) -> list[Version]:

@@ -54,6 +54,12 @@ class Video(Model):
     warnings: list[str] = field(default_factory=list)
 
     @property
+    def field_labels(self) -> dict[str, str]:
+        """The display label of each field, by name. It is the name itself if the field has no label."""
+        labels = self.data.get("field_labels", {})
+        return {name: labels.get(name, name) for name in self.fields}
+
+    @property
     def folder_id(self) -> str | None:
         """`None` below format level 5."""
         return self.data.get("folder_id")

@@ -274,6 +274,7 @@ impl OwnWork {
                 video.rules = BTreeMap::new();
                 video.pairing = None;
                 video.fields = BTreeMap::default();
+                video.field_labels = BTreeMap::default();
                 video.annotation = crate::library::annotation::Annotation::default();
                 video.source_folders = Vec::new();
                 video.folder = None;

@@ -50,6 +50,8 @@ pub(crate) enum Facet {
     Rating(u8),
     /// A proxy rule that was applied to the video, and the rule's revision at that time.
     Rule(RuleId, u32),
+    /// The name and the display label of a free-form field.
+    FieldLabel(Arc<(String, String)>),
     /// The name and the folded value of a free-form field. This must stay the last variant, because
     /// the index lists fields separately, as a range.
     Field(Arc<(String, String)>),
@@ -82,6 +84,8 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.push(Facet::Rating(video.annotation.rating));
     let fields = video.fields.iter();
     facets.extend(fields.map(|(name, value)| Facet::field(name, value)));
+    let labels = video.field_labels.clone().into_iter();
+    facets.extend(labels.map(Arc::new).map(Facet::FieldLabel));
     let rules = video.rules.iter();
     facets.extend(rules.map(|(rule, revision)| Facet::Rule(*rule, *revision)));
     if let Some(probe) = video.probe.as_deref() {

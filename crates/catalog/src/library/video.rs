@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use protocol::Record;
 use protocol::failure::Failure;
 use protocol::fields::Fields;
+use protocol::fields::label::FieldLabels;
 use protocol::grade::Cdl;
 use protocol::id::{
     BlobHash, FolderId, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId,
@@ -134,6 +135,9 @@ pub struct Video {
     /// frames. Its own file decodes without errors.
     #[since(5)]
     pub inherited_damage: Vec<(u32, u32)>,
+    /// The display labels of its fields. They move with the video, and no other project sees them.
+    #[since(5)]
+    pub field_labels: FieldLabels,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.

@@ -167,6 +167,7 @@ fn differs_only_privately(old: &Video, new: &Video) -> bool {
     let mut rest = new.clone();
     rest.labels.tags.clone_from(&old.labels.tags);
     rest.fields.clone_from(&old.fields);
+    rest.field_labels.clone_from(&old.field_labels);
     rest.annotation.rating = old.annotation.rating;
     rest.annotation
         .description

@@ -427,10 +427,11 @@ fn metadata(xml: &mut Xml, logging: &Logging) {
             custom(xml, "com.reelmesh.rating", "Stars", &logging.stars());
         }
         for (name, value) in &logging.fields {
+            let label = protocol::fields::label::shown(&logging.field_labels, name);
             match name.as_str() {
                 "scene" => standard(xml, "com.apple.proapps.studio.scene", value),
                 "take" => standard(xml, "com.apple.proapps.studio.shot", value),
-                _ => custom(xml, &format!("com.reelmesh.field.{name}"), name, value),
+                _ => custom(xml, &format!("com.reelmesh.field.{name}"), label, value),
             }
         }
     });

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::fields::Fields;
+use protocol::fields::label::FieldLabels;
 
 use super::{Named, one_line};
 
@@ -20,6 +21,7 @@ pub struct Logging {
     /// Number of stars; 0 if the video is unrated.
     pub rating: u8,
     pub fields: Fields,
+    pub field_labels: FieldLabels,
 }
 
 impl Logging {
@@ -36,6 +38,7 @@ impl Logging {
             tags: self.tags.iter().map(|tag| one_line(tag)).collect(),
             rating: self.rating,
             fields: fields.collect(),
+            field_labels: self.field_labels.clone(),
         }
     }
 
@@ -105,6 +108,7 @@ mod tests {
             tags: vec!["boats".to_owned(), "Süd".to_owned()],
             rating: 4,
             fields: names.map(|it| (it.to_owned(), format!("my {it}"))).into(),
+            field_labels: FieldLabels::new(),
         };
         Source {
             logging,

@@ -125,6 +125,9 @@ fn annotated_clip(event: &Event<'_>) -> Value {
         own["tags"] = json!(logging.tags);
         own["rating"] = json!(logging.rating);
         own["fields"] = json!(logging.fields);
+        if !logging.field_labels.is_empty() {
+            own["field_labels"] = json!(logging.field_labels);
+        }
     }
     clip
 }

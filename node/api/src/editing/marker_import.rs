@@ -20,6 +20,7 @@ use uuid::Uuid;
 use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
+use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 
@@ -83,6 +84,7 @@ pub(crate) async fn import(
             source.frames
         )
     });
+    let is_retry = !how.dry_run && api.catalog.is_retry();
     let mut commands = Vec::new();
     let placed_markers = list.markers.into_iter().zip(placed.frames);
     let listed = placed_markers.map(|(read, frames)| {
@@ -92,6 +94,9 @@ pub(crate) async fn import(
                 return Err(format!(
                     "its text is longer than {TEXT_MAX_CHARS} characters"
                 ));
+            }
+            if is_retry && !known.has(frames.start, &text) {
+                return Err(ALREADY_IMPORTED.to_owned());
             }
             Ok(frames)
         });

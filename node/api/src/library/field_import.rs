@@ -9,16 +9,18 @@ use catalog::sequence::Sequence;
 use catalog::{Catalog, Command};
 use media::interchange::read::fields::{self, Options, Plan};
 use node_base::runtime::blocking;
+use protocol::fields::Changes;
 use protocol::format_level::FormatLevel;
 use protocol::http::library::field_import::{FieldImport, FieldImportOutcome};
 use protocol::http::problem::Problem;
-use protocol::id::ProjectId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::name::mentions::Mentions;
 use serde::Deserialize;
 
 use crate::access::permissions::{Access, check_synced};
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
+use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
@@ -78,9 +80,14 @@ pub(crate) async fn import_fields(
     let options = Options {
         columns: columns.map(str::to_owned).collect(),
         all_matches: query.all_matches,
+        has_labels: api.catalog.level().has_field_labels(),
     };
     let plan = blocking(move || fields::plan(&body, &select, &options));
-    let Plan { report, changes } = plan.await.map_err(|error| {
+    let Plan {
+        mut report,
+        changes,
+        labels,
+    } = plan.await.map_err(|error| {
         let detail = format!("The file could not be imported: {error}.");
         Error::bad_request("bad_field_list", detail)
     })?;
@@ -88,15 +95,51 @@ pub(crate) async fn import_fields(
         return Ok(Json(report));
     }
     require_level(&api, FormatLevel::has_transactions, "Importing fields")?;
+    if api.catalog.is_retry() {
+        report_no_changes(&mut report);
+    }
     check_limits(&report)?;
     api.catalog
         .read(|catalog| changes.keys().try_for_each(|id| check_synced(catalog, *id)))?;
-    let commands: Vec<Command> = changes
-        .into_iter()
-        .map(|(video, changes)| ChangeFields { video, changes }.into())
-        .collect();
+    let commands: Vec<Command> = api.catalog.read(|catalog| {
+        changes
+            .into_iter()
+            .map(|(video, changes)| command(catalog, video, changes, &labels))
+            .collect()
+    });
     api.catalog.propose_difference(caller, commands).await?;
     Ok(Json(report))
+}
+
+/// Changes a video's values, and labels those of its fields that have no label yet.
+fn command(catalog: &Catalog, id: VideoId, changes: Changes, labels: &Changes) -> Command {
+    let mut command = ChangeFields::new(id, changes);
+    if let Some(video) = catalog.video(id) {
+        for (name, label) in labels {
+            let has_field = video.fields.contains_key(name) || command.changes.contains_key(name);
+            if has_field && !video.field_labels.contains_key(name) {
+                command.labels.insert(name.clone(), label.clone());
+            }
+        }
+    }
+    command.into()
+}
+
+/// Corrects the report of a retry.
+fn report_no_changes(report: &mut FieldImport) {
+    report.changed_videos = 0;
+    for row in &mut report.rows {
+        if matches!(
+            row.outcome,
+            FieldImportOutcome::Changed | FieldImportOutcome::Invalid
+        ) {
+            row.outcome = FieldImportOutcome::Unchanged;
+            row.reason = Some(ALREADY_IMPORTED.to_owned());
+            for video in &mut row.videos {
+                video.replaced.clear();
+            }
+        }
+    }
 }
 
 fn check_limits(report: &FieldImport) -> Result<(), Error> {

@@ -3,21 +3,22 @@
 use std::collections::BTreeMap;
 
 use axum::extract::{FromRequestParts, State};
-use axum::http::{Uri, request};
-use axum::response::Response;
+use axum::http::{StatusCode, Uri, request};
+use axum::response::{IntoResponse, Response};
 use catalog::access::caller::Caller;
-use catalog::library::fields::ChangeFields;
-use protocol::fields::{self, Changes, FIELDS_PER_VIDEO_MAX, Fields};
+use catalog::{Catalog, Command};
+use node_base::runtime::blocking;
+use protocol::fields::{self, Changes, FIELDS_PER_VIDEO_MAX, Fields, label};
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
-use protocol::http::library::video::{FieldChanges, FieldValues, Video};
+use protocol::http::library::video::{ChangedFields, FieldChanges, FieldValues, Video};
 use protocol::http::problem::Problem;
-use protocol::http::review::SkippedVideos;
 use protocol::id::VideoId;
 use protocol::name::natural_key;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::bins_and_tags::skip_hidden;
+use super::field_changes::{self, Plan};
 use super::video::shown;
 use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
@@ -27,10 +28,16 @@ use crate::state::Api;
 
 /// Maximum number of listed fields, and of values for each.
 const LISTED_MAX: usize = 200;
-/// Maximum number of videos in one change. Their ids fit into a request body.
-const VIDEOS_MAX: usize = 10_000;
-/// Maximum size of the changes, summed over all videos, because each gets its own copy.
-const CHANGES_MAX_BYTES: usize = 32 << 20;
+/// An undo is larger than its change, because it lists the earlier values of each video.
+pub(crate) const BODY_MAX_BYTES: usize = 6 << 20;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ChangeFieldsQuery {
+    /// Return a request that reverts the change. Ignored below format level 5, and in a retry.
+    #[serde(default)]
+    undo: bool,
+}
 
 /// List the fields that videos have
 ///
@@ -40,9 +47,11 @@ const CHANGES_MAX_BYTES: usize = 32 << 20;
 pub(crate) async fn list_fields(State(api): State<Api>, access: Access) -> Json<Page<FieldValues>> {
     let mut items: Vec<FieldValues> = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
+        let labels = catalog.field_labels(&scope);
         let found = catalog.field_values(&scope, LISTED_MAX).into_iter();
         let found = found.map(|(name, values)| FieldValues {
             name: name.to_owned(),
+            label: labels.get(name).copied().map(str::to_owned),
             values: values.into_iter().map(str::to_owned).collect(),
         });
         found.collect()
@@ -57,45 +66,52 @@ pub(crate) async fn list_fields(State(api): State<Api>, access: Access) -> Json<
 /// Change the fields of several videos at once
 ///
 /// Fields that aren't listed stay unchanged. If one video can't be changed, none is.
-#[utoipa::path(patch, path = "/api/v1/fields", tag = "videos", request_body = FieldChanges,
-    responses((status = 200, body = SkippedVideos, description = "Some videos were skipped"), (status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+#[utoipa::path(patch, path = "/api/v1/fields", tag = "videos", request_body = FieldChanges, params(ChangeFieldsQuery),
+    responses((status = 200, body = ChangedFields, description = "Some videos were skipped, or the response has `undo`"), (status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change_fields(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(query): Query<ChangeFieldsQuery>,
     Json(request): Json<FieldChanges>,
 ) -> Result<Response, Error> {
-    let (mut videos, changes) = (request.videos, request.fields);
     require_level(&api, FormatLevel::has_video_fields, "Changing fields")?;
-    if videos.len() > 1 {
+    if request.videos.len() > 1 {
         let action = "Changing the fields of several videos";
         require_level(&api, FormatLevel::has_transactions, action)?;
     }
-    let size_bytes: usize = changes.values().flatten().map(String::len).sum();
-    if videos.len() > VIDEOS_MAX || size_bytes.saturating_mul(videos.len()) > CHANGES_MAX_BYTES {
-        let detail = format!(
-            "The change is too large. Select at most {VIDEOS_MAX} videos, or change fewer fields at once."
-        );
-        return Err(Error::bad_request("limit_exceeded", detail));
+    if !request.labels.is_empty() || !request.groups.is_empty() {
+        require_level(
+            &api,
+            FormatLevel::has_field_labels,
+            "Changing field labels or groups",
+        )?;
     }
-    check(&Fields::new(), &changes)?;
-    let response = skip_hidden(&api, &access, &mut videos)?;
-    for id in &videos {
-        let video = api.catalog.read(|catalog| catalog.video(*id).cloned());
-        video.map_or(Ok(()), |video| check(&video.fields, &changes))?;
-    }
-    let commands = videos.into_iter().map(|video| {
-        let changes = changes.clone();
-        ChangeFields { video, changes }.into()
-    });
-    api.catalog.propose_all(caller, commands.collect()).await?;
-    Ok(response)
+
+    let has_undo = query.undo && api.catalog.level().has_field_labels() && !api.catalog.is_retry();
+    let catalog = Box::new(api.catalog.read(Catalog::clone));
+    let (plan, undo) = blocking(move || {
+        let plan = Plan::new(&catalog, &access, request)?;
+        let undo = if has_undo { plan.undo(&catalog) } else { None };
+        Ok::<_, Error>((plan, undo))
+    })
+    .await?;
+
+    let Plan { commands, skipped } = plan;
+    let commands = commands.into_iter().map(Command::from).collect();
+    api.catalog.propose_all(caller, commands).await?;
+
+    Ok(if skipped.is_empty() && undo.is_none() {
+        StatusCode::NO_CONTENT.into_response()
+    } else {
+        Json(ChangedFields { skipped, undo }).into_response()
+    })
 }
 
 /// Change the fields of a video
 ///
-/// The body has the new values by name. `null` or an empty value removes a field, and fields that
-/// aren't listed stay unchanged. Existing proxies keep the values that they show, and are marked
+/// The body has the new values by name or label. `null` or an empty value removes a field, and fields
+/// that aren't listed stay unchanged. Existing proxies keep the values that they show, and are marked
 /// as `outdated`.
 #[utoipa::path(patch, path = "/api/v1/videos/{id}/fields", tag = "videos", operation_id = "change_video_fields",
     params(("id" = VideoId, Path)), request_body = BTreeMap<String, Option<String>>,
@@ -106,17 +122,14 @@ pub(crate) async fn change(
     Id(video): Id<VideoId>,
     Json(changes): Json<BTreeMap<String, Option<String>>>,
 ) -> Result<Json<Video>, Error> {
-    let current = api
-        .catalog
-        .read(|catalog| Some(catalog.video(video)?.fields.clone()));
+    let current = api.catalog.read(|catalog| catalog.video(video).cloned());
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
     require_level(
         &api,
         FormatLevel::has_video_fields,
         "Changing the fields of a video",
     )?;
-    check(&current, &changes)?;
-    let command = ChangeFields { video, changes };
+    let command = field_changes::command(api.catalog.level(), &current, &changes, &Changes::new())?;
     api.catalog.propose(caller, command.into()).await?;
     shown(&api, video).map(Json)
 }
@@ -156,7 +169,7 @@ impl<T: DeserializeOwned> FieldQuery<T> {
         };
         let Query(pairs) = Query::<Vec<(String, String)>>::parse(&uri(query)?)?;
         let filters = pairs.iter().filter(|(key, _)| key == "field");
-        let fields: Result<Vec<_>, _> = filters.map(|(_, text)| fields::parse(text)).collect();
+        let fields: Result<Vec<_>, _> = filters.map(|(_, text)| label::parse_pair(text)).collect();
         let fields = fields.map_err(|error| Error::bad_query(sentence(&error)))?;
         if fields.len() > FIELDS_PER_VIDEO_MAX {
             return Err(Error::bad_query(sentence(&fields::Error::Count)));

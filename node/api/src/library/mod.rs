@@ -3,6 +3,7 @@
 pub(crate) mod bins_and_tags;
 pub(crate) mod checksum_file;
 pub(crate) mod cursor;
+mod field_changes;
 pub(crate) mod field_import;
 pub(crate) mod fields;
 pub(crate) mod folder;

@@ -150,7 +150,11 @@ async fn a_retried_import_keeps_a_later_change() {
         assert_ne!(changed, imported, "{path}");
 
         for key in ["first", "second"] {
-            assert_eq!(post(&node, path, key, &old).await.status, status, "{path}");
+            let retry = post(&node, path, key, &old).await;
+            assert_eq!(retry.status, status, "{path}");
+            if status == StatusCode::OK {
+                assert_eq!(retry.json::<Value>()["changed_videos"], 0, "{path}");
+            }
             assert_eq!(node.catalog.read(state), changed, "{path} {key}");
         }
         post(&node, path, "first", &new)

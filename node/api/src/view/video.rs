@@ -158,6 +158,7 @@ pub(crate) fn video(
         kind: Some(video.media_kind()),
         tags: sorted_tags(video),
         fields: video.fields.clone(),
+        field_labels: video.field_labels.clone(),
         first_frame_number: video.first_frame_number(),
         rating: video.annotation.rating,
         description: video.annotation.description.clone(),

@@ -48,7 +48,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             .map(|it| (it.video_id, it.filename.as_str()))
             .collect();
         let places = Places::fetch(&client, videos).await;
-        let rows: Vec<_> = result.rows.iter().map(|it| row(it, &places)).collect();
+        let rows: Vec<_> = result
+            .rows
+            .iter()
+            .map(|it| row(it, &result, &places))
+            .collect();
         table::print(["ROW", "RESULT", "SOURCE", "MATCH", "DETAILS"], &rows);
         for warning in &result.warnings {
             print_notice(&table::printable(warning));
@@ -58,7 +62,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-fn row(row: &FieldImportRow, places: &Places) -> [String; 5] {
+fn row(row: &FieldImportRow, import: &FieldImport, places: &Places) -> [String; 5] {
     let outcome = match row.outcome {
         FieldImportOutcome::Unmatched => "unmatched",
         FieldImportOutcome::Ambiguous => "ambiguous",
@@ -71,9 +75,14 @@ fn row(row: &FieldImportRow, places: &Places) -> [String; 5] {
         .map(|it| places.name(it.video_id, &it.filename))
         .collect();
     let values = row.values.iter().map(|(name, value)| {
+        let column = import
+            .columns
+            .iter()
+            .find(|it| it.field.as_ref() == Some(name));
+        let shown = table::term(column.map_or(name.as_str(), |it| it.heading.as_str()), name);
         match row.videos.iter().find_map(|it| it.replaced.get(name)) {
-            Some(old) => format!("{name}={value} (was {old})"),
-            None => format!("{name}={value}"),
+            Some(old) => format!("{shown}={value} (was {old})"),
+            None => format!("{shown}={value}"),
         }
     });
     let values: Vec<String> = values.collect();

@@ -1,13 +1,13 @@
 //! `reelmesh fields`: lists, sets, removes and imports the free-form fields of videos.
 
-use protocol::fields::{self, Changes};
+use protocol::fields::{Changes, label};
 use protocol::http::library::video::Video;
 use reqwest::Method;
 
 use super::field_import;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::table::printable_lines;
+use crate::table::{self, printable_lines};
 use crate::{Error, Shared, examples};
 
 #[derive(Debug, clap::Args)]
@@ -18,12 +18,15 @@ pub(crate) struct Args {
     /// Name or ID of the video.
     #[arg(required = true)]
     video: Option<String>,
-    /// Fields to add or change. An empty value removes the field.
-    #[arg(value_name = "NAME=VALUE", value_parser = fields::parse)]
+    /// Fields to add or change, by name or label. An empty value removes the field.
+    #[arg(value_name = "NAME=VALUE", value_parser = label::parse_pair)]
     set: Vec<(String, String)>,
     /// Remove a field. Can be repeated.
-    #[arg(long, value_name = "NAME", value_parser = parse_name)]
+    #[arg(long, value_name = "NAME", value_parser = label::parse)]
     remove: Vec<String>,
+    /// Set a field's display label. An empty label removes it. Can be repeated.
+    #[arg(long = "label", value_name = "NAME=LABEL", value_parser = protocol::fields::parse)]
+    labels: Vec<(String, String)>,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -36,8 +39,16 @@ enum Action {
     Import(field_import::Args),
 }
 
-fn parse_name(name: &str) -> Result<String, fields::Error> {
-    fields::check_name(name).map(|()| name.to_owned())
+/// `NAME=VALUE`, or on a terminal `LABEL (NAME)=VALUE` if the field has a label.
+pub(super) fn describe(video: &Video, name: &str, value: &str) -> String {
+    match video
+        .field_labels
+        .get(name)
+        .filter(|_| table::is_terminal())
+    {
+        Some(label) => format!("{label} ({name})={value}"),
+        None => format!("{name}={value}"),
+    }
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -53,7 +64,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         .into_iter()
         .map(|(name, value)| (name, Some(value)));
     let changes: Changes = removed.chain(set).collect();
-    if !changes.is_empty() {
+    if !args.labels.is_empty() {
+        let labels: label::FieldLabels = args.labels.into_iter().collect();
+        let body = serde_json::json!({ "videos": [video.id], "fields": changes, "labels": labels });
+        client.change(Method::PATCH, "/fields", &body).await?;
+        video = client.video(&video.id.to_string()).await?;
+    } else if !changes.is_empty() {
         let path = format!("/videos/{}/fields", video.id);
         video = client.send_json(Method::PATCH, &path, &changes).await?;
     }
@@ -61,7 +77,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let mut lines: Vec<String> = video
             .fields
             .iter()
-            .map(|(name, value)| format!("{name}={value}"))
+            .map(|(name, value)| describe(&video, name, value))
             .collect();
         if lines.is_empty() {
             lines.push(format!("{} has no fields.", video.filename));

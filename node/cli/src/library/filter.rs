@@ -48,7 +48,7 @@ pub(crate) struct Filter {
     #[arg(long, value_name = "STARS", value_parser = clap::value_parser!(u8).range(..=5))]
     rating: Option<u8>,
     /// Only videos with this field value, such as `shot=sh010`. Repeat the option for several fields.
-    #[arg(long, value_name = "NAME=VALUE", value_parser = protocol::fields::parse)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = protocol::fields::label::parse_pair)]
     field: Vec<(String, String)>,
     /// Only videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME")]

@@ -93,7 +93,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         println!(
             "{:<12} {}",
             "field",
-            table::printable(&format!("{name}={value}"))
+            table::printable(&super::fields::describe(&video, name, value))
         );
     }
     for clip in &video.clips {

@@ -181,6 +181,9 @@ pub struct Video {
     /// Free-form fields by name, such as `shot` and `artist`.
     #[serde(default)]
     pub fields: std::collections::BTreeMap<String, String>,
+    /// Display labels by field name. Absent if no field has one.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub field_labels: std::collections::BTreeMap<String, String>,
     /// Star rating from 1 to 5; 0 if the video is unrated.
     #[serde(default)]
     pub rating: u8,
@@ -498,8 +501,41 @@ pub struct Rating {
 pub struct FieldChanges {
     /// At most 10,000. Videos that don't exist or that you can't see are skipped and reported.
     pub videos: Vec<VideoId>,
-    /// New values by name. `null` or an empty value removes a field.
+    /// New values by name or label. `null` or an empty value removes a field.
     pub fields: std::collections::BTreeMap<String, Option<String>>,
+    /// New display labels by field name. `null` removes a label. Needs format level 5.
+    #[serde(default)]
+    pub labels: std::collections::BTreeMap<String, Option<String>>,
+    /// Further changes, for other videos. Needs format level 5.
+    #[serde(default)]
+    pub groups: Vec<FieldChangeGroup>,
+}
+
+/// The changes to the fields of some of a request's videos.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FieldChangeGroup {
+    pub videos: Vec<VideoId>,
+    /// New values by name or label.
+    pub fields: std::collections::BTreeMap<String, Option<String>>,
+    /// New display labels by field name.
+    #[serde(default)]
+    pub labels: std::collections::BTreeMap<String, Option<String>>,
+    /// The request fails unless the videos have these values, by name. `null` means no value.
+    #[serde(default)]
+    pub expected: std::collections::BTreeMap<String, Option<String>>,
+}
+
+/// The result of changing the fields of several videos.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ChangedFields {
+    /// These videos don't exist, or you can't see them. The others were changed.
+    pub skipped: Vec<VideoId>,
+    /// With `undo=true`, the body of a request that reverts the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<FieldChanges>,
 }
 
 /// A field that videos have.
@@ -507,6 +543,9 @@ pub struct FieldChanges {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FieldValues {
     pub name: String,
+    /// Its display label on one of the videos that you can see.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
     /// Up to 200 of its values, sorted.
     pub values: Vec<String>,
 }

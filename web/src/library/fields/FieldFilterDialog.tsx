@@ -15,7 +15,7 @@ interface FieldFilterDialogProps {
 }
 
 export function FieldFilterDialog({ name, chosen, onChange, onClose }: FieldFilterDialogProps) {
-  const values = useFields(false).find((field) => field.name === name)?.values;
+  const known = useFields(false).find((field) => field.name === name);
   const submit = async (form: FormData) => {
     const value = String(form.get("value")).trim();
     const others = chosen.filter((field) => !field.startsWith(`${name}=`));
@@ -23,8 +23,8 @@ export function FieldFilterDialog({ name, chosen, onChange, onClose }: FieldFilt
   };
   return (
     <FormDialog title={F.filterBy} action={F.filter} refetch={[]} onSubmit={submit} onClose={onClose}>
-      <Field label={name}>
-        <SuggestingInput name="value" suggestions={values} maxLength={400} required />
+      <Field label={known?.label ?? name}>
+        <SuggestingInput name="value" suggestions={known?.values} maxLength={400} required />
       </Field>
     </FormDialog>
   );

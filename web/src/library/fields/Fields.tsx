@@ -9,7 +9,8 @@ import type { Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { takeFocus } from "../../lib/hooks";
 import { Icon } from "../../ui/Icon";
-import { changeOf, duplicateName, type Row } from "./change";
+import { duplicateName, labelledChangeOf, type LabelledRow, type Row } from "./change";
+import { labelOf } from "./fieldOf";
 import { FIELDS as F } from "./strings";
 
 export function Fields({ video }: { video: Video }) {
@@ -32,7 +33,7 @@ export function Fields({ video }: { video: Video }) {
         <dl>
           {entries.map(([name, value]) => (
             <div key={name}>
-              <dt>{name}</dt>
+              <dt title={name}>{labelOf([video], name)}</dt>
               <dd>{value}</dd>
             </div>
           ))}
@@ -50,19 +51,19 @@ export function Fields({ video }: { video: Video }) {
           {F.edit}
         </button>
       )}
-      {isEditing && <Form video={video.id} fields={fields} onClose={close} />}
+      {isEditing && <Form video={video} fields={fields} onClose={close} />}
     </section>
   );
 }
 
-function Form({ video, fields, onClose }: { video: string; fields: Video["fields"]; onClose: () => void }) {
+function Form({ video, fields, onClose }: { video: Video; fields: Video["fields"]; onClose: () => void }) {
   const client = useQueryClient();
   const { busy, run } = useChange("proxies");
   const [before] = useState(fields);
   const nextKey = useRef(0);
-  const newRow = (name = "", value = "") => ({ key: nextKey.current++, name, value, isNew: name === "" });
+  const newRow = (saved?: LabelledRow["saved"], value = "") => ({ key: nextKey.current++, name: saved?.label ?? "", value, saved });
   const [rows, setRows] = useState(() => [
-    ...Object.entries(before).map(([name, value]) => newRow(name, value)),
+    ...Object.entries(before).map(([name, value]) => newRow({ name, label: labelOf([video], name) }, value)),
     newRow(),
   ]);
   const addButton = useRef<HTMLButtonElement>(null);
@@ -72,20 +73,22 @@ function Form({ video, fields, onClose }: { video: string; fields: Video["fields
   const submit = async (event: FormEvent) => {
     event.preventDefault();
     if (duplicate) return;
-    const body = changeOf(before, rows);
+    const change = labelledChangeOf(before, rows);
+    const hasLabels = Object.keys(change.labels).length > 0;
     const save = async () => {
-      await request("PATCH", `/videos/${encode(video)}/fields`, { body });
-      await client.invalidateQueries({ queryKey: ["video", video] });
+      if (hasLabels) await request("PATCH", "/fields", { body: { videos: [video.id], ...change } });
+      else await request("PATCH", `/videos/${encode(video.id)}/fields`, { body: change.fields });
+      await client.invalidateQueries({ queryKey: ["video", video.id] });
       return true;
     };
-    if (Object.keys(body).length === 0 || (await run(save))) onClose();
+    if ((!hasLabels && Object.keys(change.fields).length === 0) || (await run(save))) onClose();
   };
   return (
     <form onSubmit={(event) => void submit(event)}>
-      {rows.map(({ key, name, value, isNew }) => (
+      {rows.map(({ key, name, value, saved }) => (
         <fieldset key={key} aria-label={name || F.add}>
           <input
-            ref={isNew ? takeFocus : null}
+            ref={saved ? null : takeFocus}
             className="text-field"
             aria-label={F.name}
             placeholder={F.name}
@@ -93,7 +96,7 @@ function Form({ video, fields, onClose }: { video: string; fields: Video["fields
             required={value !== ""}
             autoCapitalize="off"
             spellCheck="false"
-            onChange={(event) => edit(key, { name: event.currentTarget.value.toLowerCase() })}
+            onChange={(event) => edit(key, { name: event.currentTarget.value })}
           />
           <input
             className="text-field"

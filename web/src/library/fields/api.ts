@@ -2,8 +2,11 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { request } from "../../api/client";
+import type { components } from "../../api/generated";
 import type { Body, Page } from "../../api/types";
-import type { SkippedVideos } from "../selection/skipped";
+
+export type FieldChanges = components["schemas"]["FieldChanges"];
+type ChangedFields = components["schemas"]["ChangedFields"];
 
 /** The fields in use, each with some of its values. No event reports new ones, so they are fetched for each use. */
 export function useFields(enabled = true): Body<"FieldValues">[] {
@@ -17,11 +20,14 @@ export function useFields(enabled = true): Body<"FieldValues">[] {
   return data?.items ?? [];
 }
 
-/** Changes all videos or none, and returns those that were skipped because they are gone. */
-export async function changeFields(
-  videos: string[],
-  fields: Record<string, string | null>,
-): Promise<string[]> {
-  const body = { videos, fields };
-  return (await request<SkippedVideos | undefined>("PATCH", "/fields", { body }))?.skipped ?? [];
+/** Returns a function that gives the label of a field in use, or else its name. */
+export function useFieldLabel(enabled: boolean): (name: string) => string {
+  const fields = useFields(enabled);
+  return (name) => fields.find((field) => field.name === name)?.label ?? name;
+}
+
+/** Changes all videos or none. Videos that are gone are skipped. */
+export async function changeFields(body: FieldChanges): Promise<ChangedFields> {
+  const result = await request<ChangedFields | undefined>("PATCH", "/fields", { body, query: { undo: "true" } });
+  return result ?? { skipped: [] };
 }

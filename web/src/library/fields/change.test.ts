@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bulkChangeOf, changeOf, commonFields, duplicateName } from "./change";
+import { bulkChangeOf, changeOf, commonFields, duplicateName, labelledChangeOf } from "./change";
 
 const rows = (...pairs: [string, string][]) => pairs.map(([name, value]) => ({ name, value }));
 
@@ -13,6 +13,18 @@ it("treats the names of object properties like any other", () => {
   expect(JSON.stringify(changeOf({}, rows(["__proto__", "a"], ["constructor", "b"])))).toBe(
     '{"__proto__":"a","constructor":"b"}',
   );
+});
+
+it("keeps a field's name when its label changes", () => {
+  const edited = [
+    { name: "Сцена", value: "1", saved: { name: "scene", label: "scene" } },
+    { name: "take", value: "2", saved: { name: "tkae", label: "tkae" } },
+    { name: "Shoot location", value: "Pier" },
+  ];
+  expect(labelledChangeOf({ scene: "1", tkae: "2" }, edited)).toEqual({
+    fields: { take: "2", tkae: null, "Shoot location": "Pier" },
+    labels: { scene: "Сцена" },
+  });
 });
 
 it("finds a name that is used twice", () => {

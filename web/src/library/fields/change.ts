@@ -20,8 +20,25 @@ export function changeOf(before: Readonly<Record<string, string>>, rows: readonl
   return Object.fromEntries(change);
 }
 
+/** A row of one video's form. Its `name` is the text in the input: a name or a label. */
+export interface LabelledRow extends Row {
+  saved?: { name: string; label: string } | undefined;
+}
+
+/** A saved field keeps its name when it gets a label. Replacing one plain name with another renames it. */
+export function labelledChangeOf(before: Readonly<Record<string, string>>, rows: readonly LabelledRow[]) {
+  const labels = new Map<string, string>();
+  const named = rows.map(({ name, value, saved }) => {
+    const text = name.trim();
+    if (!saved || (saved.label === saved.name && /^[a-z][\da-z_-]*$/.test(text))) return { name, value };
+    if (text !== saved.label) labels.set(saved.name, text);
+    return { name: saved.name, value };
+  });
+  return { fields: changeOf(before, named), labels: Object.fromEntries(labels) };
+}
+
 export function duplicateName(rows: readonly Row[]): string | undefined {
-  const names = rows.map(({ name }) => name.trim()).filter(Boolean);
+  const names = rows.map(({ name }) => name.trim().toLowerCase()).filter(Boolean);
   return names.find((name, at) => names.indexOf(name) < at);
 }
 

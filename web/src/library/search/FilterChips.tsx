@@ -6,6 +6,7 @@ import { useMe } from "../../access/api";
 import { rateText } from "./filter";
 import { useFacets } from "../tags/queries";
 import { cardArchiveUrl } from "../api";
+import { useFieldLabel } from "../fields/api";
 import { useFolder } from "../folders/queries";
 import { cardQuery } from "../originals/api";
 import { FOLDERS } from "../folders/strings";
@@ -38,6 +39,7 @@ export default function Chips({ view, total, isWholeFolder, onChange }: ChipsPro
   const projects = me?.projects;
   const mayEdit = hasRole(me, "editor", project);
   const facets = useFacets(bin !== null || card !== null || rate !== null).data;
+  const fieldLabel = useFieldLabel(view.fields.length > 0);
   const bins = useBins(bin !== null).all;
   const openFolder = useFolder(view.in_folder && project, view.in_folder).data?.folder;
   // `CardSafety` loads it.
@@ -57,7 +59,7 @@ export default function Chips({ view, total, isWholeFolder, onChange }: ChipsPro
   for (const field of view.fields) {
     const at = field.indexOf("=");
     const fields = view.fields.filter((other) => other !== field);
-    chips.push([field.slice(0, at), field.slice(at + 1), { fields }]);
+    chips.push([fieldLabel(field.slice(0, at)), field.slice(at + 1), { fields }]);
   }
   if (rate) chips.push([F.rate, F.fps(known ? frameRate(known) : rate), { rate: null }]);
   if (site) chips.push([F.site, site, { site: null }]);

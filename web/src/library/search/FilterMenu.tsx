@@ -40,7 +40,11 @@ export default function FilterMenu({ view, anchor, onChange, onClose }: FilterMe
     })),
   }));
   if (fields.length > 0) {
-    const names = fields.map(({ name }) => ({ key: name, name: `${name}…`, run: () => setField(name) }));
+    const names = fields.map(({ name, label }) => ({
+      key: name,
+      name: `${label ?? name}…`,
+      run: () => setField(name),
+    }));
     items.push({ key: "field", name: F.field, icon: "list", items: names });
   }
   items.push({ key: "dates", name: `${F.dates}…`, icon: "clock", run: () => setHasDates(true) });

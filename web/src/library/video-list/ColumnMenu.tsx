@@ -2,13 +2,14 @@
 
 import { LIST } from "./strings";
 import { ActionMenu } from "../../ui/menus/ActionMenu";
-import { useFields } from "../fields/api";
+import { useFieldLabel, useFields } from "../fields/api";
 import { COLUMNS, fieldName, isField, type Column } from "./columns";
 import { toggleColumn, useChosenColumns } from "./useColumns";
 
 export function ColumnMenu({ shown }: { shown: readonly Column[] }) {
   const chosen = useChosenColumns();
   const known = useFields().map(({ name }): Column => `field:${name}`);
+  const fieldLabel = useFieldLabel(false);
   // A chosen field stays in the menu when no video has it any more.
   const columns = new Set([...COLUMNS, ...known, ...chosen]);
   return (
@@ -21,7 +22,7 @@ export function ColumnMenu({ shown }: { shown: readonly Column[] }) {
         const checked = chosen.includes(column);
         return {
           key: column,
-          name: isField(column) ? fieldName(column) : LIST.columns[column],
+          name: isField(column) ? fieldLabel(fieldName(column)) : LIST.columns[column],
           checked,
           ...(checked && !shown.includes(column) && { note: LIST.noRoom }),
           run: () => toggleColumn(column),

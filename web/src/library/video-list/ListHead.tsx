@@ -3,6 +3,7 @@
 import type { VideoSort } from "../search/filter";
 import { LIST } from "./strings";
 import { Icon } from "../../ui/Icon";
+import { useFieldLabel } from "../fields/api";
 import { fieldName, isField, type Column } from "./columns";
 import { ColumnMenu } from "./ColumnMenu";
 
@@ -24,6 +25,8 @@ const SORTED_BY: Partial<Record<Column, Field>> = {
 
 export function ListHead({ columns, sort, onSort }: ListHeadProps) {
   const texts = LIST.columns;
+  // `ColumnMenu` loads the fields.
+  const fieldLabel = useFieldLabel(false);
   const sorter = (field: Field, name: string, className: string) => {
     const isAscending = sort === field;
     const isSorted = isAscending || sort === `-${field}`;
@@ -51,8 +54,8 @@ export function ListHead({ columns, sort, onSort }: ListHeadProps) {
       {columns.map((column) => {
         if (isField(column))
           return (
-            <span key={column} className="row-fact" title={fieldName(column)}>
-              {fieldName(column)}
+            <span key={column} className="row-fact" title={fieldLabel(fieldName(column))}>
+              {fieldLabel(fieldName(column))}
             </span>
           );
         const field = SORTED_BY[column];

@@ -443,7 +443,11 @@ impl Catalog {
     }
 
     fn on_fields(&self, change: &ChangeFields) -> Authorization {
-        let names: Vec<&str> = change.changes.keys().map(String::as_str).collect();
+        let names = change.changes.keys().chain(change.labels.keys());
+        let mut names: Vec<&str> = names.map(String::as_str).collect();
+        names.sort_unstable();
+        names.dedup();
+
         Authorization {
             subject: format!("{} ({})", self.name_of(change.video), names.join(", ")),
             ..self.on_video(change.video, Permission::Edit, Action::VideoFields)

@@ -1,7 +1,9 @@
-//! Pure: lists the fields that are in use, for columns and filters.
+//! Pure: lists the fields that are in use, and finds videos by them.
 
 use std::collections::BTreeMap;
 
+use protocol::fields::{check_name, label};
+use protocol::name::folded;
 use roaring::RoaringBitmap;
 
 use super::Scope;
@@ -28,5 +30,53 @@ impl Catalog {
             }
         }
         found
+    }
+
+    /// A label for each field name that has any in `scope`.
+    pub fn field_labels(&self, scope: &Scope) -> BTreeMap<&str, &str> {
+        let mut found = BTreeMap::new();
+        for (facet, set) in self.index.videos.by_text.facets() {
+            let Facet::FieldLabel(field) = facet else {
+                continue;
+            };
+            if scope
+                .0
+                .as_ref()
+                .is_none_or(|it| !it.videos.is_disjoint(set))
+            {
+                found.entry(field.0.as_str()).or_insert(field.1.as_str());
+            }
+        }
+        found
+    }
+
+    /// The videos with `value` in the field that has the name or label `text`.
+    pub(super) fn with_field(&self, text: &str, value: &str) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let named = |name: &str| {
+            index
+                .with(&Facet::field(name, value))
+                .cloned()
+                .unwrap_or_default()
+        };
+        if check_name(text).is_ok() {
+            return named(text);
+        }
+
+        let wanted = folded(text);
+        let derived = label::name_for(text);
+        let mut unlabelled = named(&derived);
+        let mut labelled = RoaringBitmap::new();
+        for (facet, set) in index.facets() {
+            let Facet::FieldLabel(field) = facet else {
+                continue;
+            };
+            if folded(&field.1) == wanted {
+                labelled |= named(&field.0) & set;
+            } else if field.0 == derived {
+                unlabelled -= set;
+            }
+        }
+        labelled | unlabelled
     }
 }

@@ -250,8 +250,6 @@ impl Catalog {
             self.with_terms(&all, &query.spoken)
         };
         let tags = query.tags.iter().map(|tag| Facet::Tag(folded(tag)));
-        let fields = query.fields.iter();
-        let labels = tags.chain(fields.map(|(name, value)| Facet::field(name, value)));
         let rate = query.rate.map(|rate| Facet::Rate(rate.num(), rate.den()));
         let named = |name: &Option<String>| name.as_deref().map(Arc::from);
         let others = [
@@ -263,7 +261,10 @@ impl Catalog {
             query.hdr.map(Facet::Hdr),
             query.bits.map(Facet::Bits),
         ];
-        for facet in labels.chain(others.into_iter().flatten()).chain(rate) {
+        for (name, value) in &query.fields {
+            found &= self.with_field(name, value);
+        }
+        for facet in tags.chain(others.into_iter().flatten()).chain(rate) {
             match index.with(&facet) {
                 Some(set) => found &= set,
                 None => found.clear(),

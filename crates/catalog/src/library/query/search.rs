@@ -125,6 +125,7 @@ impl Catalog {
                 | Facet::Holder(_)
                 | Facet::Holding(_)
                 | Facet::Cold
+                | Facet::FieldLabel(_)
                 | Facet::Folder(_)
                 | Facet::ProjectFolder(_)
                 | Facet::Source(_)

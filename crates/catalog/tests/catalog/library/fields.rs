@@ -17,6 +17,7 @@ pub(crate) fn change(video: u64, changes: &[(&str, Option<&str>)]) -> Command {
     Command::from(ChangeFields {
         video: video_id(video),
         changes: changes.collect(),
+        ..Default::default()
     })
 }
 

@@ -192,6 +192,7 @@ pub(crate) fn exported(
             tags: video.labels.tags.iter().cloned().collect(),
             rating: video.annotation.rating,
             fields: video.fields.clone(),
+            field_labels: video.field_labels.clone(),
         },
     };
     Ok(Exported {

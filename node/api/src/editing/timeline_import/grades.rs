@@ -22,6 +22,7 @@ use super::candidates::CandidateVideos;
 use crate::access::permissions::Access;
 use crate::editing::grade::{place, require_grades, unusable};
 use crate::error::{Error, sentence};
+use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
@@ -91,6 +92,7 @@ pub(crate) async fn import_grades(
     })
     .await;
 
+    let is_retry = !query.dry_run && api.catalog.is_retry();
     let (grades, commands) = api.catalog.read(|catalog| {
         let all = file.cuts.iter().zip(matches).zip(named);
         let all = all.map(|((cut, found), named)| {
@@ -105,6 +107,9 @@ pub(crate) async fn import_grades(
         });
         let mut grades: Vec<ImportedGrade> = all.collect();
         skip_contradictions(&mut grades);
+        if is_retry {
+            skip_changes(catalog, &mut grades);
+        }
         let commands = changes(catalog, &grades);
         (grades, commands)
     });
@@ -202,6 +207,15 @@ fn changes(catalog: &Catalog, grades: &[ImportedGrade]) -> Vec<Command> {
         (grade != Some(current)).then_some(SetGrade { video, grade })
     });
     changed.map(Command::from).collect()
+}
+
+/// Skips the grades that a retry would have to apply again.
+fn skip_changes(catalog: &Catalog, grades: &mut [ImportedGrade]) {
+    for grade in grades {
+        if !changes(catalog, std::slice::from_ref(grade)).is_empty() {
+            grade.reason = Some(format!("Skipped: {ALREADY_IMPORTED}."));
+        }
+    }
 }
 
 fn applied(grades: &[ImportedGrade]) -> impl Iterator<Item = (VideoId, Cdl)> {

@@ -20,6 +20,7 @@ use crate::access::permissions::Access;
 use crate::editing::error::EditError;
 use crate::editing::source::Source;
 use crate::error::Error;
+use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 use crate::view::frame_number;
@@ -79,6 +80,9 @@ pub(crate) async fn import(
         cuts.push(added?);
     }
     if !how.dry_run {
+        if api.catalog.is_retry() {
+            report_no_changes(&mut cuts);
+        }
         api.catalog
             .propose_difference(caller, vec![plan.into_command()])
             .await?;
@@ -89,6 +93,17 @@ pub(crate) async fn import(
         new_markers: cuts.iter().map(|cut| cut.new_markers).sum(),
         cuts,
     }))
+}
+
+/// Corrects the report of a retry.
+fn report_no_changes(cuts: &mut [Cut]) {
+    for cut in cuts {
+        cut.new_markers = 0;
+        if cut.outcome == CutOutcome::New {
+            cut.outcome = CutOutcome::Missed;
+            cut.reason = Some(ALREADY_IMPORTED.to_owned());
+        }
+    }
 }
 
 /// Adds an event to `plan` if it matches a video, and reports it in this route's response format.

@@ -122,7 +122,7 @@ pub(crate) async fn open(
         commands.push(SequenceCommand::SetSource { video, source }.into());
     }
     if !changes.is_empty() {
-        commands.push(ChangeFields { video, changes }.into());
+        commands.push(ChangeFields::new(video, changes).into());
     }
     let Reply::UploadCompleted { video } = api.catalog.propose_all(caller, commands).await? else {
         return Err(Error::gone());

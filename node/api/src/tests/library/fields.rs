@@ -18,7 +18,11 @@ async fn fields_are_changed_and_found() {
     let video: Value = patch(r#"{"artist":null,"notes":"=1&2 <b>"}"#).await.json();
     let expected = json!({"shot": "sh010", "notes": "=1&2 <b>"});
     assert_eq!(video["fields"], expected);
-    for bad in [r#"{"Shot":"a"}"#, r#"{"shot":"a\nb"}"#] {
+    for bad in [
+        r#"{" ":"a"}"#,
+        r#"{"Shot":"a","shot":"b"}"#,
+        r#"{"shot":"a\nb"}"#,
+    ] {
         patch(bad).await.check_problem(422, "bad_field");
     }
     patch(r#"{"shot":7}"#).await.check_problem(422, "bad_body");
@@ -61,6 +65,62 @@ async fn opening_a_sequence_adds_fields() {
             .json();
         assert_eq!(page.total, total, "{kind}");
     }
+}
+
+#[tokio::test]
+async fn headings_become_labels_that_only_the_project_sees() {
+    let (node, id) = Node::studio().await;
+    let table = "Name,Größe,Сцена,备注\nReel é,1,2,3\n";
+    node.by("editor", "POST", "/api/v1/fields/import", table)
+        .await;
+    let rename = json!({"videos": [id], "fields": {}, "labels": {"grosse": "Shot size"}});
+    node.succeed("editor", "PATCH", "/fields", rename).await;
+
+    let path = format!("/videos/{id}/fields");
+    let video = node
+        .succeed("editor", "PATCH", &path, json!({"shot size": "wide"}))
+        .await;
+    assert_eq!(video["fields"]["grosse"], "wide");
+    let found = node
+        .column("viewer", "/videos?field=Shot+size=wide", "/id")
+        .await;
+    assert_eq!(found.len(), 1);
+
+    let labels = node.column("viewer", "/fields?", "/label").await;
+    for label in ["Shot size", "Сцена", "备注"] {
+        assert!(labels.iter().any(|it| it == label), "{label}");
+    }
+    node.catalog.read(|all| {
+        let no_projects = all.scope(Some(&std::collections::BTreeSet::new()));
+        assert!(all.field_labels(&no_projects).is_empty());
+    });
+}
+
+#[tokio::test]
+async fn undo_restores_each_video_unless_the_field_has_changed_again() {
+    let node = Node::new().await;
+    let (one, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
+    let (other, _) = fixture::open(&node.catalog, 2, "b.mov", 100).await;
+    let send = async |body: Value| {
+        node.json(Method::PATCH, "/api/v1/fields?undo=true", &body.to_string())
+            .await
+    };
+    let listed = async || node.get("/api/v1/fields").await.json::<Value>();
+    send(json!({"videos": [one], "fields": {"Shoot location": "Pier", "take": "1"}})).await;
+    let before = listed().await;
+
+    let edit = json!({"videos": [one, other], "fields": {"shoot_location": null, "Take": "2"}});
+    let edited: Value = send(edit).await.json();
+    let later: Value = send(json!({"videos": [other], "fields": {"take": "3"}}))
+        .await
+        .json();
+    let latest = listed().await;
+    assert!(send(edited["undo"].clone()).await.status.is_client_error());
+    assert_eq!(listed().await, latest);
+
+    send(later["undo"].clone()).await;
+    send(edited["undo"].clone()).await;
+    assert_eq!(listed().await, before);
 }
 
 #[tokio::test]

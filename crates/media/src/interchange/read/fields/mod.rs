@@ -6,12 +6,11 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use protocol::fields::{self, Changes, Fields};
+use protocol::fields::{self, Changes, Fields, label};
 use protocol::http::library::field_import::{
     FieldImport, FieldImportColumn, FieldImportOutcome as Outcome, FieldImportRow, FieldImportVideo,
 };
 use protocol::id::VideoId;
-use protocol::name::fold_for_search;
 use protocol::name::mentions::Mentions;
 
 pub use self::matching::Video;
@@ -39,6 +38,18 @@ pub struct Options {
     pub columns: Vec<String>,
     /// Whether a row that matches several videos applies to all of them.
     pub all_matches: bool,
+    /// Whether headings become labels, which allows headings in any script.
+    pub has_labels: bool,
+}
+
+impl Options {
+    fn field_name(&self, heading: &str) -> String {
+        if self.has_labels && label::parse(heading).is_ok() {
+            label::name_for(heading)
+        } else {
+            label::slug(heading)
+        }
+    }
 }
 
 /// What an import does.
@@ -47,6 +58,8 @@ pub struct Plan {
     pub report: FieldImport,
     /// The values that differ from the videos' current ones.
     pub changes: BTreeMap<VideoId, Changes>,
+    /// The labels of the imported fields, by name.
+    pub labels: Changes,
 }
 
 /// Why a file can't be imported, as a clause.
@@ -94,10 +107,11 @@ pub fn plan(
     let is_used = |column: &usize| table.rows.iter().any(|row| row.cell(*column).is_some());
     let used: Vec<usize> = (0..table.columns.len()).filter(is_used).collect();
     let names = if options.columns.is_empty() {
-        default_columns(&table, &used, &mut warnings)
+        default_columns(&table, &used, options, &mut warnings)
     } else {
-        chosen_columns(&table, &options.columns)?
+        chosen_columns(&table, options)?
     };
+    let labels = labels(&table, &names, options);
 
     let videos = select(&Matcher::new(&table, &[]).mentions(&table.rows)?);
     let matcher = Matcher::new(&table, &videos);
@@ -162,19 +176,24 @@ pub fn plan(
         rows,
         warnings,
     };
-    Ok(Plan { report, changes })
+    Ok(Plan {
+        report,
+        changes,
+        labels,
+    })
 }
 
 /// The field names by column, except for columns that repeat what a video already has.
 fn default_columns(
     table: &Table,
     used: &[usize],
+    options: &Options,
     warnings: &mut Vec<String>,
 ) -> BTreeMap<usize, String> {
     let mut names = BTreeMap::new();
     for &index in used {
         let heading = &table.columns[index];
-        let (key, name) = (Key::of(heading), field_name(heading));
+        let (key, name) = (Key::of(heading), options.field_name(heading));
         if matches!(key, Some(Key::Id | Key::File | Key::Name | Key::Folder))
             || ALE_COLUMNS.contains(&name.as_str())
         {
@@ -187,16 +206,16 @@ fn default_columns(
     names
 }
 
-fn chosen_columns(table: &Table, chosen: &[String]) -> Result<BTreeMap<usize, String>, Error> {
+fn chosen_columns(table: &Table, options: &Options) -> Result<BTreeMap<usize, String>, Error> {
     let mut names = BTreeMap::new();
-    for text in chosen.iter().map(String::as_str) {
+    for text in options.columns.iter().map(String::as_str) {
         let (heading, name) = text.split_once('=').unwrap_or((text, text));
         let heading = heading.trim();
         // `Camera` and `Camera #` are equal without their punctuation.
         let exact = table.columns.iter().position(|it| it == heading);
         let index = exact.or_else(|| table.column(heading));
         let index = index.ok_or_else(|| Error::NoColumn(heading.to_owned()))?;
-        add_column(&mut names, index, heading, field_name(name))?;
+        add_column(&mut names, index, heading, options.field_name(name))?;
     }
     Ok(names)
 }
@@ -214,12 +233,23 @@ fn add_column(
     Ok(())
 }
 
-/// Turns a heading such as `Focal Length (mm)` into `focal_length_mm`.
-fn field_name(heading: &str) -> String {
-    let text = fold_for_search(heading);
-    let words = text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_');
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    words.join("_")
+/// Each field's label is the text that its name was derived from.
+fn labels(table: &Table, names: &BTreeMap<usize, String>, options: &Options) -> Changes {
+    if !options.has_labels {
+        return Changes::new();
+    }
+
+    let labels = names.iter().filter_map(|(column, name)| {
+        let text = options
+            .columns
+            .iter()
+            .filter_map(|choice| Some(choice.split_once('=')?.1))
+            .find(|text| options.field_name(text) == *name)
+            .unwrap_or(table.columns[*column].as_str());
+        let label = label::parse(text).ok().filter(|label| label != name)?;
+        Some((name.clone(), Some(label)))
+    });
+    labels.collect()
 }
 
 /// The values of a row. A field is one line, so line breaks in a cell become spaces.
