@@ -237,6 +237,7 @@ pub fn create_pool_token(
             site: site.map(str::to_owned),
             projects: None,
             workers_max: None,
+            speech_demand: None,
         },
         token,
         expires_at: None,

@@ -264,6 +264,7 @@ pub struct Transient {
     pub(super) on_demand: Arc<on_demand::State>,
     pub(super) timelines: Arc<timeline::Indexes>,
     pub(super) mp4_layouts: Arc<mp4::Layouts>,
+    pub(super) speech_downloads: Arc<crate::transcript::model_download::Downloads>,
     pub(super) verifications: Arc<crate::storage::verify::Runs>,
     pub(super) alerts: Arc<std::sync::Mutex<Monitor>>,
 }
@@ -283,6 +284,7 @@ impl Default for Transient {
             on_demand: Arc::default(),
             timelines: Arc::new(Cache::new(TIMELINES_MAX)),
             mp4_layouts: Arc::default(),
+            speech_downloads: Arc::default(),
             verifications: Arc::default(),
             alerts: Arc::default(),
         }

@@ -11,6 +11,7 @@ pub mod library;
 pub mod playback;
 pub mod problem;
 pub mod review;
+pub mod speech_download;
 pub mod storage;
 pub mod transcript;
 pub mod upload;

@@ -227,8 +227,11 @@ pub struct SpokenMatch {
 pub struct SpeechSetup {
     /// `null` until an administrator has added a model.
     pub model: Option<SpeechModel>,
-    /// Names of the running nodes and pool workers that have whisper.cpp.
+    /// Names of the running nodes and pool workers that have a speech engine.
     pub nodes: Vec<String>,
+    /// Whether one of their engines uses a GPU.
+    #[serde(default)]
+    pub has_gpu: bool,
     /// What is missing and how to add it, in full sentences. Empty if videos can be transcribed.
     pub missing: Vec<String>,
     /// The caller's projects in which new videos are transcribed automatically.

@@ -32,6 +32,7 @@ import { useSafetySummary } from "../library/originals/api";
 import { hasUnsafe, SafetyAlert } from "../library/originals/SafetyAlert";
 import { useSites } from "./sites/api";
 import { SiteTable } from "./sites/SiteTable";
+import { SpeechSettings } from "./speech/SpeechSettings";
 
 const SITES_POLL_MS = 3000;
 
@@ -109,6 +110,7 @@ export default function Nodes() {
               <>
                 <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
                 <AddPool />
+                <SpeechSettings />
               </>
             )}
           </>

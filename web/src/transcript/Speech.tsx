@@ -4,7 +4,7 @@ import type { ComponentProps } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../access/api";
 import { useChange } from "../api/useChange";
-import { quoteCommands } from "../lib/format";
+import { Link } from "../lib/router";
 import { Choice, Field } from "../ui/Field";
 import { FormDialog } from "../ui/dialogs/FormDialog";
 import { Section } from "../ui/PageHeader";
@@ -75,14 +75,14 @@ export function ProjectRule({ project }: { project: string }) {
   );
 }
 
-/** Only administrators can use the commands in the node's advice. */
+/** Shown while the engine or the model is missing. */
 export function SetupNote() {
   const missing = useSpeechSetup().data?.missing ?? [];
   const me = useMe().data;
   const isAdmin = me?.is_admin || me?.has_people === false;
   return (
     missing.length > 0 && (
-      <p className="hint break">{isAdmin ? quoteCommands(missing.join(" ")) : T.notSetUp}</p>
+      <p className="hint break">{isAdmin ? <Link to="/nodes#speech">{T.setUp}</Link> : T.notSetUp}</p>
     )
   );
 }

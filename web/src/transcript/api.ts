@@ -129,10 +129,11 @@ export function useSubtitles({ of, id, revision }: SubtitleSource): readonly Pla
   return query.data?.items ?? NO_SUBTITLES;
 }
 
-export function useSpeechSetup() {
+export function useSpeechSetup(refetchInterval: number | false = false) {
   return useQuery({
     queryKey: ["speech"],
     queryFn: ({ signal }) => request<Body<"SpeechSetup">>("GET", "/speech", { signal }),
+    refetchInterval,
     staleTime: 0,
   });
 }

@@ -17,6 +17,7 @@ export const TRANSCRIPT = texts("TRANSCRIPT", {
   notReady: "This transcript is not ready yet.",
   language: "Spoken language",
   detect: "Detect automatically",
+  setUp: "Set up speech recognition",
   notSetUp: "Speech recognition is not set up. An administrator can add it.",
   import: "Import subtitles",
   imported: (name: string) => `Imported ${name}.`,

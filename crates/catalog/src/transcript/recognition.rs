@@ -19,14 +19,15 @@ use crate::library::tags::Labels;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::differing;
 use crate::rejection::Reason;
 use crate::render::generation::{Generation, UnitState};
 use crate::render::job::Job;
 
 /// Says that the cluster has no model, and how to add one.
-pub const NO_MODEL: &str = "The cluster has no speech model. An administrator can add one with `reelmesh transcripts setup`.";
+pub const NO_MODEL: &str = "The cluster has no speech model. An administrator can add one on the Nodes page, or with `reelmesh transcripts setup --model auto`.";
 /// Says that no node has the engine, and how to install it.
-pub const NO_ENGINE: &str = "No running node has the speech engine (whisper.cpp). Run `reelmesh transcripts setup` on a node's machine to install it.";
+pub const NO_ENGINE: &str = "No running node has the speech engine. Run `reelmesh transcripts setup --engine-only` on a node's machine to install it.";
 
 /// The longest piece, unless a video would need more than [`PIECES_MAX`].
 const PIECE_MS: u64 = 5 * 60 * 1000;
@@ -105,6 +106,12 @@ pub(crate) struct RecognitionTables {
 }
 
 impl RecognitionTables {
+    /// The videos whose automatic transcripts differ in `after`.
+    pub(crate) fn changed_videos(&self, after: &Self) -> Vec<VideoId> {
+        let videos = differing(&self.videos, &after.videos).into_iter();
+        videos.map(|(id, _)| *id).collect()
+    }
+
     pub(crate) fn load(&mut self, record: RecognitionRecord) {
         match record {
             RecognitionRecord::Video(video, recognition) => {

@@ -72,7 +72,7 @@ pub(crate) async fn workers(
 /// Change a worker pool
 #[utoipa::path(patch, path = "/api/v1/pools/{name}", tag = "pools",
     params(("name" = String, Path)), request_body = ChangePool,
-    responses((status = 200, body = Pool), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = Pool), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
@@ -82,6 +82,7 @@ pub(crate) async fn change(
     Json(request): Json<ChangePool>,
 ) -> Result<Json<Pool>, Error> {
     find(&api, &name)?;
+    check_level(&api, &request)?;
     let change = api
         .catalog
         .read(|catalog| checked(catalog, &access, &name, request))?;
@@ -119,6 +120,7 @@ pub(crate) async fn create_token(
     Json(request): Json<CreatePoolToken>,
 ) -> Result<(StatusCode, Json<NewPoolToken>), Error> {
     require_level(&api, FormatLevel::has_pools, "A worker pool")?;
+    check_level(&api, &request.pool)?;
     let valid_for = request.valid_for_s.map(lifetime).transpose()?;
     // A lagging replica might not know that the pool exists.
     api.catalog.linearize().await?;
@@ -198,6 +200,17 @@ async fn propose(api: &Api, caller: Caller, command: PoolCommand) -> Result<(), 
     Ok(())
 }
 
+fn check_level(api: &Api, request: &ChangePool) -> Result<(), Error> {
+    if request.speech_demand.is_some() {
+        require_level(
+            api,
+            FormatLevel::has_speech_demand,
+            "Counting speech jobs as demand",
+        )?;
+    }
+    Ok(())
+}
+
 fn lifetime(seconds: u64) -> Result<Span, Error> {
     if (1..=VALID_MAX_DAYS * 86_400).contains(&seconds) {
         return Ok(Span::from_secs(seconds));
@@ -233,6 +246,7 @@ fn checked(
         site: request.site,
         projects,
         workers_max: request.max_workers,
+        speech_demand: request.speech_demand,
     })
 }
 
@@ -243,6 +257,9 @@ fn differs(pool: &pool::Pool, change: &pool::ChangePool) -> bool {
         .as_ref()
         .map(|ids| (!ids.is_empty()).then_some(ids));
     change.site.as_ref().is_some_and(|site| *site != pool.site)
+        || change
+            .speech_demand
+            .is_some_and(|is_on| is_on != pool.speech_demand)
         || projects.is_some_and(|ids| ids != pool.projects.as_ref())
         || change
             .workers_max

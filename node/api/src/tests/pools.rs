@@ -71,6 +71,21 @@ impl Node {
 }
 
 #[tokio::test]
+async fn speech_demand_is_off_by_default_and_survives_other_changes() {
+    let node = Node::new().await.with_address().await;
+    node.pool_token("{}").await;
+    for (change, expected) in [
+        ("{}", false),
+        (r#"{"speech_demand":true}"#, true),
+        (r#"{"max_workers":3}"#, true),
+        (r#"{"speech_demand":false}"#, false),
+    ] {
+        let pool: Pool = node.on_machine(Method::PATCH, NIGHT, change).await.json();
+        assert_eq!(pool.speech_demand, expected, "{change}");
+    }
+}
+
+#[tokio::test]
 async fn workers_are_listed_in_their_pool_and_leave_with_their_token() {
     let node = Node::new().await.with_address().await;
     let (first, second) = (node.pool_token("{}").await, node.pool_token("{}").await);

@@ -43,6 +43,7 @@ pub(crate) async fn create_transcript(
 ) -> Result<(StatusCode, Json<Transcript>), Error> {
     check_exists(&api, video)?;
     let language = spoken_language(&new)?;
+    check_model_knows(&api, language.as_deref()).await?;
     propose(
         &api,
         caller,
@@ -73,17 +74,7 @@ pub(crate) async fn set_speech_model(
 ) -> Result<Json<SpeechSetup>, Error> {
     api.catalog
         .read(|catalog| access.check(catalog, Permission::Watch, file))?;
-    let model = original::find(&api, file).await?;
-    let head = model.bytes(0..model.size_bytes.min(HEADER_BYTES as u64));
-    let head = head.await?.map_ok(Vec::<u8>::from).try_concat().await;
-    let head = head.map_err(|error| Error::internal("read the speech model", &error))?;
-    Header::parse(&head).map_err(|error| {
-        let detail = format!(
-            "{} Use `reelmesh transcripts setup` to add a model.",
-            sentence(&error)
-        );
-        Error::bad_request("speech_model_invalid", detail)
-    })?;
+    read_header(&api, file).await?;
     propose(&api, caller, RecognitionCommand::SetModel { file }).await?;
     Ok(Json(setup(&api, &access)))
 }
@@ -101,6 +92,7 @@ pub(crate) async fn set_speech_rule(
 ) -> Result<Json<SpeechRule>, Error> {
     check_manager(&api, &access, project)?;
     let language = spoken_language(&new)?;
+    check_model_knows(&api, language.as_deref()).await?;
     let rule = Some(Rule {
         language: language.clone(),
     });
@@ -158,7 +150,52 @@ fn spoken_language(new: &NewTranscript) -> Result<Option<String>, Error> {
     Ok(Some(code.to_owned()))
 }
 
+async fn check_model_knows(api: &Api, language: Option<&str>) -> Result<(), Error> {
+    let model = api
+        .catalog
+        .read(|catalog| catalog.speech_model().map(|file| (file.id, file.stem())));
+    let Some((language, (file, name))) = language.zip(model) else {
+        return Ok(());
+    };
+
+    // If the model is unavailable now, the job checks the language when it runs.
+    let header = Box::pin(read_header(api, file)).await;
+    if header.is_ok_and(|header| !header.knows(language)) {
+        let detail = format!(
+            "The speech model {name} doesn't know the language `{language}`. An administrator can choose another model."
+        );
+        return Err(Error::bad_request("language_unknown", detail));
+    }
+    Ok(())
+}
+
+async fn read_header(api: &Api, file: VideoId) -> Result<Header, Error> {
+    let model = original::find(api, file).await?;
+    let head = model.bytes(0..model.size_bytes.min(HEADER_BYTES as u64));
+    let head = head.await?.map_ok(Vec::<u8>::from).try_concat().await;
+    let head = head.map_err(|error| Error::internal("read the speech model", &error))?;
+    Header::parse(&head).map_err(|error| {
+        let detail = format!(
+            "{} Use `reelmesh transcripts setup --model auto` to add a model.",
+            sentence(&error)
+        );
+        Error::bad_request("speech_model_invalid", detail)
+    })
+}
+
+/// Whether the engine of a running node or pool worker uses a GPU.
+pub(super) fn has_gpu(api: &Api) -> bool {
+    let (figures, now) = (api.live.snapshot(), now());
+    figures
+        .vitals
+        .values()
+        .filter(|report| now.since(report.at) <= DOWN_AFTER)
+        .filter_map(|report| report.speech_engine.as_ref())
+        .any(|engine| engine.uses_gpu)
+}
+
 fn setup(api: &Api, access: &Access) -> SpeechSetup {
+    let has_gpu = has_gpu(api);
     let (figures, now) = (api.live.snapshot(), now());
     api.catalog.read(|catalog| {
         let nodes = catalog.members().filter(|node| {
@@ -181,6 +218,7 @@ fn setup(api: &Api, access: &Access) -> SpeechSetup {
         SpeechSetup {
             model,
             nodes,
+            has_gpu,
             missing: missing.map(|(_, text)| text.to_owned()).collect(),
             rules: rules.collect(),
         }

@@ -77,6 +77,7 @@ fn pool(
             .as_ref()
             .map(|ids| ids.iter().copied().collect()),
         max_workers: pool.workers_max,
+        speech_demand: pool.speech_demand,
         created_at: pool.created_at,
         workers: count(workers()),
         workers_paused: count(nodes().filter(|node| node.draining || is_paused(node.id))),

@@ -255,6 +255,7 @@ async fn create_for_pool(
             site: args.site,
             projects: pools::project_ids(client, &args.access.projects).await?,
             max_workers: args.max_workers,
+            speech_demand: None,
         },
     };
     let path = format!("{}/tokens", pools::path(pool));
@@ -306,6 +307,7 @@ async fn limit(
                 site: None,
                 projects: pools::project_ids(client, &access.projects).await?,
                 max_workers,
+                speech_demand: None,
             };
             pools::set(client, &pool, &change).await?;
             let done = format!("Updated pool {pool}. The limits apply to all its tokens.");

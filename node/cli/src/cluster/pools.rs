@@ -41,7 +41,7 @@ enum Action {
         /// Pool name.
         name: String,
     },
-    /// Change a pool's projects, worker limit or site.
+    /// Change a pool's projects, worker limit, site or demand.
     #[command(after_help = examples!("pools set night --max-workers 50", "pools set night --project Documentary"))]
     Set {
         /// Pool name.
@@ -74,6 +74,9 @@ struct Settings {
     /// Site of the pool's workers.
     #[arg(long)]
     site: Option<String>,
+    /// Count speech jobs as demand while the pool has no workers. Its workers need the speech engine.
+    #[arg(long, value_name = "yes|no", hide_possible_values = true, value_parser = clap::builder::BoolishValueParser::new())]
+    speech_demand: Option<bool>,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -101,6 +104,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 site: settings.site,
                 projects: projects.or_else(|| settings.all_projects.then(Vec::new)),
                 max_workers: settings.max_workers,
+                speech_demand: settings.speech_demand,
             };
             let pool = set(&client, &name, &change).await?;
             print(shared, &pool, || format!("Updated pool {name}."));
@@ -154,6 +158,9 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         let listed = projects.items.into_iter();
         let listed = listed.filter(|project| ids.contains(&project.id));
         fields.extend(listed.map(|project| ("project", project.name)));
+    }
+    if pool.speech_demand {
+        fields.push(("speech demand", "yes".to_owned()));
     }
     fields.push(("created", table::time(pool.created_at)));
     let tokens = pool.tokens.iter();
@@ -241,6 +248,7 @@ pub(crate) fn sample(name: &str, token_ids: &[&str]) -> Pool {
         site: "studio".to_owned(),
         projects: None,
         max_workers: None,
+        speech_demand: false,
         created_at,
         workers: 12,
         workers_paused: 2,

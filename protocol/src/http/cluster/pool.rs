@@ -19,6 +19,9 @@ pub struct Pool {
     pub projects: Option<Vec<ProjectId>>,
     /// Maximum number of workers; `null` if only the cluster's limit applies.
     pub max_workers: Option<u32>,
+    /// Whether speech jobs count as demand while it has no workers.
+    #[serde(default)]
+    pub speech_demand: bool,
     pub created_at: Timestamp,
     /// Number of workers that have joined and are still running.
     pub workers: u32,
@@ -72,6 +75,9 @@ pub struct ChangePool {
     /// Maximum number of workers. Zero removes the limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_workers: Option<u32>,
+    /// Whether speech jobs count as demand while it has no workers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub speech_demand: Option<bool>,
 }
 
 /// The pool token to create. The pool is created too if it doesn't exist.

@@ -9,6 +9,7 @@ import type { Pool } from "../../api/types";
 import { messageOf } from "../../lib/errors";
 import { dayAndTime } from "../../lib/format";
 import { Dialog } from "../../ui/dialogs/Dialog";
+import { Choice } from "../../ui/Field";
 import { notify } from "../../ui/notify";
 import { Snippet } from "../../ui/Snippet";
 import { NODE_ACTIONS } from "../strings";
@@ -160,6 +161,12 @@ function LimitsDialog({ pool, onClose }: { pool: Pool; onClose: () => void }) {
           ))}
         <p className="hint">{change ? P.restrictedHint : P.selectProject}</p>
       </fieldset>
+      <Choice
+        label={P.speechDemand}
+        hint={P.speechDemandHint}
+        checked={fields.speechDemand}
+        onChange={() => setFields({ ...fields, speechDemand: !fields.speechDemand })}
+      />
       <p>{P.limitsNote}</p>
     </ChangeDialog>
   );

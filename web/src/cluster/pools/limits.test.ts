@@ -6,8 +6,9 @@ const open = fieldsOf({ max_workers: null, projects: null } as Pool);
 const limited = fieldsOf({ max_workers: 20, projects: ["a", "b"] } as Pool);
 
 it("sends only the limits that changed", () => {
-  expect(changeOf(limited, { maxWorkers: "20", projects: ["b", "a"] })).toEqual({});
+  expect(changeOf(limited, { ...limited, maxWorkers: "20", projects: ["b", "a"] })).toEqual({});
   expect(changeOf(open, { ...open, maxWorkers: "300" })).toEqual({ max_workers: 300 });
+  expect(changeOf(open, { ...open, speechDemand: true })).toEqual({ speech_demand: true });
   expect(changeOf(limited, { ...limited, projects: ["a"] })).toEqual({ projects: ["a"] });
 });
 
@@ -18,7 +19,7 @@ it("removes limits with zero and an empty list", () => {
 it("never opens a pool to all projects because none is selected", () => {
   expect(changeOf(limited, { ...limited, projects: [] })).toBeNull();
   expect(changeOf(open, { ...open, projects: [] })).toBeNull();
-  const onlyHidden = { maxWorkers: "", projects: [] };
+  const onlyHidden = { ...open, maxWorkers: "", projects: [] };
   expect(changeOf(onlyHidden, { ...onlyHidden, maxWorkers: "5" })).toEqual({ max_workers: 5 });
 });
 

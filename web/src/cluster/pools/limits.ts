@@ -7,18 +7,23 @@ export interface LimitFields {
   maxWorkers: string;
   /** `null` for all projects. */
   projects: readonly string[] | null;
+  speechDemand: boolean;
 }
 
-export function fieldsOf({ max_workers, projects }: Pool): LimitFields {
-  return { maxWorkers: String(max_workers ?? ""), projects };
+export function fieldsOf({ max_workers, projects, speech_demand }: Pool): LimitFields {
+  return { maxWorkers: String(max_workers ?? ""), projects, speechDemand: speech_demand };
 }
 
 /**
  * The fields that differ from `before`. Returns `null` if the selection of projects was changed to none, because the
  * API would take an empty list to mean all projects.
  */
-export function changeOf(before: LimitFields, { maxWorkers, projects }: LimitFields): PoolChange | null {
+export function changeOf(
+  before: LimitFields,
+  { maxWorkers, projects, speechDemand }: LimitFields,
+): PoolChange | null {
   const change: PoolChange = {};
+  if (speechDemand !== before.speechDemand) change.speech_demand = speechDemand;
   if (Number(maxWorkers) !== Number(before.maxWorkers)) change.max_workers = Number(maxWorkers);
   if (projects?.toSorted().join() !== before.projects?.toSorted().join()) {
     if (projects?.length === 0) return null;

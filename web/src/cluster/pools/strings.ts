@@ -39,6 +39,8 @@ export const POOLS = texts("POOLS", {
   noWorkersStop: "No running workers are affected.",
   limits: "Edit limits",
   limitsTitle: (pool: string) => `Edit limits of ${pool}`,
+  speechDemand: "Start workers for transcription",
+  speechDemandHint: "The pool’s workers need the speech engine.",
   limitsNote: "Running workers stay in the pool, even if they exceed the new limit.",
   restrictedHint: "A restricted project must also allow this pool in its own settings.",
   selectProject: "Select at least one project.",

@@ -153,6 +153,28 @@ export default {
       `Das Upgrade wartet, weil ${names.join(", ")} nicht ${plural(names.length, "antwortet", "antworten")}.`,
     stalled: "Ein Cluster-Upgrade läuft seit mehr als einem Tag.",
   },
+  SPEECH: {
+    title: "Spracherkennung",
+    engines: (total) => `Laufende Knoten und Worker mit Spracherkennung: ${total}`,
+    noEngine:
+      "Kein laufender Knoten hat die Spracherkennung, daher bleiben Transkriptionen in der Warteschlange. Dieser Befehl installiert sie auf einem Knoten:",
+    current: (name, size) => `Aktuelles Modell: ${name} (${size})`,
+    noModel: "Wählen Sie ein Modell, um die Transkription zu aktivieren.",
+    model: "Sprachmodell",
+    modelHint:
+      "Der Knoten lädt es von Hugging Face herunter. Größere Modelle sind genauer, aber langsamer. Vorhandene Transkripte bleiben unverändert.",
+    auto: (model) => `Automatisch (${model})`,
+    enable: "Transkription aktivieren",
+    replace: "Modell ersetzen",
+    cancel: "Download abbrechen",
+    downloading: (model) => `${model} wird heruntergeladen…`,
+    converting: (model) => `${model} wird konvertiert…`,
+    storing: (model) => `${model} wird gespeichert…`,
+    interrupted:
+      "Der Knoten meldet den Download nicht mehr. Falls er neu gestartet wurde, starten Sie den Download erneut.",
+    rules: "Neue Videos transkribieren in",
+    library: "Bibliothek",
+  },
   POOLS: {
     title: "Worker-Pools",
     pool: "Pool",
@@ -189,6 +211,8 @@ export default {
     noWorkersStop: "Es sind keine laufenden Worker betroffen.",
     limits: "Limits bearbeiten",
     limitsTitle: (pool) => `Limits bearbeiten: ${pool}`,
+    speechDemand: "Worker für Transkriptionen starten",
+    speechDemandHint: "Die Worker des Pools benötigen die Spracherkennung.",
     limitsNote: "Laufende Worker bleiben im Pool, auch wenn sie das neue Limit überschreiten.",
     restrictedHint:
       "Ein eingeschränktes Projekt muss diesen Pool zusätzlich in seinen Einstellungen zulassen.",

@@ -4,6 +4,7 @@ import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "../../clust
 import type { POOLS } from "../../cluster/pools/strings";
 import type { OUTAGE } from "../../cluster/sites/outageStrings";
 import type { SITES } from "../../cluster/sites/strings";
+import type { SPEECH } from "../../cluster/speech/strings";
 import type { Text } from "../text";
 
 export interface Translation {
@@ -14,5 +15,6 @@ export interface Translation {
   OUTAGE: Text<typeof OUTAGE>;
   POOLS: Text<typeof POOLS>;
   SITES: Text<typeof SITES>;
+  SPEECH: Text<typeof SPEECH>;
   UPGRADE: Text<typeof UPGRADE>;
 }

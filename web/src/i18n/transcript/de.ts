@@ -18,6 +18,7 @@ export default {
     notReady: "Dieses Transkript ist noch nicht fertig.",
     language: "Gesprochene Sprache",
     detect: "Automatisch erkennen",
+    setUp: "Spracherkennung einrichten",
     notSetUp: "Die Spracherkennung ist nicht eingerichtet. Ein Administrator kann sie hinzufügen.",
     import: "Untertitel importieren",
     imported: (name) => `${name} wurde importiert.`,

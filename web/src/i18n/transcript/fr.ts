@@ -18,6 +18,7 @@ export default {
     notReady: "Cette transcription n’est pas encore prête.",
     language: "Langue parlée",
     detect: "Détecter automatiquement",
+    setUp: "Configurer la reconnaissance vocale",
     notSetUp: "La reconnaissance vocale n’est pas configurée. Un administrateur peut l’ajouter.",
     import: "Importer des sous-titres",
     imported: (name) => `${name} a été importé.`,

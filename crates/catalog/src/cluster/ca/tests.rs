@@ -198,6 +198,7 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
                 site: None,
                 projects: None,
                 workers_max: None,
+                speech_demand: None,
             },
             token: key_of(number),
             expires_at: None,

@@ -154,6 +154,9 @@ impl Catalog {
             }
             pool.projects = Some(projects).filter(|projects| !projects.is_empty());
         }
+        if let Some(is_on) = change.speech_demand {
+            pool.speech_demand = is_on;
+        }
         if let Some(workers) = change.workers_max {
             pool.workers_max = Some(workers).filter(|workers| *workers > 0);
         }

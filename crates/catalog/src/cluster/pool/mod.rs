@@ -36,6 +36,9 @@ pub struct Pool {
     pub created_at: Timestamp,
     /// Its tokens, by the hash of their secret.
     pub tokens: BTreeMap<BlobHash, PoolToken>,
+    /// Whether speech jobs count as demand while it has no workers.
+    #[since(5)]
+    pub speech_demand: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -104,6 +107,8 @@ pub struct ChangePool {
     pub projects: Option<BTreeSet<ProjectId>>,
     /// Zero removes the limit.
     pub workers_max: Option<u32>,
+    #[since(5)]
+    pub speech_demand: Option<bool>,
 }
 
 /// Admits a worker with a pool token and assigns its node id.

@@ -35,6 +35,8 @@ struct Backlog {
     allowed: u64,
     /// Those that a new worker would start at once.
     startable: u64,
+    /// The speech jobs among `startable`.
+    speech: u64,
     /// The renders among `allowed`.
     renders: u64,
     /// The pool's workers that have disk space for none of the startable jobs.
@@ -52,10 +54,13 @@ pub fn of_pools(
     }
     let view = View::of_nodes(catalog, reports, now);
     let rules = Rules::new(&view, now);
-    let permanent_slots: u64 = view
+    let permanent = view
         .nodes
         .values()
-        .filter(|node| node.pool.is_none() && node.publish_problem.is_none())
+        .filter(|node| node.pool.is_none() && node.publish_problem.is_none());
+    let permanent_slots: u64 = permanent.clone().map(|node| free_slots(node, now)).sum();
+    let speech_slots: u64 = permanent
+        .filter(|node| node.speech_engine.is_some())
         .map(|node| free_slots(node, now))
         .sum();
     let renders: u64 = catalog
@@ -71,7 +76,9 @@ pub fn of_pools(
         let backlog = Backlog::of(catalog, rules, &mut samples, position, pool);
         // Permanent nodes are the only ones that can take the renders that this pool can't.
         let spare = permanent_slots.saturating_sub(renders.saturating_sub(backlog.renders));
-        let jobs = backlog.startable.saturating_sub(spare);
+        // Spare slots without the engine can't take speech jobs.
+        let speech = backlog.speech.saturating_sub(speech_slots);
+        let jobs = backlog.startable.saturating_sub(spare).max(speech);
         let needed = workers_for(rules, position, jobs, &backlog.full);
         let demand = Demand {
             jobs_queued: narrow(backlog.allowed),
@@ -92,8 +99,10 @@ impl Backlog {
     ) -> Self {
         let nodes = &rules.view.nodes;
         let workers = || nodes.values().filter(|node| node.pool == Some(position));
-        // Otherwise a pool without the engine would start workers that stay idle.
-        let has_engine = workers().any(|node| node.speech_engine.is_some());
+        // Otherwise a pool without the engine would start workers that stay idle. The pool's
+        // setting applies until a worker reports, so that demand doesn't drop while workers start.
+        let has_engine = workers().any(|node| node.speech_engine.is_some())
+            || (pool.speech_demand && workers().all(|node| node.seen_at.is_none()));
         // New workers are expected to have the same elements as the current ones.
         let has_elements = |job: &WaitingJob| {
             let mut workers = workers().peekable();
@@ -129,6 +138,8 @@ impl Backlog {
                 backlog.startable += scaled(startable);
                 if class == Class::Bulk {
                     backlog.renders += scaled(allowed);
+                } else if class == Class::Speech {
+                    backlog.speech += scaled(startable);
                 }
             }
         }

@@ -235,6 +235,7 @@ fn unchanged(name: &str) -> ChangePool {
         site: None,
         projects: None,
         workers_max: None,
+        speech_demand: None,
     }
 }
 

@@ -13,8 +13,9 @@ use catalog::render::scheduler::{
     Decision, Forecast, History, View, demand, plan, playlist_writer, space, video_waiting_because,
 };
 use catalog::snapshot::Record;
+use catalog::transcript::recognition::RecognitionCommand;
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
+use protocol::cluster::node_status::{Hold, PauseReason, SpeechEngine, StatusReport};
 use protocol::failure::FailureClass;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
@@ -190,6 +191,7 @@ fn limit(workers_max: u32) -> ChangePool {
         site: Some("here".to_owned()),
         projects: None,
         workers_max: Some(workers_max),
+        speech_demand: None,
     }
 }
 
@@ -280,6 +282,50 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
 
     let small = cluster(2, 50);
     assert_eq!(workers(&small), 0);
+}
+
+#[test]
+fn speech_jobs_start_an_empty_pool_only_if_it_opts_in() {
+    let mut world = World::at_level(FormatLevel::NEWEST);
+    announce(&mut world, voter(1, 8));
+    let create = commands::create_pool_token("night", Some("here"), BlobHash::of(b"token"));
+    apply(&mut world, Command::Pool(create));
+    for (number, name) in [(1, "a.mov"), (2, "tiny.ggml")] {
+        world::add(&mut world, number, name, 0);
+        world::complete(&mut world, number);
+    }
+    world::finish_probe(&mut world, 1, world::probe(640, 360, 50, true));
+    for command in [
+        RecognitionCommand::SetModel { file: video_id(2) },
+        RecognitionCommand::Transcribe {
+            video: video_id(1),
+            language: None,
+        },
+    ] {
+        apply(&mut world, Command::Recognition(command));
+    }
+    let workers = |world: &World, reports: &Reports| {
+        demand::of_pools(&world.catalog, reports, at_ms(0))["night"].workers_wanted
+    };
+    let only_voter = reports(&world);
+    assert_eq!(workers(&world, &only_voter), 0);
+
+    let opt_in = ChangePool {
+        speech_demand: Some(true),
+        ..limit(0)
+    };
+    apply(&mut world, Command::Pool(PoolCommand::ChangePool(opt_in)));
+    assert_eq!(workers(&world, &only_voter), 1, "the voter has no engine");
+
+    let mut with_engine = only_voter.clone();
+    for report in with_engine.values_mut() {
+        report.speech_engine = Some(SpeechEngine { uses_gpu: false });
+    }
+    assert_eq!(workers(&world, &with_engine), 0);
+
+    add_worker(&mut world, 4);
+    assert_eq!(workers(&world, &only_voter), 1, "the worker is starting");
+    assert_eq!(workers(&world, &reports(&world)), 0, "it has no engine");
 }
 
 #[test]

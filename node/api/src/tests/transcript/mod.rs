@@ -2,6 +2,8 @@
 
 mod editing;
 mod hls;
+mod model_download;
+mod paper_edit;
 mod text;
 
 use node_ingest::upload::{self, spool::Spool};
