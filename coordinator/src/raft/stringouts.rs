@@ -70,7 +70,7 @@ impl LeaderTask for Renderer {
 }
 
 impl Renderer {
-    /// Reads each timeline separately, so that a long scan doesn't block `apply`.
+    /// Reads each timeline separately, so that a long scan doesn't keep an old catalogue in memory.
     fn due(&mut self, catalog: &Handle) -> Vec<StringoutCommand> {
         let (began, now) = (Instant::now(), catalog.now());
         let mut timelines = catalog.read(|all| all.needed_timelines(now));

@@ -20,6 +20,12 @@ impl Catalog {
             .filter_map(|id| self.generations.get(id))
     }
 
+    /// Generations that are being built and have a unit in the origin. A long render queue adds none.
+    pub fn growing_generations(&self) -> impl Iterator<Item = &Arc<Generation>> {
+        let ids = self.index.generations.growing.iter();
+        ids.filter_map(|id| self.generations.get(id))
+    }
+
     /// An evenly spaced sample of at most `most` generations in one stage. It leaves out on-demand
     /// renders, which are a cache and can outnumber the others.
     pub fn sample_of(&self, stage: Stage, most: usize) -> impl Iterator<Item = &Arc<Generation>> {

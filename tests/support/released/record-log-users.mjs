@@ -7,7 +7,7 @@
 // Reads FOLDER/data.tar.xz, and writes FOLDER/log.tar.xz with `raft/`, `snap/` and `backup`.
 
 import assert from "node:assert/strict";
-import { readFile, readdir, stat } from "node:fs/promises";
+import { cp, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { readArguments } from "../arguments.mjs";
 import { run } from "../process.mjs";
@@ -22,7 +22,8 @@ const [, program, folder] = readArguments("record-log-users.mjs PROGRAM FOLDER")
 const { work, json } = await unpack(folder);
 const [notes, hidden] = [await json("notes.json"), await json("hidden.json")];
 const { admin, level3, level4 } = await json("snapshot.json");
-const snapshots = await readdir(join(work, "data", "snap"));
+// The node can write a newer snapshot, from which the replay would skip some of the requests.
+await cp(join(work, "data", "snap"), join(work, "snap"), { recursive: true });
 const node = await nodeOver(program, folder, work);
 await node.start();
 
@@ -99,12 +100,11 @@ const backup = join(node.folder, "backup");
 await until("no job is running", async () => (await ana("GET", "jobs?state=running")).items.length === 0, 120);
 node.command(["backup", backup]);
 await node.kill();
-assert.deepEqual(await readdir(join(node.data, "snap")), snapshots, "no new snapshot");
 const index = await lastEntry(journal);
 assert.equal(indexOfBackup(await readFile(backup)), index, "the backup is at the log's last entry");
 
 const packed = resolve(folder, "log.tar.xz");
-const parts = ["-C", node.data, "raft", "snap", "-C", node.folder, "backup"];
+const parts = ["-C", node.data, "raft", "-C", work, "snap", "-C", node.folder, "backup"];
 await run("tar", ["--owner=0", "--group=0", "--sort=name", "-cJf", packed, ...parts]);
 console.log(`released-log-users: ${index} entries, ${(await stat(packed)).size} bytes`);
 await node.remove();

@@ -18,6 +18,8 @@ pub(crate) struct GenerationIndex {
     /// deleted from the origin.
     by_video: Set<(VideoId, GenerationId)>,
     rendered_on: Set<(NodeId, GenerationId)>,
+    /// The generations that are being built and have a unit in the origin.
+    pub(crate) growing: Set<GenerationId>,
     /// The on-demand renders that are not retired, by parent, stream and first segment.
     pub(crate) on_demand: Map<(GenerationId, Stream, u32), GenerationId>,
     /// Those that have a job. Ids are ordered by time, so the oldest come first.
@@ -47,6 +49,7 @@ impl GenerationIndex {
         if let Some(old) = old {
             unlink(&mut self.by_stage, &old.stage, &old.id);
             self.by_video.remove(&(old.video, old.id));
+            self.growing.remove(&old.id);
             for node in holders(old) {
                 self.rendered_on.remove(&(node, old.id));
             }
@@ -62,6 +65,7 @@ impl GenerationIndex {
         if let Some(new) = new {
             link(&mut self.by_stage, new.stage, new.id);
             self.by_video.insert((new.video, new.id));
+            self.growing.extend(is_growing(new).then_some(new.id));
             self.rendered_on
                 .extend(holders(new).into_iter().map(|node| (node, new.id)));
             self.by_recipe
@@ -77,6 +81,14 @@ impl GenerationIndex {
             }
         }
     }
+}
+
+fn is_growing(generation: &Generation) -> bool {
+    generation.stage == Stage::Building
+        && generation
+            .units
+            .values()
+            .any(|state| matches!(state, UnitState::Published { .. }))
 }
 
 fn recipe_key(generation: &Generation) -> Option<BlobHash> {

@@ -8,10 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::transcript::name;
 use protocol::upload::{Detect, card};
+use roaring::RoaringBitmap;
 
 use super::{Attachment, Basis, SUBTITLE_FILES_PER_VIDEO_MAX, TranscriptRecord};
 use crate::Catalog;
 use crate::context::Context;
+use crate::index::Facet;
 use crate::library::video::Video;
 use crate::outcome::Effect;
 use crate::sequence::place::Place;
@@ -77,6 +79,15 @@ enum Scope<'a> {
     Project,
 }
 
+impl Scope<'_> {
+    const fn card(self) -> Option<CardId> {
+        match self {
+            Self::CardFolder(card, _) | Self::Card(card) => Some(card),
+            _ => None,
+        }
+    }
+}
+
 /// Whose videos a file can match.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Uploaders {
@@ -90,13 +101,17 @@ type Candidates<'a> = BTreeMap<Scope<'a>, Vec<&'a Video>>;
 /// Looks each name up once, because every card of a camera can have the same names.
 struct Matcher<'a> {
     catalog: &'a Catalog,
-    by_name: BTreeMap<(ProjectId, String, Uploaders), Candidates<'a>>,
+    /// The videos with each name, as slots of the name index.
+    namesakes: BTreeMap<String, RoaringBitmap>,
+    /// With a card in the key, only that card's videos have been read.
+    by_name: BTreeMap<(ProjectId, String, Uploaders, Option<CardId>), Candidates<'a>>,
 }
 
 impl<'a> Matcher<'a> {
     const fn new(catalog: &'a Catalog) -> Self {
         Self {
             catalog,
+            namesakes: BTreeMap::new(),
             by_name: BTreeMap::new(),
         }
     }
@@ -135,11 +150,13 @@ impl<'a> Matcher<'a> {
         let readings = name::readings(file.subtitle_name(), catalog.level());
         for scope in scopes {
             for reading in &readings {
-                let entry = self
-                    .by_name
-                    .entry((file.project, reading.video.clone(), uploaders));
-                let all = entry.or_insert_with(|| {
-                    candidates(catalog, file.project, &reading.video, uploaders)
+                let namesakes: &RoaringBitmap = self
+                    .namesakes
+                    .entry(reading.video.clone())
+                    .or_insert_with(|| catalog.index.videos.by_text.set_with_stem(&reading.video));
+                let key = (file.project, reading.video.clone(), uploaders, scope.card());
+                let all = self.by_name.entry(key).or_insert_with(|| {
+                    candidates(catalog, file.project, namesakes, scope.card(), uploaders)
                 });
                 let Some(videos) = all.get(scope) else {
                     continue;
@@ -236,16 +253,26 @@ fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(folder, _)| folder)
 }
 
-/// The videos of a project that have the name `stem`, with or without an extension.
+/// Those of `namesakes` that are in a project, and on the card `only_on` if there is one.
 fn candidates<'a>(
     catalog: &'a Catalog,
     project: ProjectId,
-    stem: &str,
+    namesakes: &RoaringBitmap,
+    only_on: Option<CardId>,
     uploaders: Uploaders,
 ) -> Candidates<'a> {
+    let index = &catalog.index.videos.by_text;
+    let mut ids = match only_on {
+        Some(id) => index
+            .with(&Facet::Card(id))
+            .map_or_else(Vec::new, |on_card| index.ids_in(&(namesakes & on_card))),
+        None => index.ids_in(namesakes),
+    };
+    // The order of slots differs between nodes.
+    ids.sort_unstable();
+
     let mut all = Candidates::new();
-    let ids = catalog.index.videos.by_text.with_stem(stem).into_iter();
-    for video in ids.filter_map(|id| catalog.media_file(id)) {
+    for video in ids.into_iter().filter_map(|id| catalog.media_file(id)) {
         let is_missing = video.in_place.is_some() && video.state_in_place().is_none();
         let is_still = video.sequence.is_none() && card::is_image(&video.filename);
         let is_allowed = uploaders == Uploaders::All || !catalog.is_from_guest(video.id);

@@ -22,6 +22,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::persistent::differing;
 use crate::rejection::Reason;
 use correction::Corrections;
 
@@ -116,6 +117,19 @@ pub(crate) struct TranscriptTables {
 }
 
 impl TranscriptTables {
+    /// The videos whose subtitle files, corrections or languages differ in `after`.
+    pub(crate) fn changed_videos(&self, after: &Self) -> Vec<VideoId> {
+        let attachments = differing(&self.attachments, &after.attachments).into_iter();
+        let corrections = differing(&self.corrections, &after.corrections).into_iter();
+        let languages = differing(&self.languages, &after.languages).into_iter();
+
+        attachments
+            .map(|((video, _), _)| *video)
+            .chain(corrections.map(|((video, _), _)| *video))
+            .chain(languages.map(|((video, _), _)| *video))
+            .collect()
+    }
+
     pub(crate) fn records(&self) -> impl Iterator<Item = TranscriptRecord> {
         let attachments = self.attachments.values().cloned();
         let corrections = self.corrections.iter().flat_map(|(&(video, id), all)| {

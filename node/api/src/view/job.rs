@@ -114,7 +114,7 @@ fn unpublished_on(catalog: &Catalog, job: &Job) -> Option<NodeId> {
     }
 }
 
-/// Explains why jobs are queued or unpublished. The data is collected under the catalogue's lock.
+/// Explains why jobs are queued or unpublished. The data is collected in one read of the catalogue.
 /// The explanation is computed later, because it takes a dry run of the scheduler.
 #[derive(Debug)]
 pub(crate) struct WaitReasons {

@@ -113,7 +113,9 @@ impl Service {
             }
 
             let handle = self.handle.clone();
-            if let Err(error) = blocking(move || handle.evict_finished()).await {
+            if handle.catalogue().level().evicts_finished_uploads()
+                && let Err(error) = blocking(move || handle.evict_finished()).await
+            {
                 debug!(%error, "cannot evict finished uploads, trying again");
             }
 

@@ -78,7 +78,7 @@ impl Writer {
         let mut building: Vec<Arc<Generation>> = Vec::new();
         if context.is_writer() {
             context.catalog.read(|catalog| {
-                let all = catalog.generations_in(Stage::Building);
+                let all = catalog.growing_generations();
                 building.extend(all.filter(|it| !it.is_on_demand()).map(Arc::clone));
             });
         }

@@ -295,17 +295,31 @@ impl NameIndex {
 
     /// The videos whose normalised name is `stem`, with or without an extension.
     pub(crate) fn with_stem(&self, stem: &str) -> Vec<VideoId> {
+        let found = self.slots_with_stem(stem).into_iter();
+        found.map(|(_, id)| id).collect()
+    }
+
+    /// Like [`Self::with_stem`], as a set of slots.
+    pub(crate) fn set_with_stem(&self, stem: &str) -> RoaringBitmap {
+        let found = self.slots_with_stem(stem).into_iter();
+        found.map(|(slot, _)| slot).collect()
+    }
+
+    fn slots_with_stem(&self, stem: &str) -> Vec<(Slot, VideoId)> {
         let from = |name: &str| {
             let key = Key::Name(name, VideoId::LEAST);
-            let slots = self
-                .by_name
-                .forward_from(|it| is_before(&self.named, it, Sort::Name, key));
-            let entries = slots.filter_map(|slot| self.named.get(slot));
             let is_prefix = name != stem;
-            let entries = entries.map_while(|it| Some((it.name.strip_prefix(name)?, it.id)));
-            let entries = entries.take_while(|(rest, _)| is_prefix || rest.is_empty());
-            let entries = entries.filter(|(rest, _)| !rest.contains('.'));
-            entries.map(|(_, id)| id).collect::<Vec<_>>()
+
+            self.by_name
+                .forward_from(|slot| is_before(&self.named, slot, Sort::Name, key))
+                .map_while(|slot| {
+                    let entry = self.named.get(slot)?;
+                    Some((entry.name.strip_prefix(name)?, (slot, entry.id)))
+                })
+                .take_while(|(rest, _)| is_prefix || rest.is_empty())
+                .filter(|(rest, _)| !rest.contains('.'))
+                .map(|(_, found)| found)
+                .collect::<Vec<_>>()
         };
         [from(stem), from(&format!("{stem}."))].concat()
     }

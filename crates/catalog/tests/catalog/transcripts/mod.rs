@@ -164,6 +164,25 @@ proptest! {
 }
 
 #[test]
+fn a_file_on_a_card_goes_to_another_card_only_without_its_own_video() {
+    for level in [4, 5] {
+        let mut library = Library::at_level(FormatLevel::new(level));
+        library.upload_to_card(10, 1, 2, "C0001.MP4");
+        library.upload_to_card(11, 1, 2, "C0001.srt");
+        library.upload_to_card(20, 2, 1, "C0001.MP4");
+
+        library.assert_files(10, &[(11, 0)]);
+        library.assert_files(20, &[]);
+
+        library.upload_to_card(31, 3, 1, "C0002.srt");
+        assert_eq!(library.unattached(), [(video_id(31), Unattached::NoVideo)]);
+        library.upload_to_card(40, 4, 1, "C0002.MP4");
+        library.assert_files(40, &[(31, 0)]);
+        assert!(library.unattached().is_empty());
+    }
+}
+
+#[test]
 fn a_standalone_file_is_only_stored_and_waits_for_its_video() {
     let mut library = Library::new();
     library.upload(10, "INT.de.srt");
