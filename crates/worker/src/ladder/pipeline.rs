@@ -100,6 +100,9 @@ impl Threads {
         if let Some(frames) = shortest_followed_gop(task) {
             threads.encoder = threads.encoder.min(encoder::threads_max(frames));
         }
+        if decodes_on_one_thread(task) {
+            threads.decoder = 1;
+        }
         threads
     }
 
@@ -122,6 +125,20 @@ impl Threads {
             }
         }
     }
+}
+
+/// Whether `task` has one core for a whole video that decodes quickly. Frame threads would save
+/// little waiting, and they need a tenth more CPU time, partly to allocate their frames.
+fn decodes_on_one_thread(task: &LadderTask) -> bool {
+    /// Four seconds of 1080p30.
+    const PIXELS_MAX: u64 = 120 * 1920 * 1080;
+
+    let video = &task.probe.video;
+    let frame_pixels = u64::from(video.coded.width) * u64::from(video.coded.height);
+    let is_small = frame_pixels.saturating_mul(video.frames) <= PIXELS_MAX;
+    let is_quick = is_small && video.codec == "h264" && video.bit_depth == 8;
+    let is_whole = task.frames.len() == video.frames;
+    is_quick && is_whole && task.threads == 1 && task.urgency != Urgency::Requested
 }
 
 /// The number of encoded frames in the shortest GOP of `task` that another one follows.
@@ -662,6 +679,30 @@ pub(crate) mod tests {
         };
         assert_eq!(interval(130, &[60, 120]), KeyframeInterval::fixed(60));
         assert_eq!(interval(310, &[60]), KeyframeInterval { min: 28, max: 250 });
+    }
+
+    #[test]
+    fn a_short_video_on_one_core_has_no_frame_threads() {
+        let decoder_threads = |end, change: fn(&mut LadderTask)| {
+            let probe = ProbeBuilder::new(1920, 1080, end).build();
+            let frames = FrameRange { start: 0, end };
+            let mut task = samples::ladder_task(probe, frames, Vec::new(), 50);
+            task.threads = 1;
+            change(&mut task);
+            Threads::of(&task).decoder
+        };
+        assert_eq!(decoder_threads(120, |_| ()), 1);
+        assert_eq!(decoder_threads(121, |_| ()), 3);
+
+        let changes: [fn(&mut LadderTask); 4] = [
+            |task| task.threads = 2,
+            |task| task.frames.start = 50,
+            |task| task.urgency = Urgency::Requested,
+            |task| task.probe.video.bit_depth = 10,
+        ];
+        for change in changes {
+            assert_eq!(decoder_threads(120, change), 3);
+        }
     }
 
     #[test]
