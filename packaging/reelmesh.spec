@@ -7,6 +7,7 @@ License: MIT OR Apache-2.0
 Requires: gstreamer1 >= 1.22, gstreamer1-plugins-base, gstreamer1-plugins-good
 Requires: gstreamer1-plugins-bad-free, gstreamer1-plugins-ugly, gstreamer1-plugin-libav
 Requires: dejavu-sans-fonts, ca-certificates, systemd
+Recommends: python3
 
 %description
 Reelmesh turns ordinary machines into a video render cluster. Each node accepts

@@ -10,7 +10,7 @@ source scripts/steps.sh
 
 # The scripts outside web/. New files are included by default.
 files() {
-  find .ci bench clients docs monitoring packaging scripts tests -type f \( "$@" \) |
+  find .ci bench clients crates/speech/python docs monitoring packaging scripts tests -type f \( "$@" \) |
     grep --invert-match --line-regexp --fixed-strings --file .config/lint-exceptions.txt
 }
 mapfile -t javascript < <(files -name '*.mjs' -o -name '*.js')
@@ -22,7 +22,8 @@ check_scripts() {
     shellcheck --external-sources "${shell[@]}" &&
     ruff format --config .config/ruff.toml --check "${python[@]}" &&
     ruff check --config .config/ruff.toml "${python[@]}" &&
-    mypy --config-file clients/python/pyproject.toml clients/python/src
+    mypy --config-file clients/python/pyproject.toml clients/python/src &&
+    mypy --strict --ignore-missing-imports --no-site-packages --cache-dir target/mypy crates/speech/python
 }
 
 # Building the binary also builds the web UI, and routes.json.br is the last output.

@@ -1,11 +1,13 @@
-// Compares speech recognition on one node with whisper-cli alone on the whole file: word error rate (WER), word
-// times, joins between pieces, wall time, and words invented for music.
+// Compares speech recognition on one node with faster-whisper alone on the whole file: CPU time, word error rate (WER),
+// word times, words lost between pieces and windows, and words invented for music.
 //
-//   node bench/scripts/transcripts.mjs PROGRAM [--model tiny] [--only speech,silence,music,real]
+//   node bench/scripts/transcripts.mjs PROGRAM [--model tiny] [--seconds 610] [--only speech,silence,music,real]
 //
-// The speech is synthetic, so that its word times are known. For real recordings, put NAME.wav and its text NAME.txt
-// into target/speech/real. `music` uses the files in target/speech/music, and a synthetic melody.
-// WHISPER is the path of a `whisper-cli`. Use one with AVX: conda-forge's, the default, takes hours.
+// For a short run, pass `--seconds 90 --only speech,real`.
+// `speech` and `silence` are synthetic, so that their word times are known. `real` has three speakers; to add others,
+// put NAME.wav and its text NAME.txt into target/speech/real. `music` uses target/speech/music, and a synthetic melody.
+// With OLDER, a release's binary, `speech` also runs on that release with the `whisper-cli` in WHISPER; the default is
+// the one from `scripts/setup.sh whisper`. That is slow, so it gets only the first `--older-seconds`.
 //
 // @setup piper
 
@@ -14,18 +16,22 @@ import { availableParallelism } from "node:os";
 import { basename, join } from "node:path";
 import { fetchJson } from "../../tests/support/api.mjs";
 import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { jsonLines, run } from "../../tests/support/process.mjs";
-import { setUpSpeech, useEngine } from "../../tests/support/speech.mjs";
+import { run, temporaryFolder } from "../../tests/support/process.mjs";
+import { installEngine, setUpSpeech, startWithEngine } from "../../tests/support/speech.mjs";
 import { until } from "../../tests/support/wait.mjs";
+import { cpuSeconds } from "../support/process-usage.mjs";
+import { joinRealSpeech } from "../support/real-speech.mjs";
 
 const [options, program] = readArguments("transcripts.mjs PROGRAM [OPTIONS]", {
   model: "tiny",
+  seconds: 610,
+  "older-seconds": 28,
   only: "speech,silence,music,real",
 });
 const ROOT = join(import.meta.dirname, "../..");
 const FOLDER = join(ROOT, "target/speech");
-const SECONDS = 610;
+const SPOKEN = `spoken-${options.seconds}`;
+const NUMBERS = "zero one two three four five six seven eight nine ten".split(" ");
 const TOLERANCE_MS = 200;
 const VOICES = `${process.env.HF_ENDPOINT ?? "https://huggingface.co"}/rhasspy/piper-voices/resolve/main/en/en_US`;
 const MELODY =
@@ -52,7 +58,11 @@ async function synthesise() {
   }
   // Every Debian system has these texts.
   const text = ["GPL-3", "GFDL-1.3"].map((name) => readFileSync(`/usr/share/common-licenses/${name}`)).join("");
-  const words = [await cached("text.txt", (file) => writeFileSync(file, text)), `${SECONDS}`, join(FOLDER, "spoken")];
+  const words = [
+    await cached("text.txt", (file) => writeFileSync(file, text)),
+    `${options.seconds}`,
+    join(FOLDER, SPOKEN),
+  ];
   await run(join(ROOT, "target/piper/bin/python"), [join(ROOT, "bench/support/speech.py"), ...words, ...voices]);
 }
 
@@ -64,7 +74,7 @@ const normalise = (parts) =>
         .toLowerCase()
         .replaceAll("'", "")
         .match(/[\p{L}\p{N}]+/gu) ?? []
-    ).map((text) => ({ ...part, text })),
+    ).map((text) => ({ ...part, text: NUMBERS[Number(text)] ?? text })),
   );
 
 /** Aligns two lists of words (Levenshtein). Returns pairs, in which an inserted or deleted word has no partner. */
@@ -85,36 +95,59 @@ function align(truth, heard) {
 const errorRate = (pairs) =>
   percent(pairs.filter(([said, heard]) => said?.text !== heard?.text).length, pairs.filter(([said]) => said).length);
 
-const timed = async (work) => {
-  const began = performance.now();
-  const words = normalise(await work());
-  return { words, seconds: (performance.now() - began) / 1000 };
+const runAlone = (...words) => {
+  const script = join(ROOT, "bench/support/whisper_alone.py");
+  return run(readFileSync(join(engine, "interpreter"), "utf8"), ["-I", "-S", "-B", script, engine, work, ...words]);
 };
 
-/** Transcribes a file with the engine alone, at its default settings, and with the node. */
-async function transcribe(file) {
-  const [wav, stem] = [join(node.folder, "alone.wav"), join(node.folder, "alone")];
-  await ffmpeg("-i", file, "-ac", "1", "-ar", "16000", wav);
-  const alone = await timed(async () => {
-    await run(engine, ["-m", model, "-l", "en", "-t", `${availableParallelism()}`, "-oj", "-of", stem, wav]);
-    return JSON.parse(readFileSync(`${stem}.json`)).transcription;
-  });
+/** Returns the words that `node` recognises in a file, its CPU time, and the wall time. */
+async function transcribeOn(node, file) {
   node.command(["upload", "--wait", file]);
   const { id } = JSON.parse(node.command(["show", basename(file), "--json"]));
   const url = `${node.url}/api/v1/videos/${id}/transcripts`;
-  const ours = await timed(async () => {
-    node.command(["transcripts", "create", id, "--language", "en"]);
-    const isReady = async () => {
-      const [{ is_ready, error }] = (await fetchJson(url)).items;
-      if (error) throw new Error(error);
-      return is_ready;
-    };
-    await until(`${file} is transcribed`, isReady, 4 * 3600, 250);
-    return (await fetchJson(`${url}/speech`)).cues.flatMap(({ words }) => words);
-  });
-  const times = `${ours.seconds.toFixed(1)} s, alone ${alone.seconds.toFixed(1)} s`;
-  console.log(`${basename(file)}: ${times}, ratio ${(ours.seconds / alone.seconds).toFixed(2)}`);
-  return { ours: ours.words, alone: alone.words };
+  const [began, cpuBefore] = [performance.now(), cpuSeconds(node.child.pid)];
+
+  node.command(["transcripts", "create", id, "--language", "en"]);
+  const isReady = async () => {
+    const [{ is_ready, error }] = (await fetchJson(url)).items;
+    if (error) throw new Error(error);
+    return is_ready;
+  };
+  await until(`${file} is transcribed`, isReady, 4 * 3600, 500);
+
+  const [seconds, cpu] = [(performance.now() - began) / 1000, cpuSeconds(node.child.pid) - cpuBefore];
+  return { seconds, cpu, words: normalise((await fetchJson(`${url}/speech`)).cues.flatMap(({ words }) => words)) };
+}
+
+/** Transcribes a file with the node, and with the engine alone. */
+async function transcribe(file) {
+  const ours = await transcribeOn(node, file);
+  const wav = join(work, "alone.wav");
+  await ffmpeg("-i", file, "-ac", "1", "-ar", "16000", wav);
+  const alone = JSON.parse((await runAlone("transcribe", wav, `${availableParallelism()}`)).stdout);
+
+  const times = `${ours.seconds.toFixed(1)} s, ${ours.cpu.toFixed(1)} CPU s, alone ${alone.cpu.toFixed(1)} CPU s`;
+  console.log(`${basename(file)}: ${times}, ratio ${(ours.cpu / alone.cpu).toFixed(2)} (target: at most 1.15)`);
+  return { ours: ours.words, alone: normalise([alone]) };
+}
+
+/** Compares the node with an older release, on the start of the synthetic speech. */
+async function compareWithOlder(olderProgram) {
+  const said = truth.filter(({ end_ms }) => end_ms <= options["older-seconds"] * 1000);
+  const file = join(work, "start.wav");
+  await ffmpeg("-i", spoken, "-t", `${said.at(-1).end_ms}ms`, file);
+
+  const whisper = process.env.WHISPER ?? join(ROOT, "target/tools/bin/whisper-cli");
+  const older = await startWithEngine(olderProgram, "older", whisper);
+  await older.encoders();
+  await setUpSpeech(older, options.model);
+  const theirs = await transcribeOn(older, file);
+  await older.remove();
+  const ours = await transcribeOn(node, file);
+
+  const describe = ({ cpu, words }) => `${cpu.toFixed(1)} CPU s, WER ${errorRate(align(normalise(said), words))}`;
+  console.log(`first ${said.length} words: ${describe(ours)}; older release: ${describe(theirs)}`);
+  console.log(`  ratio ${(ours.cpu / theirs.cpu).toFixed(3)} (target against 0.2.0: at most 0.1)`);
 }
 
 /** Prints the word error rates for a file with a known text, and returns the node's aligned words. */
@@ -122,6 +155,10 @@ async function compare(file, truth) {
   const { ours, alone } = await transcribe(file);
   const [pairs, alonePairs] = [ours, alone].map((words) => align(normalise(truth), words));
   console.log(`  WER ${errorRate(pairs)}, alone ${errorRate(alonePairs)} (target: at most 1 point more)`);
+  // The windows move with the pauses, so this checks the whole file.
+  const unpaired = (list, side) => list.filter((pair) => !pair[1 - side]).map((pair) => pair[side].text);
+  console.log(`  lost [${unpaired(pairs, 0)}], alone [${unpaired(alonePairs, 0)}]`);
+  console.log(`  added [${unpaired(pairs, 1)}], alone [${unpaired(alonePairs, 1)}]`);
   return pairs;
 }
 
@@ -143,21 +180,20 @@ function printJoins(pairs, truth) {
   console.log(`  ${near.length} words near ${joins.length} joins: lost [${lost}], added [${added}]`);
 }
 
-mkdirSync(FOLDER, { recursive: true });
-const truth = JSON.parse(readFileSync(await cached("spoken.json", synthesise)));
-const spoken = join(FOLDER, "spoken.wav");
-const install = async () => jsonLines((await run(program, ["transcripts", "setup", "--engine-only", "--json"])).stdout);
-const engine = process.env.WHISPER ?? (await install())[0].path;
-useEngine(engine);
-const node = await TestNode.create(program, "speech");
-await node.start();
+mkdirSync(join(FOLDER, "real"), { recursive: true });
+const truth = JSON.parse(readFileSync(await cached(`${SPOKEN}.json`, synthesise)));
+const spoken = join(FOLDER, `${SPOKEN}.wav`);
+const work = temporaryFolder("alone");
+const engine = await installEngine(program);
+const node = await startWithEngine(program, "speech", engine);
 await node.encoders();
-const model = await setUpSpeech(node, options.model);
+await runAlone("convert", await setUpSpeech(node, options.model), options.model);
 
 if (options.only.includes("speech")) {
   const pairs = await compare(spoken, truth);
   printTimes(pairs);
   printJoins(pairs, truth);
+  if (process.env.OLDER) await compareWithOlder(process.env.OLDER);
 }
 if (options.only.includes("silence")) {
   // Mutes every second half minute, from the end of a word to the start of one.
@@ -167,7 +203,9 @@ if (options.only.includes("silence")) {
     .filter(([from, to]) => to - from > 10)
     .map(([from, to]) => `between(t,${from},${Math.min(to, 1e6)})`);
   const filter = `asetnsamples=256,volume=0:enable='${muted.join("+")}'`;
-  printTimes(await compare(await cached("half-silent.wav", (file) => ffmpeg("-i", spoken, "-af", filter, file)), kept));
+  printTimes(
+    await compare(await cached(`half-${SPOKEN}.wav`, (file) => ffmpeg("-i", spoken, "-af", filter, file)), kept),
+  );
 }
 if (options.only.includes("music")) {
   const melody = await cached("melody.wav", (file) => ffmpeg("-f", "lavfi", "-i", `aevalsrc='${MELODY}':d=60`, file));
@@ -177,6 +215,7 @@ if (options.only.includes("music")) {
   }
 }
 if (options.only.includes("real")) {
+  await cached("real/three-speakers.wav", joinRealSpeech);
   for (const name of filesIn("real").filter((name) => name.endsWith(".wav"))) {
     const file = join(FOLDER, "real", name);
     await compare(file, [{ text: readFileSync(file.replace(/wav$/, "txt"), "utf8") }]);

@@ -72,6 +72,12 @@
       environment: "{{ node_environment }}"
       when: "'reelmesh_joined' not in groups and inventory_hostname == reelmesh_init"
 
+    - name: Install the speech engine
+      ansible.builtin.command: reelmesh transcripts setup --engine-only
+      when: reelmesh_speech | default(false) | bool
+      register: engine
+      changed_when: "'Installing' in engine.stderr"
+
     - name: Start the node
       ansible.builtin.systemd:
         name: reelmesh

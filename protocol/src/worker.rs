@@ -1,7 +1,7 @@
 //! Pure: the protocol between a node and the sandboxed worker process that decodes media.
 //!
 //! The node writes one [`Request`] to the worker's standard input and closes it. If the worker
-//! gets media from the node while it runs, a [`Supply`] follows the request instead.
+//! gets media or further requests from the node, a [`Supply`] follows the request instead.
 //!
 //! The worker writes [`Event`]s to its standard output, ending with [`Event::Done`] or
 //! [`Event::Failed`]. If neither arrives, because the worker exits, is killed by a signal or hangs,
@@ -71,6 +71,8 @@ pub enum Supply {
         /// The LUT of the view, if it has one.
         lut: Option<Lut>,
     },
+    /// The whole input is on disk. After [`Event::Done`], another [`Request`] for it can follow.
+    Requests,
 }
 
 /// The node's answer to [`Event::NeedFrame`].
@@ -119,7 +121,7 @@ pub enum Task {
     StringoutAudio(StringoutAudioTask) = 12,
     /// Decodes the audio of a piece, and extracts its speech for [`Task::Engine`].
     Speech(Box<SpeechTask>) = 13,
-    /// Replaces the worker with whisper.cpp, inside the sandbox. `input` is the WAV file.
+    /// Replaces the worker with the speech engine, inside the sandbox. `input` is the WAV file.
     Engine(Box<EngineTask>) = 14,
     /// Decodes one frame of an image sequence to [`InspectTask::FILE`].
     Inspect(Box<InspectTask>) = 15,
@@ -511,7 +513,7 @@ impl SpeechTask {
     }
 }
 
-/// One run of `whisper-cli`.
+/// One run of the speech engine.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct EngineTask {
     /// Absolute path of the binary, without symbolic links.
@@ -523,6 +525,8 @@ pub struct EngineTask {
     pub model_bytes: u64,
     /// The kinds of GPU that it can use.
     pub gpus: Vec<Api>,
+    /// Its NVIDIA GPU, as the value of `CUDA_VISIBLE_DEVICES`.
+    pub cuda_device: Option<String>,
 }
 
 /// Renders a piece to a track for each rendition, a poster, and PCM unless it is silent.

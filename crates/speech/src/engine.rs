@@ -1,4 +1,4 @@
-//! The command line and the JSON output of `whisper-cli`.
+//! The command line of `whisper-cli`, and the JSON output and the log of both engines.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -15,9 +15,12 @@ use crate::{Layout, timing};
 const INVENTED_MIN_MS: u64 = 20_000;
 const INVENTED_MAX_TOKENS: usize = 8;
 
+/// No text token has this ID or a higher one, in any model.
+const FIRST_SPECIAL_TOKEN: u32 = 50_256;
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("cannot read the output of whisper-cli: {0}")]
+    #[error("cannot read the output of the speech engine: {0}")]
     Output(#[from] serde_json::Error),
 }
 
@@ -83,6 +86,13 @@ pub fn engine_arguments(
     arguments
 }
 
+/// Whether an engine's log says that it runs on a GPU. whisper.cpp uses the CPU if it finds none.
+pub fn used_gpu(log: &str) -> bool {
+    let says = |text: &str| log.contains(text);
+    says("faster-whisper: using CUDA")
+        || (says("whisper_backend_init_gpu: using") && !says("whisper_backend_init_gpu: failed"))
+}
+
 /// Returns the words in the engine's output, on the recording's timeline.
 pub fn read_output(json: &[u8], layout: &Layout) -> Result<Recognised, Error> {
     // The engine doesn't escape control characters.
@@ -90,14 +100,16 @@ pub fn read_output(json: &[u8], layout: &Layout) -> Result<Recognised, Error> {
     let output: Output = serde_json::from_slice(&json)?;
     let mut words = Vec::new();
     let mut previous_ms = 0;
-    for segment in output.transcription {
+    let speech_end_ms = layout.runs.last().map_or(0, |run| run.wav_ms.end);
+    for mut segment in output.transcription {
+        // A last segment without a closing timestamp lasts 30 seconds, however short the audio is.
+        segment.offsets.to = segment.offsets.to.min(speech_end_ms);
         let duration_ms = segment.offsets.to.saturating_sub(segment.offsets.from);
         if duration_ms >= INVENTED_MIN_MS && segment.tokens.len() <= INVENTED_MAX_TOKENS {
             continue;
         }
-        // Special tokens look like `[_BEG_]`.
         let tokens = segment.tokens.into_iter();
-        let tokens = tokens.filter(|token| !token.text.starts_with(b"[_"));
+        let tokens = tokens.filter(|token| token.id < FIRST_SPECIAL_TOKEN);
         let tokens = tokens.map(|token| {
             // Alignment gives the time at which the decoder moves on to the next token.
             let aligned_ms = u64::try_from(token.t_dtw).map(|time| time.saturating_mul(10));
@@ -141,6 +153,9 @@ struct Offsets {
 
 #[derive(Deserialize)]
 struct OutputToken {
+    /// Absent for faster-whisper, whose tokens are whole words.
+    #[serde(default)]
+    id: u32,
     /// May be a part of a UTF-8 character.
     #[serde(deserialize_with = "bytes")]
     text: Vec<u8>,
@@ -196,12 +211,7 @@ mod tests {
 
     #[test]
     fn tokens_can_split_a_character() {
-        let tokens: [(&[u8], i64); 4] = [
-            (b"[_BEG_]", -1),
-            (b"\xe4\xbd", 10),
-            (b"\xa0", 30),
-            ("好".as_bytes(), 60),
-        ];
+        let tokens: [(&[u8], i64); 3] = [(b"\xe4\xbd", 10), (b"\xa0", 30), ("好".as_bytes(), 60)];
         let Recognised { language, words } = read(600, &tokens);
         let words = words
             .iter()
@@ -211,6 +221,36 @@ mod tests {
             [("你", 7000, 7300), ("好", 7300, 7600)]
         );
         assert_eq!(language.as_deref(), Some("zh"));
+    }
+
+    #[test]
+    fn a_last_segment_without_a_timestamp_keeps_its_words_and_loses_its_end_token() {
+        let json = br#"{"result":{"language":"en"},"transcription":[{
+            "offsets":{"from":0,"to":30000},
+            "tokens":[
+                {"id":50364,"text":"[_BEG_]","t_dtw":-1},
+                {"id":9431,"text":" Cut","t_dtw":50},
+                {"id":50257,"text":"<|endoftext|>","t_dtw":-1}]}]}"#;
+        let layout = Layout {
+            start_ms: 0,
+            runs: vec![Run {
+                wav_ms: 0..600,
+                start_ms: 0,
+            }],
+        };
+
+        let words = read_output(json, &layout).unwrap().words;
+        let texts: Vec<_> = words.into_iter().map(|word| word.text).collect();
+        assert_eq!(texts, [" Cut"]);
+    }
+
+    #[test]
+    fn the_log_names_the_device() {
+        assert!(used_gpu("faster-whisper: using CUDA backend"));
+        assert!(used_gpu("whisper_backend_init_gpu: using Vulkan0 backend"));
+        assert!(!used_gpu("faster-whisper: using CPU backend"));
+        assert!(!used_gpu("whisper_backend_init_gpu: no GPU found"));
+        assert!(!used_gpu("whisper_backend_init: using BLAS backend"));
     }
 
     #[test]

@@ -70,9 +70,9 @@ pub(crate) struct Args {
     /// the cluster has `render.keep_location`.
     #[arg(long)]
     keep_location: bool,
-    /// Path of whisper-cli, which transcribes speech [default: found on the PATH, or where
-    /// `reelmesh transcripts setup` installs it].
-    #[arg(long, value_name = "FILE")]
+    /// The speech engine: a folder with faster-whisper, or a whisper-cli [default: found where
+    /// `reelmesh transcripts setup` installs it, or on the PATH].
+    #[arg(long, value_name = "PATH")]
     whisper: Option<PathBuf>,
 }
 

@@ -75,7 +75,7 @@ pub struct StatusReport {
     /// The conditions of alerts that only this node can check.
     #[since(4)]
     pub conditions: Vec<Condition>,
-    /// `None` if whisper.cpp is not installed.
+    /// `None` if no speech engine is installed.
     #[since(4)]
     pub speech_engine: Option<SpeechEngine>,
     /// The GStreamer elements of [`crate::media::elements`] that it lacks.
@@ -84,10 +84,10 @@ pub struct StatusReport {
     pub missing_elements: Vec<String>,
 }
 
-/// A node's installation of whisper.cpp.
+/// A node's speech engine.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct SpeechEngine {
-    /// Whether it has a GPU backend, and the node has such a GPU and is configured to use it.
+    /// Whether it can use one of the node's GPUs, and its last job didn't fall back to the CPU.
     pub uses_gpu: bool,
 }
 

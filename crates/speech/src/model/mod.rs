@@ -1,4 +1,4 @@
-//! Whisper models in whisper.cpp's file format.
+//! Whisper models in whisper.cpp's file format, which both engines read.
 //!
 //! A file has a [`Header`], the mel filters, the vocabulary and the tensors, all little-endian.
 
@@ -16,6 +16,14 @@ const ENGLISH_VOCABULARY: u32 = 51_864;
 /// large-v3 adds a token for Cantonese.
 const V3_VOCABULARY: u32 = 51_866;
 
+/// The name that stands for the result of [`auto`].
+pub const AUTO: &str = "auto";
+
+/// The model for a cluster's hardware. `small` is faster than real time on two cores.
+pub fn auto(has_gpu: bool) -> &'static str {
+    if has_gpu { "large-v3-turbo" } else { "small" }
+}
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("the file is not a Whisper model in whisper.cpp's format")]
@@ -31,7 +39,7 @@ pub enum Error {
 /// The properties of a model that decide how the engine is run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
-    is_multilingual: bool,
+    vocabulary: u32,
     alignment_preset: Option<&'static str>,
 }
 
@@ -65,14 +73,23 @@ impl Header {
             _ => None,
         };
         Ok(Self {
-            is_multilingual,
+            vocabulary,
             alignment_preset,
         })
     }
 
     /// Whether the model knows other languages than English.
     pub fn is_multilingual(&self) -> bool {
-        self.is_multilingual
+        self.vocabulary > ENGLISH_VOCABULARY
+    }
+
+    /// Whether the model can transcribe the language with this one of Whisper's codes.
+    pub fn knows(&self, language: &str) -> bool {
+        match language {
+            "en" => true,
+            "yue" => self.vocabulary == V3_VOCABULARY,
+            _ => self.is_multilingual(),
+        }
     }
 
     /// whisper.cpp's name for the attention heads that align words with the audio. `None` for other
@@ -110,6 +127,17 @@ mod tests {
         assert_eq!(preset(header(51_864, 12, 12)), Some("small.en"));
         assert_eq!(preset(header(51_866, 32, 4)), Some("large.v3.turbo"));
         assert_eq!(preset(header(51_866, 32, 2)), None);
+    }
+
+    #[test]
+    fn the_vocabulary_limits_the_languages() {
+        let known = |vocabulary| {
+            let model = Header::parse(&header(vocabulary, 4, 4)).unwrap();
+            ["en", "de", "yue"].map(|language| model.knows(language))
+        };
+        assert_eq!(known(51_864), [true, false, false]);
+        assert_eq!(known(51_865), [true, true, false]);
+        assert_eq!(known(51_866), [true, true, true]);
     }
 
     #[test]

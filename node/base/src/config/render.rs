@@ -59,7 +59,7 @@ pub struct Render {
     pub hardware: Hardware,
     /// Number of jobs that each GPU runs at once, in addition to the node's slots.
     pub gpu_slots: Slots,
-    /// Path of `whisper-cli`. Empty: search for it.
+    /// Path of the speech engine. Empty: search for it.
     pub whisper: PathBuf,
     /// Whether to keep the recording location in a video's metadata.
     pub keep_location: bool,
@@ -141,7 +141,7 @@ impl Default for Render {
 }
 
 impl Render {
-    /// The configured path of `whisper-cli`, if any.
+    /// The configured path of the speech engine, if any.
     pub fn whisper(&self) -> Option<&Path> {
         Some(self.whisper.as_path()).filter(|path| !path.as_os_str().is_empty())
     }

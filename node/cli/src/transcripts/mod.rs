@@ -99,9 +99,9 @@ enum Action {
     Rule(create::RuleArgs),
     /// Set up speech recognition with a Whisper model.
     ///
-    /// Installs whisper.cpp if this machine doesn't have it, downloads a model from Hugging Face,
+    /// Installs faster-whisper if this machine has no engine, downloads a model from Hugging Face,
     /// and adds the model to the cluster, which distributes it. Requires an administrator.
-    #[command(after_help = examples!("transcripts setup", "transcripts setup --model small", "transcripts setup --engine-only"))]
+    #[command(after_help = examples!("transcripts setup --model auto", "transcripts setup --download-engine wheels", "transcripts setup --engine-only"))]
     Setup(setup::Args),
 }
 

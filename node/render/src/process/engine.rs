@@ -1,4 +1,4 @@
-//! The sandbox policy, progress and exit status of a worker that is replaced by whisper.cpp.
+//! The sandbox policy, progress and exit status of a worker that is replaced by the speech engine.
 
 use std::io;
 
@@ -19,14 +19,22 @@ pub(super) fn policy(mut policy: Policy, task: &EngineTask) -> Policy {
     policy.program = Some(Program {
         path: task.program.clone().into(),
         arguments: task.arguments.clone(),
+        variables: variables(task),
     });
     let limits = &mut policy.limits;
-    // The engine's buffers are smaller than its model.
-    let more_bytes = task.model_bytes.saturating_mul(2);
+    // faster-whisper holds the model as it is stored, and as it is converted for the device.
+    let more_bytes = task.model_bytes.saturating_mul(3);
     limits.address_space_bytes = limits.address_space_bytes.saturating_add(more_bytes);
     // A large model on many threads can exceed the CPU time of a render. The time limits remain.
     limits.cpu_s = u64::MAX;
     policy
+}
+
+fn variables(task: &EngineTask) -> Vec<(String, String)> {
+    let devices = task.cuda_device.iter();
+    devices
+        .map(|device| ("CUDA_VISIBLE_DEVICES".to_owned(), device.clone()))
+        .collect()
 }
 
 /// Sends the progress in `text`, which is standard error, to `percent`. Returns the other lines.
@@ -76,7 +84,7 @@ pub(super) fn end(ended: Ended, stderr: String) -> End {
     End::Failed(Failure::new(
         FailureClass::Crashed,
         "speech_engine_failed",
-        format!("whisper.cpp did not finish: {exit}. Run `reelmesh doctor` on the node."),
+        format!("The speech engine did not finish: {exit}. Run `reelmesh doctor` on the node."),
         stderr,
     ))
 }

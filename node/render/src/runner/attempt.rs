@@ -51,6 +51,7 @@ pub(super) struct AttemptContext {
     pub(super) origin: Option<Origin>,
     pub(super) transcripts: Option<node_transcripts::Handle>,
     pub(super) engine: speech_engine::Options,
+    pub(super) speech_gpus: speech_engine::SharedGpuUse,
     pub(super) originals: blob::Fetcher,
     /// Disk space to leave free.
     pub(super) disk_reserve_bytes: u64,

@@ -99,7 +99,7 @@ pub struct Options {
     pub origin: Option<Origin>,
     /// Where burned-in subtitles are read from. It needs the whole catalogue.
     pub transcripts: Option<node_transcripts::Handle>,
-    /// The configured path of `whisper-cli`.
+    /// The configured path of the speech engine.
     pub whisper: Option<PathBuf>,
 }
 
@@ -240,6 +240,7 @@ impl Service {
             handover: options.handover.clone(),
             origin: options.origin.clone(),
             transcripts: options.transcripts.clone(),
+            speech_gpus: Arc::default(),
             engine: speech_engine::Options {
                 configured: options.whisper.clone(),
                 hardware: options.hardware,
@@ -312,8 +313,15 @@ impl Service {
     pub async fn run(mut self, shutdown: CancellationToken) {
         // A task of its own, so that a slow file system on the `PATH` can't delay the renewals.
         let mut monitor = JoinSet::new();
-        let status = self.options.status.speech_engine.clone();
-        monitor.spawn(speech_engine::monitor(self.context.engine.clone(), status));
+        let engine = speech_engine::Monitor {
+            options: self.context.engine.clone(),
+            gpus: Arc::clone(&self.context.speech_gpus),
+            status: self.options.status.speech_engine.clone(),
+            catalogue: self.context.catalogue.clone(),
+            originals: self.context.originals.store().clone(),
+            data_dir: self.options.data_dir.clone(),
+        };
+        monitor.spawn(engine.run());
         if shutdown.run_until_cancelled(self.set_up()).await.is_none() {
             self.shut_down().await;
             return;

@@ -1,4 +1,4 @@
-//! Runs whisper.cpp on the speech that a worker has extracted, and writes the unit's result.
+//! Runs the engine on the speech that a worker has extracted, and writes the unit's result.
 //!
 //! The worker and the engine are not trusted, so their files are read with size limits.
 
@@ -6,32 +6,25 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use node_base::speech::engine::Installation;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId};
 use protocol::job::Progress;
 use protocol::media::manifest::{Manifest, Object};
 use protocol::transcript::Word;
 use protocol::transcript::speech::RecognisedPiece;
-use protocol::worker::{Request, SpeechTask, Task};
+use protocol::worker::SpeechTask;
 use speech::model::{HEADER_BYTES, Header};
 use speech::{Layout, Recognised};
 use tokio_util::sync::CancellationToken;
 
 use super::attempt::{AttemptContext, StopReason, absolute, blocking, resource};
-use crate::process::{End, TimeLimits};
+use crate::process::End;
 use crate::speech_engine::Engine;
+use crate::speech_engine::run::{Input, OUTPUT_FILE, Run};
 
-/// The name of the engine's output file, without `.json`.
-const OUTPUT_STEM: &str = "engine";
 /// Maximum size of the layout and of the engine's output, which has about 4 MB for an hour.
 const JSON_MAX_BYTES: u64 = 32 << 20;
-
-/// The cluster's model, on this node.
-struct Model {
-    path: String,
-    size_bytes: u64,
-    header: Header,
-}
 
 impl AttemptContext {
     /// Replaces the worker's files in `folder` with the recognised words and their manifest.
@@ -63,7 +56,7 @@ impl AttemptContext {
     }
 
     /// Runs the engine, and returns its JSON. After a failure it falls back from the GPU to the CPU,
-    /// and then to coarser word times: the engine's alignment aborts on some inputs, and older
+    /// and then to coarser word times: whisper.cpp's alignment aborts on some inputs, and older
     /// versions don't know its options.
     async fn run_engine(
         &self,
@@ -74,8 +67,15 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Result<Vec<u8>, StopReason> {
         let mut engine = Engine::find(&self.engine).await.ok_or_else(no_engine)?;
-        let mut model = self.model(job, stop).await?;
-        let folder = absolute(folder)?;
+        let name = engine.installation.name();
+        let mut input = self.engine_input(job, task, stop).await?;
+        let folder = PathBuf::from(absolute(folder)?);
+
+        let has_gpu = !engine.gpus.is_empty();
+        // The job counts towards its GPU until this function returns.
+        let device = self.speech_gpus.assign(&engine.cuda_devices);
+        input.cuda_device = device.as_deref().map(str::to_owned);
+
         let mut done = 0;
         // The progress of an attempt never decreases, even if the engine starts again.
         let mut on_progress = |progress: Progress| {
@@ -85,30 +85,38 @@ impl AttemptContext {
         loop {
             let uses_gpu = !engine.gpus.is_empty();
             let processor = if uses_gpu { "GPU" } else { "CPU" };
-            self.log_line(job, &format!("Starting whisper.cpp on the {processor}."));
-            let request = request(&engine, &model, task, &folder);
-            let (logs, clocks) = (self.logs.clone(), TimeLimits::of(&request.task));
+            self.log_line(job, &format!("Starting {name} on the {processor}."));
+            let run = Run::new(&engine, &folder, Some(&input)).await;
+            let run = run.map_err(|error| no_result(&error.to_string()))?;
+            let logs = self.logs.clone();
             let log = move |text: &str| logs.log_line(job, text);
-            let run = self
-                .launcher
-                .run_with(&request, None, clocks, &mut on_progress, log, stop);
-            let result = match run.await {
-                End::Done(_) => engine_output(Path::new(&folder)).await,
+            let (end, used_gpu) = run
+                .finish(&self.launcher, &mut on_progress, log, stop)
+                .await;
+
+            let result = match end {
+                End::Done(_) => engine_output(&folder).await,
                 End::Failed(failure) => Err(failure),
                 End::Stopped => return Err(StopReason::Stopped),
             };
             match result {
-                Ok(json) => return Ok(json),
+                Ok(json) => {
+                    if has_gpu {
+                        self.speech_gpus.record(used_gpu);
+                    }
+                    return Ok(json);
+                }
                 Err(failure) if uses_gpu => {
                     self.log_line(job, &failure.message);
                     engine.gpus.clear();
                 }
                 Err(failure)
                     if failure.code == "speech_engine_failed"
-                        && model.header.alignment_preset().is_some() =>
+                        && matches!(engine.installation, Installation::WhisperCpp { .. })
+                        && input.header.alignment_preset().is_some() =>
                 {
                     self.log_line(job, "whisper.cpp failed. Retrying without word alignment.");
-                    model.header = model.header.without_alignment();
+                    input.header = input.header.without_alignment();
                 }
                 Err(failure) => return Err(failure.into()),
             }
@@ -116,7 +124,12 @@ impl AttemptContext {
     }
 
     /// Fetches the model, unless this node has it already.
-    async fn model(&self, job: JobId, stop: &CancellationToken) -> Result<Model, StopReason> {
+    async fn engine_input(
+        &self,
+        job: JobId,
+        task: &SpeechTask,
+        stop: &CancellationToken,
+    ) -> Result<Input, StopReason> {
         let file = self.catalogue.read(|catalog| {
             let model = catalog.speech_model()?;
             Some((model.blob?, model.size_bytes))
@@ -126,44 +139,25 @@ impl AttemptContext {
         let path = self.path_of(blob).await?;
         let head = read_start(PathBuf::from(&path), HEADER_BYTES as u64).await?;
         let header = Header::parse(&head).map_err(|error| no_model(&error.to_string()))?;
-        Ok(Model {
-            path,
-            size_bytes,
-            header,
-        })
-    }
-}
 
-fn request(engine: &Engine, model: &Model, task: &SpeechTask, folder: &str) -> Request {
-    let wav = format!("{folder}/{}", SpeechTask::WAV_FILE);
-    let arguments = speech::engine_arguments(
-        Path::new(&model.path),
-        &model.header,
-        Path::new(&wav),
-        &Path::new(folder).join(OUTPUT_STEM),
-        task.language.as_deref(),
-        task.threads,
-        !engine.gpus.is_empty(),
-    );
-    let arguments = arguments.iter().map(|it| it.to_string_lossy().into_owned());
-    let mut run = engine.task(arguments.collect());
-    run.arguments.push("--print-progress".to_owned());
-    run.readable.push(model.path.clone());
-    run.model_bytes = model.size_bytes;
-    run.gpus.clone_from(&engine.gpus);
-    Request {
-        input: wav,
-        parts: Vec::new(),
-        filename: String::new(),
-        output: folder.to_owned(),
-        task: Task::Engine(Box::new(run)),
-        gpu: None,
+        // The model can have changed since the language was chosen.
+        if let Some(language) = task.language.as_deref().filter(|code| !header.knows(code)) {
+            return Err(unknown_language(language).into());
+        }
+        Ok(Input {
+            model: path.into(),
+            model_bytes: size_bytes,
+            header,
+            language: task.language.clone(),
+            threads: task.threads,
+            cuda_device: None,
+        })
     }
 }
 
 /// Reads the engine's JSON. After some errors, it exits with status 0 and writes no file.
 async fn engine_output(folder: &Path) -> Result<Vec<u8>, Failure> {
-    let path = folder.join(OUTPUT_STEM).with_extension("json");
+    let path = folder.join(OUTPUT_FILE);
     let json = read_start(path, JSON_MAX_BYTES).await;
     json.map_err(|failure| no_result(&failure.detail))
 }
@@ -218,8 +212,7 @@ async fn read_start(path: PathBuf, max_bytes: u64) -> Result<Vec<u8>, Failure> {
 }
 
 fn no_engine() -> Failure {
-    let message =
-        "whisper.cpp is no longer installed on the node. Run `reelmesh transcripts setup` there.";
+    let message = "The speech engine is no longer installed on the node. Run `reelmesh transcripts setup --engine-only` there.";
     resource("speech_engine_missing", message, "")
 }
 
@@ -228,6 +221,13 @@ fn no_model(reason: &str) -> Failure {
         "The speech model cannot be used: {reason}. Add one with `reelmesh transcripts setup`."
     );
     resource("speech_model_unusable", &message, "")
+}
+
+fn unknown_language(code: &str) -> Failure {
+    let message = format!(
+        "The speech model doesn't know the language `{code}`. Choose another language, or a model such as large-v3-turbo."
+    );
+    Failure::new(FailureClass::Input, "speech_model_unusable", message, "")
 }
 
 fn no_result(detail: &str) -> Failure {
@@ -244,6 +244,7 @@ fn no_result(detail: &str) -> Failure {
 mod tests {
     use media::verify;
     use protocol::job::Unit;
+    use protocol::worker::Task;
     use testkit::probe::ProbeBuilder;
 
     use super::*;

@@ -56,6 +56,9 @@ pub struct Policy {
 pub struct Program {
     pub path: PathBuf,
     pub arguments: Vec<String>,
+    /// Added to its environment.
+    #[serde(default)]
+    pub variables: Vec<(String, String)>,
 }
 
 /// Why a worker is started.
@@ -256,9 +259,11 @@ pub fn enter_with_policy(text: &str) -> Result<Confinement, Error> {
         let sent = serde_json::to_writer(&mut stdout, &level).is_ok() && stdout.flush().is_ok();
         std::process::exit(i32::from(!sent));
     }
-    if let Some(Program { path, arguments }) = policy.program {
+    if let Some(program) = policy.program {
+        let path = program.path;
         let mut command = Command::new(&path);
-        let source = command.args(arguments).env_remove(POLICY_VAR).exec();
+        command.args(program.arguments).envs(program.variables);
+        let source = command.env_remove(POLICY_VAR).exec();
         return Err(Error::Path { path, source });
     }
     Ok(level)

@@ -14,9 +14,7 @@ use protocol::failure::Failure;
 use protocol::worker::{SpeechTask, Task};
 
 use super::{Resources, missing};
-
-/// whisper.cpp gets no faster with more threads.
-const THREADS_MAX: u16 = 16;
+use crate::speech_engine::THREADS_MAX;
 
 pub(super) fn task(
     catalog: &Catalog,

@@ -106,7 +106,7 @@ pub(super) async fn check(
     }
     let engine = (
         "speech_engine",
-        speech::check(config, &trial.launcher).await,
+        speech::check(config, &node.data_dir, &trial.launcher).await,
     );
     let others = gpus.into_iter().map(|gpu| ("gpu", gpu)).chain([engine]);
     let missing = trial.hardware.missing_elements.iter();

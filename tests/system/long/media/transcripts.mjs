@@ -1,4 +1,4 @@
-// Tests transcripts with the real engine: setup, recognition, search, corrections, subtitle files and export.
+// Tests transcripts with whisper.cpp: setup, recognition, search, corrections, subtitle files and export.
 //
 //   node tests/system/long/media/transcripts.mjs PROGRAM
 //
@@ -6,19 +6,18 @@
 //
 // @setup whisper
 // @seconds 90
-// @covers crates/speech/src node/transcripts/src node/render/src/speech_engine.rs node/base/src/whisper.rs
+// @covers crates/speech/src node/transcripts/src node/render/src/speech_engine node/base/src/speech
 // @covers node/api/src/transcript node/cli/src/transcripts crates/catalog/src/transcript
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
 import { skip } from "../../../support/farm/namespaces.mjs";
-import { TestNode } from "../../../support/node.mjs";
 import { failsWith, jsonLines, run, temporaryFolder } from "../../../support/process.mjs";
-import { setUpSpeech, useEngine } from "../../../support/speech.mjs";
+import { setUpSpeech, startWithEngine } from "../../../support/speech.mjs";
 import { until } from "../../../support/wait.mjs";
 
 const [, program] = readArguments("transcripts.mjs PROGRAM");
@@ -33,11 +32,12 @@ await run("ffmpeg", [
   ...["-af", `adelay=${SILENCE_MS},apad`, "-ar", "48000", "-pix_fmt", "yuv420p", interview],
 ]);
 
-useEngine(process.env.WHISPER ?? join(import.meta.dirname, "../../../../target/tools/bin/whisper-cli"));
-if (spawnSync("whisper-cli", ["--help"]).error) skip("whisper-cli is missing; install micromamba, or set WHISPER");
+const engine = resolve(process.env.WHISPER ?? join(import.meta.dirname, "../../../../target/tools/bin/whisper-cli"));
+if (spawnSync(engine, ["--help"]).error) skip("whisper-cli is missing; install micromamba, or set WHISPER");
+// Setup finds it there, and installs no other engine.
+process.env.PATH = `${dirname(engine)}:${process.env.PATH}`;
 
-const node = await TestNode.create(program, "transcripts");
-await node.start();
+const node = await startWithEngine(program, "transcripts", engine);
 const cli = async (...words) => (await run(node.program, [...words, "--to", node.url])).stdout;
 const api = (path) => fetchJson(`${node.url}/api/v1${path}`);
 const search = (words) =>

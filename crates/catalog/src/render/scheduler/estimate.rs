@@ -103,7 +103,12 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
             return clamp(share * 4).saturating_add(64 << 20);
         }
         Unit::Proxy => return proxy_bytes(catalog, generation, probe),
-        Unit::Stills | Unit::Subtitles | Unit::Speech(_) => return SMALL_BYTES,
+        Unit::Speech(_) => {
+            // faster-whisper writes a converted copy of the model while it starts.
+            let model_bytes = catalog.speech_model().map_or(0, |model| model.size_bytes);
+            return SMALL_BYTES.saturating_add(model_bytes);
+        }
+        Unit::Stills | Unit::Subtitles => return SMALL_BYTES,
     };
     // Twice the encoder's target bit rate, because high frame rates overshoot it.
     clamp(u128::from(kbps) * 125 * 2 * u128::from(ns) / 1_000_000_000)

@@ -7,24 +7,25 @@ use std::path::PathBuf;
 
 use protocol::http::transcript::{NewSpeechModel, SpeechSetup};
 use reqwest::Method;
+use speech::model::AUTO;
 
 use crate::access::users::print;
 use crate::client::Client;
 use crate::output::{Part, interruptible};
 use crate::progress::Bars;
-use crate::{Error, Kind, Shared, table, upload};
+use crate::{Error, Kind, Shared, prompt, table, upload};
 
-/// Nearly as accurate as large-v3 in most languages, at half its size and several times its speed.
+/// The model for a script that names none. On a terminal, the command asks instead.
 const DEFAULT_MODEL: &str = "openai/whisper-large-v3-turbo";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// A Whisper model on Hugging Face, such as `small` or `openai/whisper-small`, a folder with
-    /// its files, or a file in whisper.cpp's format [default: the cluster's current model, or
-    /// `large-v3-turbo`].
+    /// `auto` for a Whisper model that suits the hardware, a model on Hugging Face such as `small` or
+    /// `openai/whisper-small`, a folder with its files, or a file in whisper.cpp's format [default:
+    /// the cluster's current model; otherwise a prompt on a terminal, or `large-v3-turbo`].
     #[arg(long, value_name = "NAME|FOLDER|FILE")]
     model: Option<String>,
-    /// Only install whisper.cpp on this machine. Use this on each further node.
+    /// Only install the engine on this machine. Use this on each further node.
     #[arg(long, conflicts_with_all = ["model", "model_only", "output"])]
     engine_only: bool,
     /// Only add the model. Use this on a machine that isn't a node.
@@ -33,41 +34,100 @@ pub(crate) struct Args {
     /// Only write the converted model to this file, for a cluster without internet access.
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Only download the engine into this folder, for nodes without internet access.
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = [
+        "model", "model_only", "output", "engine_only", "engine_from", "engine_dir", "upgrade_engine",
+    ])]
+    download_engine: Option<PathBuf>,
+    #[command(flatten)]
+    engine: engine::EngineArgs,
 }
 
 pub(super) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
-    interruptible(async {
-        let bars = Bars::new(shared);
-        let source = model::Source::parse(args.model.as_deref().unwrap_or(DEFAULT_MODEL))?;
-        if let Some(path) = &args.output {
-            source.write(&bars, Part::replacing(path)?).await?;
-            bars.event(
-                "model",
-                serde_json::json!({ "path": path.to_string_lossy() }),
-            );
-            bars.say(&format!("Wrote {}.", path.display()));
-            return Ok(());
-        }
-        if args.engine_only {
-            return engine::install(&bars).await;
-        }
-        // An unreachable cluster fails before the slow steps.
-        let client = Client::new(shared)?;
-        let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
+    let bars = Bars::new(shared);
+    if let Some(folder) = &args.download_engine {
+        return interruptible(engine::download(&bars, &args.engine, folder)).await;
+    }
+    if args.engine_only {
+        return interruptible(async { engine::install(&bars, &args.engine).await.map(drop) }).await;
+    }
+
+    // A wrong name fails before the slow steps.
+    let name = args.model.as_deref().unwrap_or(DEFAULT_MODEL);
+    let source = resolve(name, engine::has_nvidia_gpu())?;
+    let Some(path) = &args.output else {
+        return Box::pin(set_up_cluster(shared, &bars, &args)).await;
+    };
+
+    interruptible(Box::pin(async {
+        source.write(&bars, Part::replacing(path)?).await
+    }))
+    .await?;
+    bars.event(
+        "model",
+        serde_json::json!({ "path": path.to_string_lossy() }),
+    );
+    bars.say(&format!("Wrote {}.", path.display()));
+    Ok(())
+}
+
+async fn set_up_cluster(shared: &Shared, bars: &Bars, args: &Args) -> Result<(), Error> {
+    // An unreachable cluster fails before the slow steps.
+    let client = Client::new(shared)?;
+    let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
+    let name = match &args.model {
+        Some(name) => Some(name.clone()),
+        None if setup.model.is_some() => None,
+        None if prompt::is_interactive() && !shared.json => Some(ask_for_model()?),
+        None => Some(DEFAULT_MODEL.to_owned()),
+    };
+
+    interruptible(Box::pin(async {
+        let mut has_gpu = setup.has_gpu;
         // Nodes run only on Linux.
         if !args.model_only && cfg!(target_os = "linux") {
-            engine::install(&bars).await?;
+            // This machine's node reports a new engine only after some seconds.
+            let installed = engine::install(bars, &args.engine).await?;
+            has_gpu |= installed.has_cublas() && engine::has_nvidia_gpu();
         }
-        if args.model.is_some() || setup.model.is_none() {
-            add_model(shared, &client, &bars, source).await?;
+
+        if let Some(name) = name {
+            let source = resolve(&name, has_gpu)?;
+            let is_current = setup
+                .model
+                .as_ref()
+                .is_some_and(|model| model.name == source.name());
+            if name != AUTO || !is_current {
+                add_model(shared, &client, bars, source).await?;
+            }
         }
+
         let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
         print(shared, &setup, || {
             table::printable_lines(&super::describe(&setup))
         });
-        Ok(())
-    })
+        Ok::<(), Error>(())
+    }))
     .await
+}
+
+fn ask_for_model() -> Result<String, Error> {
+    let answer = prompt::ask(
+        "Speech model: auto (suits the hardware), small, large-v3-turbo or another name [auto]",
+    )?;
+    Ok(if answer.is_empty() {
+        AUTO.to_owned()
+    } else {
+        answer
+    })
+}
+
+fn resolve(name: &str, has_gpu: bool) -> Result<model::Source, Error> {
+    if name == AUTO {
+        let size = speech::model::auto(has_gpu);
+        return Ok(model::Source::Hub(format!("openai/whisper-{size}")));
+    }
+    model::Source::parse(name)
 }
 
 async fn add_model(

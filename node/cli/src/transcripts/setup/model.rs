@@ -1,26 +1,16 @@
 //! Reads a Whisper model from Hugging Face, a folder or a file, in whisper.cpp's format.
 
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use node_base::runtime::blocking;
-use reqwest::StatusCode;
+use node_base::speech::hub::{self, WEIGHTS};
 use speech::model::{self, HEADER_BYTES, Header};
 
 use crate::output::Part;
 use crate::progress::{Bars, Progress};
-use crate::{Error, Kind, table};
-
-const HUB: &str = "https://huggingface.co";
-const CONFIG: &str = "config.json";
-/// A checkpoint needs only one of these.
-const TOKENISERS: [&str; 2] = ["vocab.json", "tokenizer.json"];
-const WEIGHTS: &str = "model.safetensors";
-
-/// A mirror may fetch a file before it answers.
-const STALL_TIMEOUT: Duration = Duration::from_mins(5);
+use crate::{Error, Kind};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Source {
@@ -33,28 +23,20 @@ pub(super) enum Source {
 impl Source {
     pub(super) fn parse(text: &str) -> Result<Self, Error> {
         let path = Path::new(text);
-        let is_name = |name: &str| {
-            let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.".contains(it);
-            name.starts_with(char::is_alphanumeric) && name.chars().all(is_allowed)
-        };
         let is_file_name = path
             .extension()
             .is_some_and(|it| it == "ggml" || it == "bin");
-        let is_repository = !is_file_name && text.splitn(2, '/').all(is_name);
         if path.is_dir() {
             Ok(Self::Folder(
                 path.canonicalize().map_err(cannot_read(path))?,
             ))
         } else if path.exists() {
             Ok(Self::File(path.to_owned()))
-        } else if !is_repository {
+        } else if let Some(repository) = hub::repository(text).filter(|_| !is_file_name) {
+            Ok(Self::Hub(repository))
+        } else {
             let message = format!("{text} is neither a file, a folder nor the name of a model");
             Err(Error::new(Kind::Usage, message))
-        } else if text.contains('/') {
-            Ok(Self::Hub(text.to_owned()))
-        } else {
-            let size = text.trim_start_matches("whisper-");
-            Ok(Self::Hub(format!("openai/whisper-{size}")))
         }
     }
 
@@ -113,67 +95,36 @@ async fn convert(
     output: PathBuf,
 ) -> Result<PathBuf, Error> {
     bars.say(&format!("Converting {name}."));
-    let name = name.to_owned();
-    blocking(move || {
-        let read = |path: PathBuf| fs::read(&path).map_err(cannot_read(&path));
-        let config = read(folder.join(CONFIG))?;
-        let [first, second] = TOKENISERS.map(|name| folder.join(name));
-        let tokeniser = read(if first.exists() { first } else { second })?;
-        let path = folder.join(WEIGHTS);
-        let mut weights = io::BufReader::new(File::open(&path).map_err(cannot_read(&path))?);
-        let file = File::create(&output).map_err(model::Error::Write);
-        file.and_then(|mut file| model::convert(&config, &tokeniser, &mut weights, &mut file))
-            .map_err(|error| Error::new(Kind::Failed, format!("cannot convert {name}: {error}")))?;
-        Ok(output)
-    })
-    .await
+    let converted = blocking(move || hub::convert(&folder, &output).map(|()| output));
+    converted.await.map_err(|error| explain(&error))
 }
 
 /// Downloads a checkpoint into `folder`.
 async fn download(bars: &Bars, repository: &str, folder: &Path) -> Result<(), Error> {
-    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.to_owned());
-    let client = reqwest::Client::builder()
-        .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
-        .connect_timeout(Duration::from_secs(30))
-        .read_timeout(STALL_TIMEOUT)
-        .build()
-        .map_err(|error| cannot_download(repository, error))?;
-    let get = async |name: &str| -> Result<(), Error> {
-        let what = format!("{name} of {repository}");
-        let failed = |error| cannot_download(&what, error);
-        let hub = hub.trim_end_matches('/');
-        let mut request = client.get(format!("{hub}/{repository}/resolve/main/{name}"));
-        // reqwest drops the token when it follows a redirect to another host.
-        if let Some(token) = variable("HF_TOKEN") {
-            request = request.bearer_auth(token);
+    let mut bar: Option<Progress> = None;
+    let mut shown_bytes = 0;
+    let mut on_progress = |progress: hub::Progress| {
+        if progress.done_bytes == 0 {
+            let next = Progress::new(
+                bars,
+                Path::new(progress.file),
+                progress.file,
+                progress.size_bytes,
+            );
+            if let Some(finished) = bar.replace(next) {
+                finished.clear();
+            }
+        } else if let Some(bar) = &bar {
+            bar.advance(progress.done_bytes - shown_bytes);
         }
-        let response = request
-            .send()
-            .await
-            .and_then(reqwest::Response::error_for_status);
-        let mut response = response.map_err(failed)?;
-        let size_bytes = response.content_length().unwrap_or(0);
-        let cannot_write = |error: io::Error| {
-            let (size, folder) = (table::bytes(size_bytes), folder.display());
-            let message = format!("cannot write {name} ({size}) to {folder}: {error}");
-            Error::new(Kind::Failed, message).hint("set TMPDIR to a folder with more free space")
-        };
-        let mut file = File::create(folder.join(name)).map_err(cannot_write)?;
-        let progress = Progress::new(bars, Path::new(name), name, size_bytes);
-        while let Some(chunk) = response.chunk().await.map_err(failed)? {
-            file.write_all(&chunk).map_err(cannot_write)?;
-            progress.advance(chunk.len() as u64);
-        }
-        progress.clear();
-        Ok(())
+        shown_bytes = progress.done_bytes;
     };
-    get(CONFIG).await?;
-    match get(TOKENISERS[0]).await {
-        Err(error) if error.kind() == Kind::NotFound => get(TOKENISERS[1]).await?,
-        result => result?,
+
+    let result = hub::download(repository, folder, &mut on_progress).await;
+    if let Some(bar) = bar {
+        bar.clear();
     }
-    get(WEIGHTS).await
+    result.map_err(|error| explain(&error))
 }
 
 fn cannot_read(path: &Path) -> impl Fn(io::Error) -> Error {
@@ -185,22 +136,20 @@ fn cannot_read(path: &Path) -> impl Fn(io::Error) -> Error {
     }
 }
 
-fn cannot_download(what: &str, error: reqwest::Error) -> Error {
-    // The URL of a mirror may contain a password.
-    let error = error.without_url();
-    let mut cause: &dyn std::error::Error = &error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
-    let message = format!("cannot download {what}: {cause}");
-    match error.status() {
-        Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) => {
-            Error::new(Kind::NotFound, message)
-                .hint("check the model's name; for a private model, set HF_TOKEN")
+fn explain(error: &hub::Error) -> Error {
+    let of_kind = |kind| Error::new(kind, error.to_string());
+    match error {
+        hub::Error::NotFound { .. } => {
+            of_kind(Kind::NotFound).hint("check the model's name; for a private model, set HF_TOKEN")
         }
-        _ => Error::new(Kind::Failed, message).hint(
+        hub::Error::Download { .. } => of_kind(Kind::Failed).hint(
             "without internet access, run this command with `--output FILE` on another machine, then here with `--model FILE`",
         ),
+        hub::Error::Write { .. } => {
+            of_kind(Kind::Failed).hint("set TMPDIR to a folder with more free space")
+        }
+        hub::Error::Read { .. } => of_kind(Kind::Usage),
+        hub::Error::Convert(_) => of_kind(Kind::Failed),
     }
 }
 
