@@ -377,7 +377,7 @@ fn project_defaults_and_fields_are_set_and_shown() {
     assert_eq!(text("fields sh010 artist=Ana"), "artist=Ana\nshot=sh010\n");
     let changed = run(url, 0, "fields sh010 note=a=b --remove artist", None);
     assert_eq!(changed, [json!({ "note": "a=b", "shot": "sh010" })]);
-    let refused = reelmesh(&["fields", "sh010", "1st=x", "--server", url]);
+    let refused = reelmesh(&["fields", "sh010", "=x", "--server", url]);
     assert_eq!(refused.status.code(), Some(2));
     assert_eq!(run(url, 0, "fields sh010", None), changed);
 }

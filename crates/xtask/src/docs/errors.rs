@@ -56,7 +56,7 @@ const INDIRECT: [(&str, &[&str]); 18] = [
     (TUS, &["parts", "into_response"]),
     ("node/api/src/view/video.rs", &["error"]),
     ("node/render/src/process/exit.rs", &["failure", "reported"]),
-    ("node/render/src/process/mod.rs", &["end", "run_with"]),
+    ("node/render/src/process/mod.rs", &["end", "run_in"]),
     ("node/render/src/runner/attempt.rs", &["resource"]),
     ("protocol/src/media/elements.rs", &["missing"]),
     ("protocol/src/media/fallback.rs", &["index_mismatch"]),

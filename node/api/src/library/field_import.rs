@@ -172,5 +172,6 @@ fn candidate(video: &Video, cards: Vec<String>) -> fields::Video {
         paths: paths.chain(video.sequence().map(Sequence::path)).collect(),
         reels: cards.into_iter().chain(reel).collect(),
         fields: video.fields.clone(),
+        field_labels: video.field_labels.clone(),
     }
 }

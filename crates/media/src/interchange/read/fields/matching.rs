@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::fields::Fields;
+use protocol::fields::label::FieldLabels;
 use protocol::id::VideoId;
 use protocol::name::folded;
 use protocol::name::mentions::Mentions;
@@ -26,6 +27,7 @@ pub struct Video {
     /// Its reel, and the names of its cards.
     pub reels: Vec<String>,
     pub fields: Fields,
+    pub field_labels: FieldLabels,
 }
 
 /// How a column refers to a video. Earlier variants are tried first.

@@ -4,13 +4,14 @@ mod matching;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::fields::{self, Changes, Fields, label};
 use protocol::http::library::field_import::{
     FieldImport, FieldImportColumn, FieldImportOutcome as Outcome, FieldImportRow, FieldImportVideo,
 };
 use protocol::id::VideoId;
+use protocol::name::folded;
 use protocol::name::mentions::Mentions;
 
 pub use self::matching::Video;
@@ -49,6 +50,13 @@ impl Options {
         } else {
             label::slug(heading)
         }
+    }
+
+    /// Whether a column is imported by default, but would be skipped without labels.
+    fn is_optional(&self, heading: &str) -> bool {
+        self.has_labels
+            && self.columns.is_empty()
+            && fields::check_name(&label::slug(heading)).is_err()
     }
 }
 
@@ -92,6 +100,42 @@ pub fn plan(
     select: &dyn Fn(&Mentions) -> Vec<Video>,
     options: &Options,
 ) -> Result<Plan, Error> {
+    let full = plan_columns(bytes, select, options, true);
+    let failed = match &full {
+        Ok(full) => {
+            let mut columns = full.report.columns.iter();
+            let has_optional = columns.any(|column| options.is_optional(&column.heading));
+            has_optional.then(|| failed_rows(full))
+        }
+        Err(Error::TooManyValues) if options.has_labels => Some((usize::MAX, 0)),
+        Err(_) => None,
+    };
+    let Some(failed) = failed.filter(|counts| *counts != (0, 0)) else {
+        return full;
+    };
+
+    // Earlier releases skipped the optional columns, so these must not make a file or a row fail.
+    let reduced = plan_columns(bytes, select, options, false)?;
+    if failed_rows(&reduced) < failed {
+        Ok(reduced)
+    } else {
+        full
+    }
+}
+
+/// The numbers of invalid and of ambiguous rows.
+fn failed_rows(plan: &Plan) -> (usize, usize) {
+    let rows = &plan.report.rows;
+    let count = |outcome: Outcome| rows.iter().filter(|row| row.outcome == outcome).count();
+    (count(Outcome::Invalid), count(Outcome::Ambiguous))
+}
+
+fn plan_columns(
+    bytes: &[u8],
+    select: &dyn Fn(&Mentions) -> Vec<Video>,
+    options: &Options,
+    with_optional: bool,
+) -> Result<Plan, Error> {
     let table = Table::parse(bytes, |text| Key::of(text).is_some());
     let table = table.map_err(|error| match error {
         super::Error::Unknown => Error::NoKey,
@@ -107,11 +151,12 @@ pub fn plan(
     let is_used = |column: &usize| table.rows.iter().any(|row| row.cell(*column).is_some());
     let used: Vec<usize> = (0..table.columns.len()).filter(is_used).collect();
     let names = if options.columns.is_empty() {
-        default_columns(&table, &used, options, &mut warnings)
+        default_columns(&table, &used, options, with_optional, &mut warnings)
     } else {
         chosen_columns(&table, options)?
     };
     let labels = labels(&table, &names, options);
+    let headings = Headings::new(&names, &labels);
 
     let videos = select(&Matcher::new(&table, &[]).mentions(&table.rows)?);
     let matcher = Matcher::new(&table, &videos);
@@ -148,7 +193,9 @@ pub fn plan(
         if value_count > FIELD_VALUES_MAX {
             return Err(Error::TooManyValues);
         }
-        let listed = found.iter().map(|video| listed(&videos[*video], &values));
+        let listed = found
+            .iter()
+            .map(|video| listed(&videos[*video], &headings, &values));
         rows.push(FieldImportRow {
             row: row.number as u64,
             name: name.to_owned(),
@@ -163,7 +210,8 @@ pub fn plan(
     }
     let changes: BTreeMap<VideoId, Changes> = rows_of
         .iter()
-        .map(|(video, own)| (videos[*video].id, changes(&videos[*video], &mut rows, own)))
+        .map(|(video, own)| (&videos[*video], own))
+        .map(|(video, own)| (video.id, changes(video, &headings, &mut rows, own)))
         .filter(|(_, changes)| !changes.is_empty())
         .collect();
     let columns = used.iter().map(|column| FieldImportColumn {
@@ -188,10 +236,15 @@ fn default_columns(
     table: &Table,
     used: &[usize],
     options: &Options,
+    with_optional: bool,
     warnings: &mut Vec<String>,
 ) -> BTreeMap<usize, String> {
+    // Optional columns go last, so that they can't take the name of another column.
+    let mut used = used.to_vec();
+    used.sort_by_cached_key(|index| options.is_optional(&table.columns[*index]));
+
     let mut names = BTreeMap::new();
-    for &index in used {
+    for index in used {
         let heading = &table.columns[index];
         let (key, name) = (Key::of(heading), options.field_name(heading));
         if matches!(key, Some(Key::Id | Key::File | Key::Name | Key::Folder))
@@ -199,7 +252,11 @@ fn default_columns(
         {
             continue;
         }
-        if let Err(error) = add_column(&mut names, index, heading, name) {
+        if !with_optional && options.is_optional(heading) {
+            warnings.push(format!(
+                "Not imported: the column {heading:?}, because with all columns, rows would exceed a limit or contradict each other. Choose which columns to import."
+            ));
+        } else if let Err(error) = add_column(&mut names, index, heading, name) {
             warnings.push(format!("Not imported: {error}."));
         }
     }
@@ -252,6 +309,44 @@ fn labels(table: &Table, names: &BTreeMap<usize, String>, options: &Options) -> 
     labels.collect()
 }
 
+/// Matches the imported columns to fields whose labels have been edited.
+struct Headings {
+    names: BTreeSet<String>,
+    /// The columns' field names by folded label.
+    by_label: BTreeMap<String, String>,
+}
+
+impl Headings {
+    fn new(names: &BTreeMap<usize, String>, labels: &Changes) -> Self {
+        let by_label = labels
+            .iter()
+            .filter_map(|(name, label)| Some((folded(label.as_deref()?), name.clone())));
+        Self {
+            names: names.values().cloned().collect(),
+            by_label: by_label.collect(),
+        }
+    }
+
+    /// The fields of `video` that columns refer to by label, by the columns' field names. A field
+    /// that another column refers to by name is left out, so that no field gets two values.
+    fn aliases(&self, video: &Video) -> BTreeMap<String, String> {
+        let mut aliases = BTreeMap::new();
+        for (own, label) in &video.field_labels {
+            if !self.names.contains(own)
+                && let Some(name) = self.by_label.get(&folded(label))
+            {
+                aliases.insert(name.clone(), own.clone());
+            }
+        }
+
+        // An unlabelled field with the column's name takes precedence.
+        aliases.retain(|name, _| {
+            !video.fields.contains_key(name) || video.field_labels.contains_key(name)
+        });
+        aliases
+    }
+}
+
 /// The values of a row. A field is one line, so line breaks in a cell become spaces.
 fn values(row: &Row, names: &BTreeMap<usize, String>) -> Fields {
     let cells = names.iter().filter_map(|(column, name)| {
@@ -262,9 +357,15 @@ fn values(row: &Row, names: &BTreeMap<usize, String>) -> Fields {
     cells.collect()
 }
 
-fn listed(video: &Video, values: &Fields) -> FieldImportVideo {
+fn listed(video: &Video, headings: &Headings, values: &Fields) -> FieldImportVideo {
     let mut replaced = video.fields.clone();
+    for (name, own) in headings.aliases(video) {
+        if let Some(old) = replaced.remove(&own) {
+            replaced.insert(name, old);
+        }
+    }
     replaced.retain(|name, old| values.get(name).is_some_and(|new| *new != *old));
+
     FieldImportVideo {
         video_id: video.id,
         filename: video.filename.clone(),
@@ -293,13 +394,20 @@ fn skip_contradictions(rows: &mut [FieldImportRow], own: &[usize]) {
 }
 
 /// Collects the new values of `video` from its rows `own`, and sets their outcomes.
-fn changes(video: &Video, rows: &mut [FieldImportRow], own: &[usize]) -> Changes {
+fn changes(
+    video: &Video,
+    headings: &Headings,
+    rows: &mut [FieldImportRow],
+    own: &[usize],
+) -> Changes {
+    let aliases = headings.aliases(video);
     let mut changes = Changes::new();
     for index in own {
         let row = &mut rows[*index];
         let new: Changes = row
             .values
             .iter()
+            .map(|(name, value)| (aliases.get(name).unwrap_or(name), value))
             .filter(|(name, value)| video.fields.get(*name) != Some(*value))
             .map(|(name, value)| (name.clone(), Some(value.clone())))
             .collect();

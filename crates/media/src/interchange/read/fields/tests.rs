@@ -23,6 +23,7 @@ fn library() -> Vec<Video> {
         paths: vec![path.to_owned()],
         reels: reel.split_whitespace().map(str::to_owned).collect(),
         fields: [("artist".to_owned(), "Ana".to_owned())].into(),
+        field_labels: BTreeMap::new(),
     });
     videos.collect()
 }
@@ -145,4 +146,48 @@ fn a_field_that_differs_from_a_key_column_is_a_contradiction() {
         let plan = plan(text.as_bytes(), &|_| videos.clone(), &Options::default()).unwrap();
         assert_eq!(plan.changes.len(), changed, "{text}");
     }
+}
+
+fn with_labels() -> Options {
+    Options {
+        has_labels: true,
+        ..Options::default()
+    }
+}
+
+#[test]
+fn columns_that_need_labels_never_make_an_import_fail() {
+    // With its artist, the video then has the maximum number of fields.
+    let names: Vec<String> = (1..fields::FIELDS_PER_VIDEO_MAX)
+        .map(|number| format!("f{number}"))
+        .collect();
+    let names = names.join(",");
+
+    for text in [
+        format!("Name,Сцена,{names}\nInterview,1,{names}"),
+        format!("Name,Take,Сцена\nInterview,1,{}", "x".repeat(401)),
+        "Name,Take,Сцена\nInterview,1,a\nInterview,1,b".to_owned(),
+        "Name,Größe,Grosse\nInterview,1,2".to_owned(),
+    ] {
+        let before = planned(&text, &Options::default());
+        let now = planned(&text, &with_labels());
+        assert_eq!(failed_rows(&now), (0, 0), "{text}");
+        assert_eq!(now.changes, before.changes, "{text}");
+        assert_eq!(now.report.warnings.len(), 1, "{text}");
+    }
+
+    let unrelated = planned("Name,Сцена\nInterview,1\nC0001,2", &with_labels());
+    assert_eq!(outcomes(&unrelated), [Outcome::Changed, Outcome::Ambiguous]);
+}
+
+#[test]
+fn a_heading_matches_the_edited_label_of_each_video() {
+    let mut videos = library();
+    videos[6].field_labels = [("artist".to_owned(), "Lead artist".to_owned())].into();
+
+    let text = b"Name,Lead Artist\nInterview,Ben\nA001C003,Eve";
+    let plan = plan(text, &|_| videos.clone(), &with_labels()).unwrap();
+    assert!(plan.changes[&videos[6].id].keys().eq(["artist"]));
+    assert!(plan.changes[&videos[0].id].keys().eq(["lead_artist"]));
+    assert_eq!(plan.report.rows[0].videos[0].replaced["lead_artist"], "Ana");
 }
