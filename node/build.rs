@@ -1,4 +1,4 @@
-//! Gives the binary its Git commit, and the server its web UI, which is built if it is out of date.
+//! Gives the binary its Git commit, and the server its web UI and manual, built if out of date.
 
 use std::error::Error;
 use std::fmt::Write as _;
@@ -25,6 +25,7 @@ const SOURCES: [&str; 11] = [
 
 /// Written by the last step of the build, so an interrupted build counts as out of date.
 const LAST_OUTPUT: &str = "dist/routes.json.br";
+const LAST_MANUAL_OUTPUT: &str = "dist/manual/search.json";
 
 #[expect(clippy::print_stderr, reason = "cargo shows it when the build fails")]
 fn main() -> ExitCode {
@@ -83,19 +84,15 @@ fn embed() -> Result<(), Box<dyn Error>> {
     let lock = File::open(web.join("package.json"))?;
     lock.lock()?;
 
-    let mut changed = None;
-    for source in SOURCES.map(|name| web.join(name)) {
-        println!("cargo::rerun-if-changed={}", source.display());
-        changed = changed.max(modified(&source));
-    }
-    if modified(&web.join(LAST_OUTPUT)) < changed {
-        if modified(&web.join("node_modules/.package-lock.json"))
-            < modified(&web.join("package-lock.json"))
-        {
-            npm(&web, &["ci", "--include=dev", "--no-audit", "--no-fund"])?;
-        }
-        npm(&web, &["run", "build"])?;
-    }
+    let sources = SOURCES.map(|name| web.join(name));
+    build(&web, "build", &sources, LAST_OUTPUT)?;
+
+    // The manual has its own step, so that editing a page doesn't rebuild the web UI. It comes
+    // second, because the web UI's build empties `dist`.
+    let list = fs::read_to_string(web.join("manual/sources.txt"))?;
+    let mut sources = vec![web.join("manual")];
+    sources.extend(list.lines().map(|name| web.join("..").join(name)));
+    build(&web, "manual", &sources, LAST_MANUAL_OUTPUT)?;
 
     // Embed a copy, so that another build of `web/dist` can't change the files during compilation.
     let assets = out.join("assets");
@@ -111,6 +108,25 @@ fn embed() -> Result<(), Box<dyn Error>> {
         writeln!(code, "({name:?}, include_bytes!({path:?})),")?;
     }
     Ok(fs::write(out.join("web_ui.rs"), format!("&[{code}]"))?)
+}
+
+/// Runs an npm script if any of its `sources` is newer than its last output.
+fn build(web: &Path, script: &str, sources: &[PathBuf], last_output: &str) -> Result<(), String> {
+    let mut changed = None;
+    for source in sources {
+        println!("cargo::rerun-if-changed={}", source.display());
+        changed = changed.max(modified(source));
+    }
+    if modified(&web.join(last_output)) >= changed {
+        return Ok(());
+    }
+
+    if modified(&web.join("node_modules/.package-lock.json"))
+        < modified(&web.join("package-lock.json"))
+    {
+        npm(web, &["ci", "--include=dev", "--no-audit", "--no-fund"])?;
+    }
+    npm(web, &["run", script])
 }
 
 /// When a file, or anything in a folder, last changed. `None` if it doesn't exist.

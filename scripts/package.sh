@@ -65,7 +65,8 @@ fill() {
   local page
   for page in "$made"/*.1.gz; do put 0644 "$page" "usr/share/man/man1/${page##*/}"; done
   # Links between the documents work as in the repository.
-  for page in CHANGELOG.md LICENSE-THIRD-PARTY SECURITY.md cluster.toml docs/{guides,reference,internals,images,cdn,proxy}/* \
+  for page in {ARCHITECTURE,CHANGELOG,CONTRIBUTING,README,SECURITY}.md LICENSE-THIRD-PARTY cluster.toml \
+    monitoring/* docs/README.md docs/{guides,reference,internals,images,cdn,proxy}/* \
     packaging/{Containerfile,ansible/reelmesh.yml,slurm/*,compose/{compose.yaml,cluster.toml}}; do
     put 0644 "$page" "usr/share/doc/reelmesh/$page"
   done

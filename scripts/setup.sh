@@ -268,8 +268,8 @@ build_previous_release() {
       sed -n '/^\[profile\./,$p' Cargo.toml >>$source/Cargo.toml
       options=(--workspace --no-default-features --features reelmesh/server --bin reelmesh --test recut)
       # The upgrade doesn't use the web UI, so an empty one saves building it.
-      mkdir $source/web/dist
-      touch $source/web/dist/routes.json.br
+      mkdir -p $source/web/dist/manual
+      touch $source/web/dist/{routes.json.br,manual/search.json}
       # The upgrade renders only a few small H.264 videos.
       for crate in audio-sync colour frames prores worker; do
         options+=(--config "profile.dev.package.$crate.opt-level=0")

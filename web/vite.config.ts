@@ -81,7 +81,7 @@ function routeFiles(): Plugin {
 
 // The node accepts a change only if `Origin` matches `Host`, so the proxy forwards both unchanged.
 const proxy: Record<string, ProxyOptions> = {
-  "^/(api|hls|r|docs|healthz|terminal|account/(setup|invitation))(/|\\?|$)": {
+  "^/(api|hls|r|docs|manual|healthz|terminal|account/(setup|invitation))(/|\\?|$)": {
     target: NODE_URL,
     bypass: ({ url = "" }) => (GUEST_PAGE.test(url) ? "/review.html" : undefined),
   },

@@ -1,4 +1,4 @@
-//! Serves the web UI from files embedded in the binary.
+//! Serves the web UI and the manual from files embedded in the binary.
 //!
 //! A path with a file name returns that file or 404, never `index.html`: a stale tab that requests
 //! an old script must not get HTML instead. Only the web UI's own routes return `index.html`. The
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
-use axum::response::{Html, IntoResponse, Response};
+use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use catalog::library::query::JobQuery;
@@ -23,6 +23,7 @@ use super::state::Api;
 use crate::access::authenticate::Owner;
 use crate::access::permissions::Access;
 use crate::access::session;
+use crate::access::sign_in::accepts_pages;
 use crate::cluster::connection;
 use crate::editing::{preset, proxy};
 use crate::library::video;
@@ -32,6 +33,7 @@ use crate::server::extract::text;
 use crate::server::{immutable, range};
 
 const PAGE: &str = "index.html";
+const MANUAL_INDEX: &str = "manual/index.html";
 
 /// The build writes [`Preloads`] to this file.
 const ROUTES: &str = "routes.json";
@@ -88,7 +90,12 @@ impl WebUi {
         const HTML: &[u8] = b"<html><head><!--head--></head><body><!--data--></body></html>";
         const PRELOADS: &[u8] =
             br#"{"video":["assets/VideoPage-1.js"],"card_sizes":"20vw","poster_sizes":"100vw"}"#;
-        Self::new(&[(PAGE, HTML), ("review.html", HTML), (ROUTES, PRELOADS)])
+        Self::new(&[
+            (PAGE, HTML),
+            (MANUAL_INDEX, b"<h1>Manual</h1>"),
+            ("review.html", HTML),
+            (ROUTES, PRELOADS),
+        ])
     }
 
     fn get(&self, name: &str) -> Option<&'static [u8]> {
@@ -136,6 +143,9 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         return Error::route_not_found(path).into_response();
     }
+    if is_manual(path) {
+        return manual(&api.web_ui, path, request.headers());
+    }
     let file = |name| file(&api.web_ui, name, request.headers());
     match target(path, text(request.headers(), &header::ACCEPT)) {
         Target::File(name) => file(name),
@@ -147,6 +157,26 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
         Target::Nothing => None,
     }
     .unwrap_or_else(|| Error::route_not_found(path).into_response())
+}
+
+pub(super) fn is_manual(path: &str) -> bool {
+    path == "/manual" || path.starts_with("/manual/")
+}
+
+/// Serves a file of the manual. A browser that asks for a missing page is sent to the index,
+/// because another release can link to a page that has moved.
+fn manual(ui: &WebUi, path: &str, headers: &HeaderMap) -> Response {
+    let name = match path {
+        "/manual/" => MANUAL_INDEX,
+        _ => path.trim_start_matches('/'),
+    };
+    if let Some(response) = file(ui, name, headers) {
+        response
+    } else if path == "/manual" || (name != MANUAL_INDEX && accepts_pages(headers)) {
+        Redirect::temporary("/manual/").into_response()
+    } else {
+        Error::route_not_found(path).into_response()
+    }
 }
 
 fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {

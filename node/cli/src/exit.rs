@@ -3,7 +3,7 @@
 use std::fmt;
 use std::process::ExitCode;
 
-use super::Shared;
+use super::{Shared, manual};
 
 /// Exit codes that scripts may rely on; 0 means success.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +38,8 @@ pub struct Error {
     hints: Vec<String>,
     /// Error code from the node's response, if there was one.
     code: String,
+    /// A line that links to the explanation of the code.
+    manual: Option<Box<str>>,
 }
 
 impl Error {
@@ -48,6 +50,7 @@ impl Error {
             message: protocol::name::unescape_marks(&message),
             hints: Vec::new(),
             code: String::new(),
+            manual: None,
         }
     }
 
@@ -55,6 +58,13 @@ impl Error {
     #[must_use]
     pub(super) fn coded(mut self, code: String) -> Self {
         self.code = code;
+        self
+    }
+
+    /// Links the error code to the manual of the node at `base`.
+    #[must_use]
+    pub(super) fn explained_at(mut self, base: &str) -> Self {
+        self.manual = manual::error_pointer(base, &self.code).map(String::into_boxed_str);
         self
     }
 
@@ -115,6 +125,15 @@ impl Error {
             eprintln!("error: {name}{}", self.message);
             for hint in &self.hints {
                 eprintln!("hint: {hint}");
+            }
+
+            let mut texts = self.hints.iter().chain([&self.message]);
+            let named = texts.find_map(|text| manual::pointer(text));
+            // A list of failures would repeat the same link.
+            if subject.is_none()
+                && let Some(pointer) = named.as_deref().or(self.manual.as_deref())
+            {
+                eprintln!("{pointer}");
             }
         }
     }

@@ -50,7 +50,8 @@ const FOOTER: &str = concat!(
         "links create interview.mov --expires 14d"
     ),
     "\n\nYou can refer to a video by its name, its ID, or a unique part of either. Commands that delete\n",
-    "need the exact name or the full ID. Run `reelmesh help COMMAND` for help with a command."
+    "need the exact name or the full ID. Run `reelmesh help COMMAND` for help with a command.",
+    "\n\nEvery node serves the manual at /manual/, for example http://127.0.0.1:8080/manual/"
 );
 
 /// Replaces the flat list of commands in the help with [`GROUPS`].

@@ -9,6 +9,7 @@ mod exit;
 pub mod help;
 mod library;
 mod man_pages;
+pub mod manual;
 mod notify;
 pub mod output;
 mod playback;
@@ -206,6 +207,7 @@ pub fn definition<N: NodeCommands>() -> clap::Command {
     let all = offline.fold(all, |all, name| {
         all.mut_subcommand(name, |local| local.args(connection.clone()))
     });
+    let all = all.mut_subcommands(manual::link_help);
     help::with_groups(command::with_synonyms(all))
 }
 

@@ -137,6 +137,9 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
     println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
     if let Some(remedy) = &step.remedy {
         println!("  {:<27} hint: {remedy}", "");
+        if let Some(pointer) = node_cli::manual::pointer(remedy) {
+            println!("  {:<27} {pointer}", "");
+        }
     }
 }
 

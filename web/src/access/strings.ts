@@ -57,6 +57,7 @@ export const ACCOUNT = texts("ACCOUNT", {
   thisOne: "This browser",
   end: "Sign out",
   endLabel: (name: string) => `Sign out: ${name}`,
+  manual: "Manual",
   signOut: "Sign out",
   mail: "Email notifications",
   mailHint:

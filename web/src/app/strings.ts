@@ -4,6 +4,7 @@ import { texts } from "../i18n/language";
 
 export const SHELL = texts("SHELL", {
   skip: "Skip to content",
+  learnMore: "Learn more",
   home: "Reelmesh: go to library",
   main: "Main",
   pages: {

@@ -2,11 +2,12 @@
 
 import "../render/work.css";
 import type { ReactNode } from "react";
+import { ManualLink } from "../manual/ManualLink";
 import { Icon } from "../ui/Icon";
 import { splitCommands, type Alert } from "./alerts";
 
 export function AlertBox({
-  alert: { tone, text, advice },
+  alert: { name, tone, text, advice },
   children,
 }: {
   alert: Alert;
@@ -22,6 +23,7 @@ export function AlertBox({
             index % 2 === 1 ? <code key={part}>{part}</code> : part,
           )}
         </p>
+        {name && <ManualLink page="docs/reference/monitoring.md" anchor={name} />}
         {children}
       </div>
     </div>

@@ -10,6 +10,8 @@ import type { Upgrade } from "./upgrade";
 
 export interface Alert {
   key: string;
+  /** The name in the manual's list of alerts, if the node reported it. */
+  name?: string;
   tone: "bad" | "warn";
   text: string;
   advice: string;
@@ -116,7 +118,13 @@ export function alertsFor(
 }
 
 export function fromReported({ name, subject, severity, summary, advice }: ClusterAlert): Alert {
-  return { key: `${name}-${subject}`, tone: severity === "critical" ? "bad" : "warn", text: summary, advice };
+  return {
+    key: `${name}-${subject}`,
+    name,
+    tone: severity === "critical" ? "bad" : "warn",
+    text: summary,
+    advice,
+  };
 }
 
 /** Whether the node's alert is about disk space, archives or the copies of originals. */

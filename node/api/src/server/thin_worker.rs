@@ -1,9 +1,9 @@
 //! The HTTP server of a worker node that has no copy of the catalogue.
 //!
-//! It serves only health checks and metrics, and refers all other requests to another node.
+//! It serves only health checks, metrics and the manual, and refers other requests to another node.
 
 use axum::Router;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::HeaderMap;
 use axum::middleware::from_fn;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -13,19 +13,26 @@ use super::middleware;
 use crate::access::sign_in::accepts_pages;
 use crate::error::Error;
 use crate::state::Api;
-use crate::{route, routes};
+use crate::{route, routes, ui};
 
 /// Builds the router.
 pub fn router(api: Api) -> Router {
     route::router(routes::health(), "")
-        .fallback(elsewhere)
+        .fallback(fallback)
         .with_state(api)
         .layer(from_fn(middleware::observe))
 }
 
+async fn fallback(State(api): State<Api>, request: Request) -> Response {
+    if ui::is_manual(request.uri().path()) {
+        return ui::fallback(State(api), request).await;
+    }
+    elsewhere(&api, request.headers())
+}
+
 /// Redirects browsers to a node that serves the web UI and the API. Other clients get an error that
 /// names that node.
-async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
+fn elsewhere(api: &Api, headers: &HeaderMap) -> Response {
     let voters: Vec<String> = api.catalog.read(|catalog| {
         let voters = catalog
             .permanent_members()
@@ -34,7 +41,7 @@ async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
     });
     let url = voters.iter().find_map(|name| api.pages.of(name));
     let url = url.as_deref();
-    if let Some(url) = url.filter(|_| accepts_pages(&headers)) {
+    if let Some(url) = url.filter(|_| accepts_pages(headers)) {
         return Redirect::temporary(url).into_response();
     }
     Error::only_renders(url.or_else(|| voters.first().map(String::as_str))).into_response()

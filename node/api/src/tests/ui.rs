@@ -39,6 +39,18 @@ async fn only_routes_of_the_interface_return_its_page() {
 }
 
 #[tokio::test]
+async fn missing_pages_of_the_manual_lead_to_its_index() {
+    let node = Node::new().await;
+    assert_eq!(node.get("/manual/").await.status, StatusCode::OK);
+    for path in ["/manual", "/manual/moved.html"] {
+        let answer = node.get_with(path, &[("accept", "text/html")]).await;
+        assert_eq!(answer.header("location"), "/manual/", "{path}");
+    }
+    let script = node.get_with("/manual/a.js", &[("accept", "*/*")]).await;
+    script.check_problem(404, "route_not_found");
+}
+
+#[tokio::test]
 async fn the_page_includes_its_initial_data() {
     let node = Node::new().await;
     node.ready().await;

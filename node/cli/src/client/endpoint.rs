@@ -295,7 +295,7 @@ impl Endpoint {
                     "original_archived" => Error::new(kind, problem.detail).hint(RESTORE_HINT),
                     _ => Error::new(kind, problem.detail),
                 };
-                error.coded(problem.code)
+                error.coded(problem.code).explained_at(&self.shown)
             }
         };
         match status {

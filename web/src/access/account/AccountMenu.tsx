@@ -83,6 +83,17 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
             </Link>
             {item("command", A.palette, onPalette, SHELL.searchKey)}
             {item("keyboard", A.shortcuts, () => setShowsKeys(true))}
+            <a
+              href={withBase("/manual/")}
+              target="_blank"
+              rel="noreferrer"
+              role="menuitem"
+              tabIndex={-1}
+              onClick={close}
+            >
+              <Icon name="info" />
+              {A.manual}
+            </a>
             <hr />
             <Themes />
             {me?.person && (

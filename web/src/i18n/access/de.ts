@@ -57,6 +57,7 @@ export default {
     thisOne: "Dieser Browser",
     end: "Abmelden",
     endLabel: (name) => `Abmelden: ${name}`,
+    manual: "Handbuch (Englisch)",
     signOut: "Abmelden",
     mail: "E-Mail-Benachrichtigungen",
     mailHint:

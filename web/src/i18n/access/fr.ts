@@ -59,6 +59,7 @@ export default {
     thisOne: "Ce navigateur",
     end: "Déconnecter",
     endLabel: (name) => `Déconnecter : ${name}`,
+    manual: "Manuel (en anglais)",
     signOut: "Se déconnecter",
     mail: "Notifications par e-mail",
     mailHint:

@@ -33,6 +33,7 @@ export default {
   },
   SHELL: {
     skip: "Zum Inhalt springen",
+    learnMore: "Mehr erfahren",
     home: "Reelmesh: zur Bibliothek",
     main: "Hauptmenü",
     pages: {

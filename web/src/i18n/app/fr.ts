@@ -33,6 +33,7 @@ export default {
   },
   SHELL: {
     skip: "Aller au contenu",
+    learnMore: "En savoir plus",
     home: "Reelmesh : aller à la bibliothèque",
     main: "Menu principal",
     pages: {

@@ -2,6 +2,7 @@
 
 import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
+import { ManualLink } from "../../manual/ManualLink";
 import { useJobs, useRetryJobs } from "../../render/queries";
 import { Icon } from "../../ui/Icon";
 import { VIDEO } from "./strings";
@@ -18,6 +19,7 @@ export default function FailureNote({ video }: { video: Video }) {
     <div className="stage-note stage-note-bad" role="alert">
       <Icon name="alert" />
       <p className="stage-note-title">{error?.message ?? VIDEO.renderFailed}</p>
+      <ManualLink page="docs/reference/errors.md" anchor={error?.code ?? "failed-jobs"} />
       {error?.detail && (
         <details>
           <summary>{VIDEO.technicalDetails}</summary>

@@ -32,6 +32,7 @@ use crate::route::{PUBLIC_BODY_MAX_BYTES, RouteAccess};
 use crate::routes::{PERMISSIONS, UI_FILES};
 use crate::server::cookie;
 use crate::server::local_client::{Local, Loopback};
+use crate::ui;
 use crate::upload::tus;
 
 /// Name of the cookie that holds the token.
@@ -256,6 +257,9 @@ fn permission(request: &Request) -> Option<RouteAccess> {
     }
     match request.extensions().get::<MatchedPath>() {
         Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
+        None if ui::is_manual(request.uri().path()) => {
+            Some(RouteAccess::Public("locked-out users need the manual too"))
+        }
         // Browsers without a token are redirected to the sign-in page.
         None if accepts_html(request) || request.uri().path().starts_with("/api/") => {
             Some(RouteAccess::Account)
