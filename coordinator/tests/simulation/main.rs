@@ -827,6 +827,10 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
         acknowledged > 40 * outcomes.len() as u64,
         "{acknowledged} operations in all"
     );
+    // Otherwise, `a_seed_gives_the_same_run_every_time` would pass with a constant fingerprint.
+    for ((_, one), (_, next)) in outcomes.iter().zip(outcomes.iter().skip(1)) {
+        assert_ne!(one.fingerprint, next.fingerprint);
+    }
     let events: u64 = outcomes.iter().map(|(_, o)| o.events).sum();
     tell(&format!(
         "{} seeds, {acknowledged} operations acknowledged, {events} events",
@@ -899,9 +903,8 @@ fn a_level_that_is_raised_unasked_stops_old_nodes() {
 
 #[test]
 fn a_seed_gives_the_same_run_every_time() {
-    let [first, again, other] = [3, 3, 4].map(|seed| run(seed, Scenario::Anything));
+    let [first, again] = [3, 3].map(|seed| run(seed, Scenario::Anything));
     assert_eq!(first, again);
-    assert_ne!(first.fingerprint, other.fingerprint);
 }
 
 /// Control run: the simulation must detect disks that lose acknowledged writes. Otherwise its

@@ -37,9 +37,14 @@ const SCENES: [(&str, &str); 4] = [
 
 /// Writes an MP4 file of about `seconds` seconds: 1080p25 with a quiet tone.
 pub fn write(file: &Path, seconds: u32) -> anyhow::Result<()> {
+    write_with_size(file, seconds, (1920, 1080))
+}
+
+/// Like [`write()`], with another width and height. The captions are laid out for 1080p.
+pub fn write_with_size(file: &Path, seconds: u32, size: (u32, u32)) -> anyhow::Result<()> {
     gst::init().context("cannot load GStreamer")?;
     let seconds = seconds.clamp(4, 600);
-    let pipeline = gst::parse::launch(&description(seconds)).context(
+    let pipeline = gst::parse::launch(&description(seconds, size)).context(
         "cannot build the demo video; are GStreamer's plugins installed? `make` installs them",
     )?;
     let pipeline = pipeline
@@ -94,7 +99,7 @@ fn play(pipeline: &gst::Pipeline) -> anyhow::Result<()> {
     bail!("the demo video took longer than ten minutes")
 }
 
-fn description(seconds: u32) -> String {
+fn description(seconds: u32, (width, height): (u32, u32)) -> String {
     let frames = seconds * RATE / 4;
     let audio = frames * 4 * (SAMPLE_RATE / RATE) / SAMPLES_PER_BUFFER;
     let scenes: Vec<String> = SCENES
@@ -103,7 +108,7 @@ fn description(seconds: u32) -> String {
         .map(|(number, (pattern, text))| {
             format!(
                 "videotestsrc num-buffers={frames} {pattern} \
-                 ! video/x-raw,width=1920,height=1080,framerate={RATE}/1,pixel-aspect-ratio=1/1 \
+                 ! video/x-raw,width={width},height={height},framerate={RATE}/1,pixel-aspect-ratio=1/1 \
                  ! videoconvert ! {} \
                  ! videoconvert ! video/x-raw,format=I420,colorimetry=bt709 ! queue ! scenes.",
                 caption(text, number + 1)

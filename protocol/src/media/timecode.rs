@@ -256,7 +256,12 @@ mod tests {
 
     #[test]
     fn every_frame_of_a_day_round_trips() {
-        for (_, counting) in countings() {
+        // Several frame rates share a counting mode.
+        let mut modes: Vec<_> = countings().into_iter().map(|(_, mode)| mode).collect();
+        modes.sort_by_key(|mode| (mode.per_second, mode.drop_frame));
+        modes.dedup();
+
+        for counting in modes {
             for frame in 0..counting.frames_in_day() {
                 let timecode = Timecode::from_frame(u64::from(frame), counting);
                 let (hours, minutes, seconds, frames) = timecode.fields();

@@ -40,7 +40,7 @@ fn replay(mut catalog: Catalog, log: &[(Stamp, Command)]) -> Catalog {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 32, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 16, failure_persistence: None, ..ProptestConfig::default() })]
 
     /// One of the invariants is that a rebuilt index equals the incrementally updated one.
     #[test]

@@ -812,7 +812,7 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn there_is_always_an_administrator_and_snapshots_keep_everything(

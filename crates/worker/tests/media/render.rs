@@ -732,7 +732,7 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
 fn the_demo_video_has_continuous_timestamps() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("demo.mp4");
-    worker::demo_video::write(&path, 4).expect("written");
+    worker::demo_video::write_with_size(&path, 4, (320, 180)).expect("written");
     let video = probe(&path).expect("readable").video;
     let facts = (
         video.frames,

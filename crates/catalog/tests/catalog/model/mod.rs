@@ -64,7 +64,7 @@ const RELEASED_BUGS: [(Broken, &[&str]); 9] = [
     (Broken::ChangeWithoutEntry, &[]),
 ];
 
-fn seeds(default: u64) -> u64 {
+pub(crate) fn seeds(default: u64) -> u64 {
     std::env::var("MODEL_SEEDS").map_or(default, |text| text.parse().expect("a number"))
 }
 
@@ -147,11 +147,11 @@ fn assert_lacks_only(level: FormatLevel, lacking: &[Broken]) {
 #[test]
 fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
     // Every new kind of command changes all sequences, so more of them run if that leaves a kind out.
-    let (samples, least, done) = (samples(), seeds(9), std::cell::Cell::new(0));
+    let (samples, least, done) = (samples(), seeds(4), std::cell::Cell::new(0));
     let report = run(
         FormatLevel::NEWEST,
         Proposer::Current,
-        least * 3,
+        least * 7,
         |report| {
             done.set(done.get() + 1);
             done.get() >= least && uncovered(&samples, report).is_empty()

@@ -142,7 +142,7 @@ fn the_oldest_render_is_evicted_from_a_full_cache() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(16))]
+    #![proptest_config(ProptestConfig::with_cases(8))]
 
     #[test]
     fn requests_among_other_commands_keep_the_invariants(

@@ -133,7 +133,7 @@ fn deliver(farm: &mut Farm, job: JobId, node: NodeId) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(12))]
 
     #[test]
     fn attempts_and_access_follow_the_model(

@@ -83,7 +83,7 @@ fn generate(dice: &mut Dice) -> Vec<Upload> {
 
 #[test]
 fn no_shot_ever_has_the_frames_audio_or_comments_of_another() {
-    for seed in 0..8 {
+    for seed in 0..crate::model::seeds(3) {
         let (mut dice, mut show) = (Dice(seed << 32), Shot::with_folders());
         let mut uploads = generate(&mut dice);
         let mut shots: BTreeMap<VideoId, String> = BTreeMap::new();

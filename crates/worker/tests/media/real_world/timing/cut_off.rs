@@ -102,6 +102,7 @@ fn mpeg2_in_a_transport_stream_can_end_anywhere() {
 fn matroska_can_end_anywhere() {
     // Track 1, and a time and flags that are unlikely in coded video.
     let is_block = |it: &[u8]| matches!(it, [0x81, 0..=3 | 0xff, _, 0 | 0x80, 0]);
-    sweep("in.mkv", X264, is_block, &[truncated, zero_filled]);
-    sweep("in.mkv", X265, is_block, &[truncated, zero_filled]);
+    for codec in crate::first_or_all(1, [X264, X265]) {
+        sweep("in.mkv", codec, is_block, &[truncated, zero_filled]);
+    }
 }

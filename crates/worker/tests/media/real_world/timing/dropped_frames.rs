@@ -94,7 +94,7 @@ fn empty_mxf_elements_hold_a_frame() {
         " -c:v mpeg2video -q:v 2 -g 10 -sc_threshold 1000000000",
         " -c:v libx264 -preset veryfast -g 1",
     ];
-    for codec in codecs {
+    for codec in first_or_all(2, codecs) {
         Source::new("in.mxf", codec)
             .changed(with_empty_elements)
             .check(&held());
