@@ -105,7 +105,7 @@ Architecture: $debian_arch
 Maintainer: Reelmesh developers <packages@reelmesh.invalid>
 Installed-Size: $installed_kib
 Depends: $depends
-Recommends: va-driver-all
+Recommends: python3, va-driver-all
 Description: Self-hosted render cluster for video proxies, subclips and review
  Reelmesh turns ordinary machines into a video render cluster. Each node accepts
  resumable uploads, transcodes them with GStreamer and publishes HLS. The

@@ -1,6 +1,6 @@
 // Renders a string-out of clips in mixed formats on two nodes, and checks every frame and click with ffmpeg.
 // Then checks that guests of a string-out and of a restricted subclip get nothing else from the sources.
-// The last string-out has only a still and an audio file.
+// The last string-out has only a still and audio files, and items with their own audio channels.
 //
 //   node tests/system/stringouts.mjs PROGRAM [--clips 26]
 //
@@ -62,8 +62,9 @@ const create = (items) =>
   post("stringouts", {
     name: "Selects",
     ...FORMAT,
-    items: items.map(({ source, from, to }) => ({
+    items: items.map(({ source, from, to, audioTrack }) => ({
       video: source.id,
+      audio_track: audioTrack,
       ...(!source.isStill && { in_frame: from, out_frame: to }),
     })),
   });
@@ -160,13 +161,16 @@ await checkLink(clipLink, new Timeline(sources[1], [shared[0]]), secrets, cluste
 await checkSourceRefused(clipLink, source);
 console.log(`guests get only the shared frames and audio; ${urls.length} outdated URLs are refused`);
 
-// The audio file is uploaded last, so that it can't be synced to a video that is still to be checked.
-const [still, voice] = await makeSources(cluster.folder, STILL_AND_AUDIO);
-await cluster.run("upload", "--to", url, "--api-token", token, still.path, voice.path);
-await identify([still, voice]);
+// The audio files are uploaded last, so that they can't be synced to a video that is still to be checked.
+const [still, voice, rightOnly] = await makeSources(cluster.folder, STILL_AND_AUDIO);
+await cluster.run("upload", "--to", url, "--api-token", token, still.path, voice.path, rightOnly.path);
+await identify([still, voice, rightOnly]);
 const held = [
   { source: still, from: 0, to: 15 },
   { source: voice, from: 41, to: 53 },
+  // The same frames have clicks or silence, depending on the channel.
+  { source: rightOnly, from: 41, to: 53, audioTrack: "1:2" },
+  { source: { ...rightOnly, hasAudio: false }, from: 41, to: 53, audioTrack: "1:1" },
   { source: still, from: 0, to: 150 },
 ];
 const titles = await create(held);

@@ -43,7 +43,7 @@ enum Content {
     /// The view is too expensive, but users must stay signed in until their sessions have synced.
     Sessions(Vec<Arc<Item>>),
     Full {
-        catalog: Box<Catalog>,
+        catalog: Arc<Catalog>,
         shown: BTreeMap<ItemId, Arc<Item>>,
     },
 }
@@ -57,7 +57,12 @@ impl View {
         }
         let cache = self.cache();
         let sessions = match &cache.content {
-            Content::Full { catalog, .. } => return replica.read_copy(catalog, reader),
+            Content::Full { catalog, .. } => {
+                // With the lock, a long reader would delay an update and every reader behind it.
+                let catalog = Arc::clone(catalog);
+                drop(cache);
+                return replica.read_copy(&catalog, reader);
+            }
             Content::Sessions(sessions) => sessions.clone(),
             Content::Replica => Vec::new(),
         };
@@ -135,7 +140,7 @@ impl Cache {
                 (Some(_), None) => return false,
                 (Some(old), Some(new)) if !new.continues(old) => return false,
                 (_, Some(new)) => {
-                    catalog.show(&new);
+                    Arc::make_mut(catalog).show(&new);
                     shown.insert(id, new);
                 }
             }
@@ -166,11 +171,12 @@ fn build(
     if items.is_empty() {
         return Content::Replica;
     }
-    let mut catalog = Box::new(replica.read(Catalog::clone));
+    let mut catalog = replica.read(Catalog::clone);
     items.sort_by_key(|item| item.order());
     for item in &items {
         catalog.show(item);
     }
     let shown = items.into_iter().map(|item| (item.id(), item)).collect();
+    let catalog = Arc::new(catalog);
     Content::Full { catalog, shown }
 }

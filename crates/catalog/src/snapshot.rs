@@ -327,7 +327,7 @@ impl Catalog {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
             Record::Archive(record) => self.archive.load(record),
-            Record::Transcript(record) => self.transcripts.load(record),
+            Record::Transcript(record) => self.load_transcript_record(record),
             Record::Recognition(record) => self.recognition.load(record),
             Record::Deletion(record) => self.deletions.load(record),
             Record::Ca(state) => *self.ca = state,

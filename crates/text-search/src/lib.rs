@@ -8,6 +8,7 @@ mod index;
 mod phrase;
 mod plural;
 mod query;
+mod sentences;
 mod snapshot;
 mod text;
 mod token;

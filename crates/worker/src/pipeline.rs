@@ -30,6 +30,9 @@ const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
 /// Maximum number of warnings to log. A damaged file can cause one per frame.
 const WARNINGS_MAX: usize = 20;
 
+/// Number of warnings in the current task.
+pub(super) static WARNINGS: AtomicUsize = AtomicUsize::new(0);
+
 /// GStreamer pipeline in the syntax of `gst-launch-1.0`, without file paths.
 ///
 /// The code that runs a pipeline finds its elements by the names below.
@@ -481,7 +484,6 @@ impl Running {
                 .take()
                 .unwrap_or_else(|| classify(&error.error(), error.debug().as_deref()))),
             gst::MessageView::Warning(warning) => {
-                static WARNINGS: AtomicUsize = AtomicUsize::new(0);
                 if WARNINGS.fetch_add(1, Ordering::Relaxed) < WARNINGS_MAX {
                     super::log(&format!("warning: {}", warning.error()));
                 }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 pub use handle::{Handle, Text};
 pub use search::Search;
 pub use service::{Options, Service};
+pub use text_search::Query;
 
 /// Why the text of a transcript can't be read.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -233,15 +233,27 @@ rules! {
     reads_caption_tracks = 5,
     /// Beside a language in a subtitle file's name, `hi` means hearing-impaired.
     reads_hi_as_sdh = 5,
+    /// A newly attached subtitle file has the limits of an import, however it arrived.
+    limits_subtitle_files = 5,
     /// A file whose probe fails for a missing GStreamer element is rendered from its camera proxy.
     uses_proxy_without_element = 5,
     /// A string-out that is saved as a video records which of its frames had damaged sources.
     inherits_damage = 5,
+    /// Fields can have display labels, and a change of fields can expect their values.
+    has_field_labels = 5,
+    /// The MP4 file of a newly rendered string-out has a timecode track.
+    adds_stringout_timecode = 5,
+    /// A string-out records the comments whose frames an edit has removed.
+    keeps_cut_comments = 5,
     /// A video's subtitle files are always in its project. Its other inputs move with it, or are
     /// protected by its project while another video needs them.
     keeps_files_with_video = 5,
     /// A member's subtitle file isn't attached by name to a video from an upload link.
     confirms_guest_videos = 5,
+    /// A card's subtitle file that has its video isn't matched again for videos on other cards.
+    keeps_subtitles_on_cards = 5,
+    /// Nodes move finished uploads to `spool/finished`, where older versions don't find them.
+    evicts_finished_uploads = 5,
     /// The managers of a restricted project can disable and enable its storage policies.
     lets_managers_disable_policies = 5,
     /// A listed node can join with a join secret.
@@ -256,6 +268,10 @@ rules! {
     has_recovery_links = 5,
     /// Once the cluster has users, a worker can't take the name of a voter or learner.
     guards_worker_names = 5,
+    /// A pool without workers can count speech jobs as demand.
+    has_speech_demand = 5,
+    /// A refused version or review link doesn't name a document in another project.
+    hides_foreign_documents = 5,
 }
 
 impl FormatLevel {

@@ -11,7 +11,7 @@ import { run } from "../process.mjs";
  * @typedef {{ num: number, den: number }} Rate
  * @typedef {{ size: { width: number, height: number }, frame_rate: Rate }} Format
  * @typedef {Format & { number: number, path: string, hasAudio: boolean, isStill?: boolean, isAudio?: boolean, id?: string }} Source
- * @typedef {{ source: Source, from: number, to: number, isGap?: boolean }} Item
+ * @typedef {{ source: Source, from: number, to: number, isGap?: boolean, audioTrack?: string }} Item
  */
 
 export const SOURCE_FRAMES = 96;
@@ -33,6 +33,7 @@ const SOURCES = [
 export const STILL_AND_AUDIO = [
   ["title.png", 30000, 1001, 96, 72, "-frames:v 1 -update 1"],
   ["voice.wav", 25, 1, 128, 72, "-c:a pcm_s16le -ac 2"],
+  ["right-only.wav", 25, 1, 128, 72, "-c:a pcm_s16le -af pan=stereo|c1=c0"],
 ];
 
 /** @type {(...words: string[]) => Promise<Buffer>} */

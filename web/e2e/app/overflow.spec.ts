@@ -207,6 +207,8 @@ for (const locale of ["en", "de", "fr"])
         await dialog("ChoiceDialog", T.AUDIO_CHOICE.change);
         await act(click("#tab-transcript"));
         await dialog("Speech", T.TRANSCRIPT.more, T.TRANSCRIPT.transcribe);
+        await dialog("ReplaceDialog", T.TRANSCRIPT.more, T.TRANSCRIPT.findAndReplace);
+        await dialog("LanguageDialog", T.TRANSCRIPT.more, T.TRANSCRIPT.setLanguage);
         await dialog("Tab", T.TRANSCRIPT.more, T.TRANSCRIPT.remove);
         await dialog("KeySheet", key("?"));
         await dialog("ExportDialog", T.SUBCLIPS.export);
@@ -267,7 +269,7 @@ for (const locale of ["en", "de", "fr"])
           page.locator("dialog [type=submit]").waitFor({ state: "detached" }),
         );
         await visit("/projects");
-        await dialog("ProjectsPage", T.PROJECTS.add);
+        await dialog("NewProject", T.PROJECTS.add);
         await visit(`/projects?project=${project}`, ".settings-fields");
         await dialog("ProjectMembers", T.PROJECTS.addMember);
         await dialog("Sealing", T.SEALING.seal);

@@ -75,6 +75,7 @@ test(
     await poll(() => api.list("/videos?q=take 07")).toMatchObject([{ clips: ranges }]);
 
     await press(page, "e");
+    await page.getByRole("combobox", { name: "Editing software" }).selectOption("Media Composer");
     const edl = button(page.getByRole("group", { name: "Media Composer" }), "EDL");
     const { text } = await download(page, () => edl.press("Enter"));
     expect(text.match(/^\d{3} /gm)).toHaveLength(10);

@@ -181,6 +181,22 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     await expectText(page, "To attach it, drop the file");
   });
 
+  await test.step("search results become sentences, and the string-out reads as text", async () => {
+    await navigate(page, "/?q=noon");
+    await button(page, "Add sentences to string-out").click();
+    await button(page, "Add").click();
+    await expectText(page, "It now has 3 items.");
+    await page.getByRole("link", { name: "Open", exact: true }).click();
+    await expect(page.locator(".stringout-item").last()).toContainText("We sail at noon.");
+
+    await page.getByRole("tab", { name: "Transcript" }).click();
+    const paragraphs = page.locator(".stringout-text li");
+    await expect(paragraphs).toContainText([CORRECTED, "at noon", "at noon"]);
+    await paragraphs.last().getByText("at noon").click();
+    await expect(paragraphs.last()).toHaveAttribute("aria-current", "true");
+    await screenshot(page, "stringout-transcript");
+  });
+
   await test.step("a guest turns subtitles on", async () => {
     const [stringout] = await api.list("/stringouts");
     const guest = await newPage(PHONE);

@@ -168,7 +168,15 @@ export function Library() {
         <ViewActions view={view} videos={items} />
       </Suspense>
       <Suspense fallback={null}>
-        {canAddAll && <AddResults total={total} isStale={!isLoaded} load={videos.loadRange} />}
+        {canAddAll && (
+                <AddResults
+                  total={total}
+                  search={view.q}
+                  loaded={items}
+                  isStale={!isLoaded}
+                  load={videos.loadRange}
+                />
+              )}
       </Suspense>
     </div>
   );

@@ -16,7 +16,7 @@ export const LIBRARY = texts("LIBRARY", {
   loading: "Loading the library",
   search: "Search videos",
   /** The placeholder of the search field. */
-  searchable: "Name, tag, comment, camera",
+  searchable: "Name, tag, comment, speech",
   searchShort: "Search",
   order: "Sort by",
   orders: {

@@ -13,6 +13,7 @@ use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
 use super::audit_action::Action;
+use super::audit_counts::AuditCounts;
 use super::authorize::Authorization;
 use super::caller::Principal;
 use super::sign_in_log::SignInDetails;
@@ -58,6 +59,7 @@ pub(crate) struct AuditTable {
     entries: Map<u64, Arc<Entry>>,
     /// Derived: how many of the entries are sign-ins.
     sign_ins: usize,
+    pub(super) counts: AuditCounts,
 }
 
 impl Deref for AuditTable {
@@ -71,12 +73,14 @@ impl Deref for AuditTable {
 impl AuditTable {
     pub(crate) fn insert(&mut self, entry: Entry) {
         self.sign_ins += usize::from(entry.sign_in.is_some());
+        self.counts.add_newest(&entry);
         self.entries.insert(entry.number, Arc::new(entry));
     }
 
     fn remove_oldest(&mut self) {
         if let Some((_, entry)) = self.entries.pop_first() {
             self.sign_ins -= usize::from(entry.sign_in.is_some());
+            self.counts.remove_oldest(&entry);
         }
     }
 }

@@ -4,6 +4,7 @@ pub mod account;
 pub mod api_token;
 pub mod audit_action;
 pub mod audit_chain;
+mod audit_counts;
 pub mod audit_log;
 pub(crate) mod authorize;
 pub mod branding;

@@ -5,6 +5,7 @@
 //!
 //! Every index is a [persistent collection](crate::persistent), so undoing a command covers it.
 
+mod card_projects;
 mod clips;
 mod facet;
 mod generations;
@@ -13,11 +14,13 @@ mod in_place;
 mod jobs;
 mod markers;
 mod names;
+mod prefixes;
 mod rendered;
 mod sort_keys;
 mod subtitles;
 mod tags;
 mod texts;
+mod unattached;
 mod videos;
 
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};

@@ -5,11 +5,14 @@ use std::sync::Arc;
 use protocol::id::{BlobHash, CardId, ProjectId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 
+use super::card_projects::CardProjectIndex;
 use super::facet::facets;
 use super::holdings::HoldingIndex;
 use super::names::{NameEntry, NameIndex};
+use super::prefixes::PrefixIndex;
 use super::subtitles::SubtitleIndex;
 use super::tags::TagIndex;
+use super::unattached::UnattachedIndex;
 use crate::library::video::Video;
 use crate::persistent::{Map, Set};
 use crate::shared::Shared;
@@ -39,6 +42,9 @@ pub(crate) struct VideoIndex {
     pub(crate) recordings: Set<VideoId>,
     pub(crate) subtitles: SubtitleIndex,
     pub(crate) tags: TagIndex,
+    pub(crate) card_projects: CardProjectIndex,
+    pub(crate) prefixes: PrefixIndex,
+    pub(crate) unattached: UnattachedIndex,
     pub(crate) holdings: HoldingIndex,
     pub(crate) duplicates: DuplicateIndex,
     /// The index for video lists and for substring search in names.
@@ -72,6 +78,9 @@ impl VideoIndex {
         self.update_footage(None, Some(new));
         self.subtitles.updated(None, Some(new));
         self.tags.updated(None, Some(new));
+        self.card_projects.updated(None, Some(new));
+        self.prefixes.updated(None, Some(new));
+        self.unattached.updated(None, Some(new));
         self.holdings.updated(None, Some(new));
         self.duplicates.load(new, &mut unsorted.duplicates);
         self.update_bytes(None, Some(new));
@@ -110,6 +119,9 @@ impl VideoIndex {
         self.update_footage(old, new);
         self.subtitles.updated(old, new);
         self.tags.updated(old, new);
+        self.card_projects.updated(old, new);
+        self.prefixes.updated(old, new);
+        self.unattached.updated(old, new);
         self.holdings.updated(old, new);
         self.duplicates.updated(old, new);
         self.update_bytes(old, new);

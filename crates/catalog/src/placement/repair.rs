@@ -10,7 +10,6 @@ use crate::context::Context;
 use crate::library::tags::BINS_PER_VIDEO_MAX;
 use crate::library::video::Video;
 use crate::render::job::{Job, Phase, State};
-use crate::review::review_link::ShareItem;
 use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::sorted_set::SortedSet;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
@@ -229,12 +228,11 @@ impl Catalog {
 
     /// Whether users have added something to a video that would be lost with it.
     pub fn has_user_work(&self, id: VideoId) -> bool {
-        let is_named = |item: &ShareItem| matches!(item, ShareItem::Video(video) | ShareItem::NewestOf(video) if *video == id);
         !self.marker_ids_of_video(id).is_empty()
             || !self.clip_ids_of_video(id).is_empty()
             || self.has_versions(id)
             || self.is_in_stringout(id)
-            || self.shares().any(|share| share.items.iter().any(is_named))
+            || self.is_named_by_link(id)
     }
 }
 
@@ -245,6 +243,7 @@ impl Video {
         let mut video = self.clone();
         video.slots.extend(upload.slots.iter().cloned());
         video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+        video.merge_field_labels(upload);
         video.annotation.merge(&upload.annotation);
         if video.is_listed() {
             let labels = &upload.labels;

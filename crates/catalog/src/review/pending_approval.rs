@@ -205,7 +205,10 @@ impl Catalog {
             .iter()
             .filter(|(_, it)| it.stringout().is_none());
         let judged = judged.map(|(key, _)| key).chain(reviews.requests.keys());
-        let linked = reviews.shares.by_video.keys();
+        // A link alone only makes a video wait for guests.
+        let needs_links = state.is_none_or(|state| state == ReviewState::Waiting)
+            && !matches!(waits_for, Some(ReviewerFilter::User(_)));
+        let linked = reviews.shares.by_video.keys().take_while(|_| needs_links);
         let named = judged.map(|(video, _)| video).chain(linked);
         let mut found: BTreeSet<VideoId> = named
             .flat_map(|video| [*video, self.newest_version(*video)])

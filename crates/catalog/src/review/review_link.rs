@@ -573,6 +573,11 @@ impl Catalog {
         self.reviews.shares.by_video.contains_key(&video)
     }
 
+    /// Whether a link lists `video` individually.
+    pub(crate) fn is_named_by_link(&self, video: VideoId) -> bool {
+        self.reviews.shares.by_video.contains_key(&video)
+    }
+
     /// Removes the review links of a removed project.
     pub(crate) fn forget_shares_of(&mut self, project: ProjectId) {
         let of_project = self.shares().filter(|share| share.project == project);

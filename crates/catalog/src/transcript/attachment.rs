@@ -242,6 +242,7 @@ impl Catalog {
             has_limits: self.has_subtitle_limits(file),
         };
         self.transcripts.put(attachment);
+        self.index_attachments(file);
         context.wake(Effect::VideoChanged(video));
         Ok(())
     }
@@ -316,6 +317,7 @@ impl Catalog {
             return;
         };
         self.transcripts.by_file.remove(&(file, video));
+        self.index_attachments(file);
         if self.attachments(video).all(|it| it.series != old.series) {
             let key = (video, TranscriptId::File(old.series));
             self.transcripts.languages.remove(&key);
@@ -338,6 +340,7 @@ impl Catalog {
         if let Some(attachment) = self.transcripts.attachments.get_mut(&(video, file)) {
             attachment.is_removed = true;
         }
+        self.index_attachments(file);
         if self.is_stored_for(file, video) && !self.is_attached(file) {
             // This can only fail if the file doesn't exist.
             drop(self.change_trash(context, TrashCommand::Put { video: file }));

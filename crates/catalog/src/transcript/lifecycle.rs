@@ -101,6 +101,7 @@ impl Catalog {
             context.wake(Effect::VideoChanged(attachment.video));
             attachment.is_removed = false;
             self.transcripts.put(attachment);
+            self.index_attachments(file);
         }
     }
 

@@ -81,6 +81,7 @@ impl Catalog {
             for old in &attachments {
                 self.transcripts.attachments.remove(&(old.video, id));
                 self.transcripts.by_file.remove(&(id, old.video));
+                self.index_attachments(id);
                 context.wake(Effect::VideoChanged(old.video));
             }
 
@@ -97,6 +98,7 @@ impl Catalog {
             // The series stays the same, because the corrections are stored under it.
             for old in attachments {
                 self.transcripts.put(Attachment { file: copy, ..old });
+                self.index_attachments(copy);
             }
             if self.trashed(id).is_some() {
                 // This can't fail for a subtitle file that exists.

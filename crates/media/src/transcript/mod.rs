@@ -15,6 +15,7 @@ mod markup;
 mod parse;
 mod recognised;
 mod replace;
+mod sentences;
 #[cfg(test)]
 mod tests;
 mod warnings;
@@ -27,6 +28,7 @@ pub use cut::{Edge, align_to_video, excerpt, with_cut_points};
 pub use parse::{Error, check_file, parse, parse_limited, parse_segments};
 pub use recognised::from_pieces;
 pub use replace::{Replaced, Replacer};
+pub use sentences::sentences;
 pub use warnings::warnings;
 pub use write::{Format, ParseFormatError, write};
 

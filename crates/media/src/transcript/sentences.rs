@@ -8,7 +8,7 @@ use protocol::transcript::Cue;
 use super::with_cut_points;
 
 /// A pause of this length ends a sentence, even without punctuation.
-const PAUSE_MS: u64 = 2_000;
+pub(super) const PAUSE_MS: u64 = 2_000;
 /// A sentence of this length ends with its cue, because some transcripts have no punctuation.
 const LONG_MS: u64 = 20_000;
 

@@ -86,6 +86,7 @@ pub(super) fn run_pipeline(
         (true, true) => Access::Piece,
     };
     let (running, decoding) = Decoding::open(source, pipeline, task.frames, access)?;
+    crate::thumbnails::poster::first_frame::capture(task, &decoding.output);
     let clock = TrackClock::new(task);
     let (renditions, gop_frames) = (&task.renditions, task.gop_frames);
     short_gop::compensate(&running, renditions, &clock.grid, task.frames, gop_frames)?;

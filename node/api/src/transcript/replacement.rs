@@ -20,7 +20,7 @@ use crate::state::Api;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReplacementQuery {
-    /// The literal text to find within a cue.
+    /// The literal text to find. A phrase can continue in the next cue.
     find: String,
     /// The new text. Without it, the matches are deleted.
     replace: Option<String>,
@@ -89,8 +89,8 @@ fn plan(
         change: TranscriptChange::default(),
         undo: TranscriptChange::default(),
     };
-    for cue in &text.cues {
-        match replacer.apply(&cue.text) {
+    for (cue, replaced) in text.cues.iter().zip(replacer.apply(&text.cues)) {
+        match replaced {
             Replaced::Unchanged => {}
             Replaced::TooLong => plan.skipped_cues += 1,
             Replaced::Changed { text, matches } => {

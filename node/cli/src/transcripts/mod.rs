@@ -80,7 +80,7 @@ enum Action {
     Correct(text::CorrectArgs),
     /// Find and replace text in a transcript.
     ///
-    /// Matches whole words within a subtitle, and ignores case. The changes are stored as corrections.
+    /// Matches whole words, and ignores case. The changes are stored as corrections.
     #[command(after_help = examples!("transcripts replace interview.mov Martha Marta --dry-run", "transcripts replace interview.mov --undo replaced.json"))]
     Replace(replace::Args),
     /// Set the language of a transcript.

@@ -11,7 +11,7 @@ export async function readCutList(list: Blob, video: string | null, repeats = fa
   const response = await send(
     "POST",
     "/imports",
-    { video, repeats: repeats || null },
+    { video, repeats: repeats || null, stills_and_audio: true },
     { headers, body: list },
   );
   return (await readResponse(response)) as CutList;

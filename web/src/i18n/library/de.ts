@@ -14,7 +14,7 @@ export default {
     items: files,
     loading: "Die Bibliothek wird geladen",
     search: "Videos suchen",
-    searchable: "Name, Tag, Kommentar, Kamera",
+    searchable: "Name, Tag, Kommentar, Dialog",
     searchShort: "Suchen",
     order: "Sortieren nach",
     orders: {
@@ -216,6 +216,9 @@ export default {
     clear: "Filter zurücksetzen",
     rule: "Proxy-Regel erstellen…",
     dates: "Datum",
+    addSentences: "Sätze zu String-out hinzufügen",
+    addWhole: "Ganze Videos hinzufügen",
+    noSentences: "Kein gesprochener Satz passt zu dieser Suche.",
     addAll: "Alle zu String-out hinzufügen",
     tooMany: (limit) =>
       `Ein String-out kann höchstens ${grouped(limit)} Elemente enthalten. Grenzen Sie zuerst die Suche ein.`,

@@ -14,7 +14,7 @@ export default {
     items,
     loading: "Chargement de la bibliothèque",
     search: "Rechercher des vidéos",
-    searchable: "Nom, tag, commentaire, caméra",
+    searchable: "Nom, tag, commentaire, paroles",
     searchShort: "Rechercher",
     order: "Trier par",
     orders: {
@@ -217,6 +217,9 @@ export default {
     clear: "Effacer les filtres",
     rule: "Créer une règle de proxy…",
     dates: "Dates",
+    addSentences: "Ajouter les phrases à un bout-à-bout",
+    addWhole: "Ajouter les vidéos entières",
+    noSentences: "Aucune phrase prononcée ne correspond à cette recherche.",
     addAll: "Tout ajouter à un bout-à-bout",
     tooMany: (limit) =>
       `Un bout-à-bout est limité à ${grouped(limit)} éléments. Affinez d’abord la recherche.`,

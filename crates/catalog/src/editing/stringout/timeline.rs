@@ -99,13 +99,22 @@ impl Timeline {
         self.items.iter().filter_map(|item| item.source.as_ref())
     }
 
-    /// A hash that changes whenever a frame of the timeline shows another source frame.
+    /// A hash that changes whenever a frame of the timeline shows another source frame, or an item
+    /// gets another audio track.
     pub fn revision(&self) -> BlobHash {
         let cuts = self.items.iter().map(|item| {
             let source = item.source.as_ref();
             (item.record, source.map(|it| (it.video, it.conform)))
         });
-        hash(&(self.format, cuts.collect::<Vec<_>>()))
+        let mut revision = hash(&(self.format, cuts.collect::<Vec<_>>()));
+
+        // Timelines with the default audio keep their released revisions.
+        for item in &self.items {
+            if let Some(audio) = item.source.as_ref().and_then(|source| source.audio) {
+                revision = hash(&(revision, item.record, audio.track, audio.channel));
+            }
+        }
+        revision
     }
 
     /// The source frames that `frames` show, up to the next cut. `None` if they start in a gap or

@@ -12,6 +12,8 @@ use crate::persistent::{Map, Set};
 pub(crate) struct SidecarIndex {
     /// The locations that the indexes of cards and of in-place files don't have.
     pub(super) by_location: Set<(Location, VideoId)>,
+    /// The entries of `by_location` that are image sequences.
+    sequences: Set<(Location, VideoId)>,
     /// Grade files and their paths, by folder and folded name without the extension.
     pub(super) grades: Map<(Location, String), Set<(VideoId, String)>>,
     /// Checksum files and their paths, by the folder that they describe.
@@ -64,6 +66,9 @@ impl SidecarIndex {
             if let Some(base) = checksum::base(file, &place) {
                 set_link(&mut self.checksums, base, entry(), is_present);
             }
+            if file.sequence.is_some() {
+                set(&mut self.sequences, (place.clone(), file.id), is_present);
+            }
             if file.sequence.is_some() || matches!(place.root, Root::Source(_) | Root::Unknown(_)) {
                 set(&mut self.by_location, (place, file.id), is_present);
             }
@@ -75,7 +80,22 @@ impl SidecarIndex {
         &'a self,
         prefix: &'a Location,
     ) -> impl Iterator<Item = &'a (Location, VideoId)> {
-        let rest = self.by_location.range((prefix.clone(), VideoId::LEAST)..);
+        self.below(prefix, false)
+    }
+
+    /// Like [`Self::starting_with`], but can leave out all files except image sequences.
+    pub(super) fn below<'a>(
+        &'a self,
+        prefix: &'a Location,
+        only_sequences: bool,
+    ) -> impl Iterator<Item = &'a (Location, VideoId)> {
+        let entries = if only_sequences {
+            &self.sequences
+        } else {
+            &self.by_location
+        };
+
+        let rest = entries.range((prefix.clone(), VideoId::LEAST)..);
         rest.take_while(move |(place, _)| {
             place.root == prefix.root && place.path.starts_with(&prefix.path)
         })

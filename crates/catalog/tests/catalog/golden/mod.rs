@@ -413,7 +413,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 256;
+const COMMANDS: usize = 257;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1375,6 +1375,7 @@ fn stored_bytes_never_change() {
         );
     }
     golden.check("command_in_place_intake", &in_place::added_with_intake());
+    golden.check("stringout_audio_tracks", &stringouts::with_audio_tracks());
     golden.check("command_assign_job_placed", &placement::command());
     for (name, command) in pools::extended_commands() {
         golden.check(name, &command);

@@ -76,6 +76,20 @@ pub(super) fn check_render_records(golden: &mut Golden) {
         ..Default::default()
     };
     golden.check("video_with_inherited_damage", &video);
+
+    let video = Video {
+        field_labels: [("shot".to_owned(), "Shot".to_owned())].into(),
+        ..Default::default()
+    };
+    golden.check("video_with_field_labels", &video);
+    let change = catalog::library::fields::ChangeFields {
+        labels: [("shot".to_owned(), Some("Shot".to_owned()))].into(),
+        expected: [("take".to_owned(), None)].into(),
+        ..Default::default()
+    };
+    golden.check("change_of_field_labels", &change);
+    let subject = catalog::expectation::Subject::Fields(video.id);
+    golden.check("subject_fields", &subject);
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {

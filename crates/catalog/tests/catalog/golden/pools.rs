@@ -40,6 +40,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         site: Some("farm".to_owned()),
         projects: Some([project_id()].into()),
         workers_max: Some(300),
+        speech_demand: None,
     };
     let of_pools = [
         PoolCommand::CreateToken {
@@ -108,7 +109,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
 }
 
 /// Older commands with the fields that pools added to them.
-pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
+pub(super) fn extended_commands() -> [(&'static str, Command); 4] {
     let sites = UserCommand::ChangeProject(ChangeProject {
         project: project_id(),
         sites: SiteRulesChange {
@@ -125,6 +126,13 @@ pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
         node: Some(WORKER),
         ..Default::default()
     };
+    let speech = PoolCommand::ChangePool(ChangePool {
+        name: "night".to_owned(),
+        site: None,
+        projects: None,
+        workers_max: None,
+        speech_demand: Some(true),
+    });
     let allow = UserCommand::ChangeProject(ChangeProject {
         project: project_id(),
         pools: Some(["night".to_owned()].into()),
@@ -134,10 +142,11 @@ pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
         ("command_release_attempt", Command::ReleaseJob(release)),
         ("command_site_rules", Command::Users(sites)),
         ("command_allow_pool", Command::Users(allow)),
+        ("command_pool_speech_demand", Command::Pool(speech)),
     ]
 }
 
-pub(super) fn records() -> [(&'static str, Record); 6] {
+pub(super) fn records() -> [(&'static str, Record); 7] {
     let token = PoolToken {
         created_at: at_ms(0),
         expires_at: Some(at_ms(1)),
@@ -158,6 +167,10 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
     };
     let with_addresses = PoolRecord::Pool(Pool {
         tokens: [(blob(1), with_addresses)].into(),
+        ..pool.clone()
+    });
+    let with_speech = PoolRecord::Pool(Pool {
+        speech_demand: true,
         ..pool.clone()
     });
     let worker = PoolWorker {
@@ -188,6 +201,7 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
     [
         ("pool", Record::Pool(PoolRecord::Pool(pool))),
         ("pool_token_addresses", Record::Pool(with_addresses)),
+        ("pool_speech_demand", Record::Pool(with_speech)),
         ("pool_worker", Record::Pool(PoolRecord::Worker(worker))),
         (
             "last_pool_worker",

@@ -53,6 +53,11 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
             id: TranscriptId::Track(1),
             changes: vec![change],
         },
+        TranscriptCommand::SetLanguage {
+            video,
+            id: TranscriptId::Speech,
+            language: language.clone(),
+        },
         TranscriptCommand::Remove {
             video,
             id: TranscriptId::File(file),
@@ -80,6 +85,7 @@ pub(super) const fn name_of(command: &TranscriptCommand) -> &'static str {
         TranscriptCommand::Attach { .. } => "transcript_attach",
         TranscriptCommand::Correct { .. } => "transcript_correct",
         TranscriptCommand::Remove { .. } => "transcript_remove",
+        TranscriptCommand::SetLanguage { .. } => "transcript_set_language",
     }
 }
 
@@ -101,6 +107,12 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         number: 6,
         basis: Basis::Request,
         is_removed: true,
+        ..Default::default()
+    });
+    let chosen = TranscriptRecord::Language(video, TranscriptId::Speech, "de".to_owned());
+    let limited = TranscriptRecord::Attachment(Attachment {
+        has_limits: true,
+        ..Default::default()
     });
     let correction = TranscriptRecord::Correction(video, TranscriptId::Speech, correction());
     let recognition = Recognition {
@@ -135,6 +147,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     ];
     let mut records = vec![
         ("attachment", Record::Transcript(attachment)),
+        ("attachment_with_limits", Record::Transcript(limited)),
+        ("transcript_language", Record::Transcript(chosen)),
         ("correction", Record::Transcript(correction)),
         ("preset_with_subtitles", Record::Proxy(preset)),
         ("speech_generation", Record::Generation(generation)),

@@ -160,6 +160,17 @@ impl Studio {
         video
     }
 
+    pub(crate) fn upload_document(&mut self, number: u64, name: &str) -> VideoId {
+        let by = machine(number);
+        let mut open = self.generator(by).upload();
+        name.clone_into(&mut open.filename);
+        let video = open.video;
+
+        self.must(Some(by), Command::OpenUpload(open));
+        self.ingest();
+        video
+    }
+
     pub(super) fn generator(&mut self, by: Actor) -> Generator<'_> {
         let (rng, catalog) = (&mut self.rng, &self.catalog);
         Generator { rng, catalog, by }

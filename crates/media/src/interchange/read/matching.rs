@@ -427,7 +427,7 @@ impl Candidate {
     /// write thumbnails with the names of their videos.
     pub fn is_still_of(&self, cut: &Cut) -> bool {
         let is_own = |file: &String| folded(file) == folded(&self.filename);
-        self.origin.kind == ItemKind::Still && cut.files.iter().any(is_own)
+        cut.can_hold_still && self.origin.kind == ItemKind::Still && cut.files.iter().any(is_own)
     }
 
     /// The frames that an event uses; `None` if the file doesn't have them.

@@ -124,6 +124,8 @@ pub struct Cut {
     pub is_marker: bool,
     /// Whether the event uses only the audio.
     pub is_audio: bool,
+    /// Whether it matches a still with its file name, whatever its range is. Parsers never set it.
+    pub can_hold_still: bool,
     /// The ASC CDL of an event in an EDL or an ALE.
     pub grade: Option<Result<Cdl, grade::Error>>,
 }
@@ -376,6 +378,17 @@ impl List {
         budget.add_cut(&cut)?;
         self.cuts.push(cut);
         Ok(())
+    }
+
+    /// Lets the events match held stills, or else skips the audio files.
+    pub fn allow_stills_and_audio(&mut self, is_allowed: bool) {
+        let count = self.cuts.len();
+        self.cuts.retain(|cut| is_allowed || !cut.is_audio_file());
+        self.left_out.audio_only += count - self.cuts.len();
+
+        for cut in &mut self.cuts {
+            cut.can_hold_still = is_allowed;
+        }
     }
 
     /// Gives the events from index `first` on the timeline position of the item that contains them.

@@ -175,6 +175,8 @@ pub(crate) struct Request<'a> {
     media_folder: &'a str,
     fallback: Fallback,
     bom: bool,
+    /// A warning from the route, which precedes those of the format.
+    warning: Option<String>,
 }
 
 /// How to refer to in-place media and delivered proxies if the request has no media folder.
@@ -198,6 +200,7 @@ impl<'a> Request<'a> {
             media_folder: folder(query.media_folder.as_deref())?,
             fallback,
             bom: query.bom && format == Format::Csv,
+            warning: None,
         })
     }
 
@@ -223,8 +226,8 @@ impl<'a> Request<'a> {
         let write = move || model::write(format, &name, media, exported, stringout.as_ref());
         let mut document = blocking(write).await?;
 
-        // This warning comes first, because the header can be truncated.
-        if let Some(warning) = equal_names {
+        // These warnings come first, because the header can be truncated.
+        for warning in self.warning.iter().cloned().chain(equal_names) {
             document.warnings.insert(0, warning);
         }
         document.warnings.extend(unread);

@@ -17,6 +17,9 @@ use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
 
+/// Maximum number of items that a warning names.
+const NAMED_MAX: usize = 20;
+
 /// Export a string-out to an NLE
 ///
 /// The timeline has the string-out's order, frame rate and size, and the comments on its frames.
@@ -35,7 +38,7 @@ pub(crate) async fn export_stringout(
     Id(id): Id<StringoutId>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    let request = Request::parse(&query, Fallback::FileName)?;
+    let mut request = Request::parse(&query, Fallback::FileName)?;
     // One read, so that no source can leave the project in between.
     let (timeline, exported) = api.catalog.read(|catalog| {
         let timeline = catalog.timeline(TimelineId::Stringout(id));
@@ -52,10 +55,35 @@ pub(crate) async fn export_stringout(
         format: timeline.format,
         items: timeline.items.iter().map(|item| item.record).collect(),
     };
+    request.warning = audio_warning(&timeline).filter(|_| !request.format.is_marker_list());
     let response = request.write(&api, &timeline.name, exported, Some(stringout));
     response.await.map_err(|error| match error {
         interchange::Error::Empty => Error::conflict("nothing_to_export", why_empty),
         error => error.into(),
+    })
+}
+
+/// Names the items that play an audio track of their own, by their positions.
+fn audio_warning(timeline: &Timeline) -> Option<String> {
+    let mut items: Vec<String> = timeline
+        .items
+        .iter()
+        .enumerate()
+        .filter_map(|(index, item)| {
+            let audio = item.source.as_ref()?.audio?;
+            Some(format!("item {} ({audio})", index + 1))
+        })
+        .collect();
+    if items.len() > NAMED_MAX {
+        let others = items.split_off(NAMED_MAX).len();
+        items.push(format!("and {others} more"));
+    }
+
+    (!items.is_empty()).then(|| {
+        format!(
+            "Exports don't keep an item's choice of audio. Choose it again in your NLE for {}.",
+            items.join(", ")
+        )
     })
 }
 

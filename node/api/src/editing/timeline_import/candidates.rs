@@ -51,9 +51,11 @@ impl CandidateVideos {
                 library: Library::of_chosen(candidates),
             });
         }
-        let videos = catalog.videos().filter(|video| video.is_media());
+        let videos = catalog
+            .mentioned_videos(&NameFilter::of(cuts).mentions())
+            .into_iter();
         let videos = videos.filter(|video| catalog.permits(permissions, act, video.project));
-        Ok(Self::among(catalog, videos.map(|video| &**video), cuts))
+        Ok(Self::among(catalog, videos, cuts))
     }
 
     /// Collects those of `videos` that match a file name or reel in `cuts`.

@@ -62,9 +62,9 @@ impl MatchedTimeline {
         }
     }
 
-    /// Skips the audio files without a certain match in the videos' project, or all unless
-    /// `can_add`. Music and effects are often not in the library, and must not fail an import.
-    pub(super) fn skip_unusable_audio(&mut self, can_add: bool) {
+    /// Skips the audio files without a certain match in the videos' project.
+    /// Music and effects are often not in the library, and must not fail an import.
+    pub(super) fn skip_unusable_audio(&mut self) {
         let project_of = |found: &Match| Some(self.videos.ids[found.offers.first()?.index].1);
         let events: Vec<(Cut, Match)> = std::mem::take(&mut self.list.cuts)
             .into_iter()
@@ -77,8 +77,7 @@ impl MatchedTimeline {
             .collect();
 
         for (cut, found) in events {
-            let is_usable = can_add
-                && found.reason.is_none()
+            let is_usable = found.reason.is_none()
                 && project_of(&found)
                     .is_some_and(|id| projects.is_empty() || projects.contains(&id));
             if is_usable || !cut.is_audio_file() {

@@ -32,10 +32,13 @@ pub(crate) struct ImportQuery {
     /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
-    /// Also list events that repeat the frames of an earlier event, and the audio files that play
-    /// between the videos, as a string-out needs them.
+    /// Also list events that repeat the frames of an earlier event, as a string-out needs them.
     #[serde(default)]
     repeats: bool,
+    /// Also match held stills, whose durations are in `hold_ms`. With `repeats`, the audio files
+    /// that play between the videos are listed too; without it, a held still is only a `marker`.
+    #[serde(default)]
+    stills_and_audio: bool,
 }
 
 /// Preview a timeline import
@@ -61,12 +64,17 @@ pub(crate) async fn read(
     } else {
         Duplicates::Merge
     };
+    let stills_and_audio = how.stills_and_audio
+        && api
+            .catalog
+            .read(|catalog| catalog.level().has_still_and_audio_items());
     let timeline = find(
         &api,
         &access,
         Permission::Watch,
         how.video,
         duplicates,
+        stills_and_audio,
         body,
     )
     .await?;
@@ -82,6 +90,7 @@ async fn find(
     act: Permission,
     chosen: Option<VideoId>,
     duplicates: Duplicates,
+    stills_and_audio: bool,
     body: axum::body::Bytes,
 ) -> Result<MatchedTimeline, Error> {
     let lists = blocking(move || read::parse_each(&body, duplicates)).await;
@@ -90,25 +99,26 @@ async fn find(
         Error::bad_request("bad_cut_list", detail)
     })?;
     let mut encodings = Vec::with_capacity(lists.len());
-    for list in lists {
-        let videos = api.catalog.read(|catalog| {
-            if let Some(id) = chosen {
-                access.check(catalog, act, id)?;
-            }
-            CandidateVideos::of(catalog, &access.0, act, chosen, &list.cuts).map_err(Error::from)
-        })?;
-        encodings.push((list, videos));
+    for mut list in lists {
+        list.allow_stills_and_audio(stills_and_audio);
+        let handle = api.catalog.clone();
+        let access = access.clone();
+        let with_videos = blocking(move || {
+            handle.read(|catalog| {
+                if let Some(id) = chosen {
+                    access.check(catalog, act, id)?;
+                }
+                let videos = CandidateVideos::of(catalog, &access.0, act, chosen, &list.cuts)?;
+                Ok::<_, Error>((list, videos))
+            })
+        });
+        encodings.push(with_videos.await?);
     }
     let best = blocking(move || MatchedTimeline::best(encodings)).await;
     let mut best = best.expect("there is at least one encoding");
     match duplicates {
         Duplicates::Merge => best.keep_only_markers_of_stills(),
-        Duplicates::Keep => {
-            let can_add = api
-                .catalog
-                .read(|catalog| catalog.level().has_still_and_audio_items());
-            best.skip_unusable_audio(can_add);
-        }
+        Duplicates::Keep => best.skip_unusable_audio(),
     }
     Ok(best)
 }

@@ -61,6 +61,7 @@ pub(crate) async fn import(
         Permission::Edit,
         None,
         read::Duplicates::Merge,
+        false,
         body,
     )
     .await?;

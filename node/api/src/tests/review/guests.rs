@@ -12,14 +12,14 @@ use testkit::{commands, samples};
 use crate::tests::*;
 
 /// A guest's browser, which keeps its cookie between requests.
-pub(super) struct Browser<'a> {
+pub(in crate::tests) struct Browser<'a> {
     node: &'a Node,
     link: String,
     cookie: std::cell::RefCell<String>,
 }
 
 impl<'a> Browser<'a> {
-    pub(super) fn new(node: &'a Node, share: &Share) -> Self {
+    pub(in crate::tests) fn new(node: &'a Node, share: &Share) -> Self {
         let (_, link) = share.url.split_once("/r/").unwrap();
         Self {
             node,
@@ -49,7 +49,7 @@ impl<'a> Browser<'a> {
         answer
     }
 
-    pub(super) async fn get(&self, path: &str) -> Answer {
+    pub(in crate::tests) async fn get(&self, path: &str) -> Answer {
         self.ask(Method::GET, path, &serde_json::Value::Null).await
     }
 

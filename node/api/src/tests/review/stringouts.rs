@@ -189,9 +189,16 @@ async fn a_stringout_can_have_only_stills_and_audio_files() {
     for format in ["otio", "fcp7xml", "fcpxml", "edl"] {
         let file = node.get(&format!("{path}/export?format={format}")).await;
         let file = std::str::from_utf8(&file.body).unwrap();
-        let import = node
-            .call(Method::POST, "/api/v1/imports?repeats=true", &[], file)
-            .await;
+
+        // Released clients would lose the still's duration.
+        for url in ["/api/v1/imports", "/api/v1/imports?repeats=true"] {
+            let import: Import = node.call(Method::POST, url, &[], file).await.json();
+            let matches: Vec<_> = import.lines.into_iter().map(|line| line.matched).collect();
+            assert_eq!(matches, [ImportMatch::Missing], "{format}");
+        }
+
+        let url = "/api/v1/imports?repeats=true&stills_and_audio=true";
+        let import = node.call(Method::POST, url, &[], file).await;
         let lines = import.json::<Import>().lines;
         assert!(
             lines.iter().all(|line| line.matched == ImportMatch::Sure),
@@ -262,6 +269,10 @@ async fn an_item_plays_its_own_audio_track() {
     node.call(Method::POST, &format!("{path}/render"), &[], "")
         .await;
     assert_eq!(node.catalog.read(|all| all.recipe_generations().count()), 2);
+
+    let export = node.get(&format!("{path}/export?format=otio")).await;
+    let warnings = export.header("reelmesh-remarks");
+    assert!(warnings.starts_with("Exports"), "{warnings}");
 
     let path = format!("{path}/items/2");
     for track in ["3", "1:3", "left"] {

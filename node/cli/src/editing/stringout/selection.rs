@@ -177,11 +177,16 @@ impl Selection {
         file: &Path,
         mut project: Option<ProjectId>,
     ) -> Result<Vec<NewStringoutItem>, Error> {
-        let (query, body) = (
-            [("repeats", "true".to_owned())],
-            timeline_import::read(file)?,
-        );
-        let import: Import = client.post_file("/imports", &query, body).await?;
+        let body = timeline_import::read(file)?;
+        let query = ["repeats", "stills_and_audio"].map(|name| (name, "true".to_owned()));
+        let import: Import = match client.post_file("/imports", &query, body.clone()).await {
+            // Older nodes refuse the second parameter.
+            Err(error) if error.code() == "bad_query" => {
+                client.post_file("/imports", &query[..1], body).await?
+            }
+            result => result?,
+        };
+
         let (mut items, mut unmatched) = (Vec::new(), Vec::new());
         for line in import.lines {
             if line.matched == ImportMatch::Marker {

@@ -27,6 +27,7 @@ const UNBOUND_RECORDS: &[&str] = &[
     // Their second ID is only a key or a position.
     "SyncedAudio(Until(",
     "Transcript(Correction(",
+    "Transcript(Language(",
 ];
 
 /// The fields that can refer to another project, each with a type that its record contains.

@@ -248,6 +248,7 @@ impl Generator<'_> {
             name: String::new(),
             frames: self.rng.maybe(2, Rng::frames),
             follows_newest: true,
+            audio: None,
         };
         let (items, before) = (vec![item], None);
         let add = Edit::Add { items, before };
@@ -262,7 +263,10 @@ impl Generator<'_> {
             }
             StringoutCommand::Edit(id, edit) => {
                 *id = self.stringout_in(false)?;
-                *edit = self.rng.maybe(4, |_| Edit::Remove(vec![1])).unwrap_or(add);
+                let audio = "1:1".parse().ok();
+                let other = self.rng.maybe(6, |_| Edit::SetAudio { item: 1, audio });
+                let remove = self.rng.maybe(4, |_| Edit::Remove(vec![1]));
+                *edit = remove.or(other).unwrap_or(add);
             }
             StringoutCommand::Render(id) | StringoutCommand::Trash(id) => {
                 *id = self.stringout_in(false)?;

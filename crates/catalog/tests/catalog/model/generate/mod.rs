@@ -143,6 +143,9 @@ impl<'a> Generator<'a> {
             Command::ChangeFields(it) => {
                 it.video = self.video()?;
                 it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
+                if self.catalog.level().has_field_labels() {
+                    it.labels = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
+                }
             }
             Command::SetColourTransform(it) => {
                 it.of = if self.rng.one_in(2) {

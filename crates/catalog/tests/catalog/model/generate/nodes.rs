@@ -215,6 +215,7 @@ impl Generator<'_> {
             site: None,
             projects: self.rng.maybe(2, |rng| [rng.project()].into()),
             workers_max: None,
+            speech_demand: self.rng.maybe(8, |_| true),
         };
         let tokens = self.catalog.pool(&change.name).map(|it| it.tokens.keys());
         let known = self.rng.pick(tokens.into_iter().flatten()).copied();

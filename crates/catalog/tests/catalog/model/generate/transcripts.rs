@@ -32,6 +32,14 @@ impl Generator<'_> {
                 };
                 *changes = vec![Change { expected, new }];
             }
+            TranscriptCommand::SetLanguage {
+                video,
+                id,
+                language,
+            } => {
+                (*video, *id) = self.any_transcript()?;
+                language.take_if(|_| self.rng.one_in(4));
+            }
             TranscriptCommand::Remove { video, id } => (*video, *id) = self.any_transcript()?,
         }
         Some(Command::Transcript(command))

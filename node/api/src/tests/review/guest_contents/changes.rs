@@ -43,6 +43,7 @@ pub(super) const REFUSED: &[&str] = &[
     r#"PATCH /videos/$video/transcripts/$srt {"cues":[{"start_ms":100,"end_ms":400,"text":"Other"}]}"#,
     r#"PATCH /videos/$source/transcripts/$quote {"cues":[{"start_ms":5000,"end_ms":7000,"text":"Other"}]}"#,
     r#"PUT /videos/$video/transcripts/$srt {"language":"fr"}"#,
+    r#"PUT /videos/$video/transcripts/$srt/language {"language":"it"}"#,
     "PUT /videos/$video/transcripts/$quote {}",
     "DELETE /videos/$video/transcripts/$srt",
     "POST /videos/$video/transcripts {}",
