@@ -28,6 +28,7 @@ export const MUST_GROW = byCase({
 });
 
 export const NOT_SENT = byCase({
+  "it contacts another host": ["POST /speech/download"],
   "it stops the node, or changes the kept cluster permanently": [
     "POST /nodes/{name}/restart",
     "DELETE /nodes/{name}",
