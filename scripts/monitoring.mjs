@@ -31,6 +31,7 @@ export const rulesFile = (alerts) => {
         annotations:
           summary: ${JSON.stringify(alert.summary)}
           description: ${JSON.stringify(alert.advice)}
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#${name}"
 `,
   );
   return `# Written by scripts/monitoring.mjs from alerts.json.

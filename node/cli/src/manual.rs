@@ -1,11 +1,13 @@
 //! Links from help and errors to the manual, which every node serves.
 //!
 //! Pages are named by their path in the repository, which the link check of `xtask` verifies.
+//! Results and errors have links only on a terminal, because scripts read the piped output.
 
 use clap::Command;
 
 const COMMANDS: &str = "docs/reference/commands.md";
 const ERRORS: &str = "docs/reference/errors.md";
+const MONITORING: &str = "docs/reference/monitoring.md";
 
 /// A line that says where to read the page that `text` names, if it names one.
 pub fn pointer(text: &str) -> Option<String> {
@@ -18,6 +20,12 @@ pub fn pointer(text: &str) -> Option<String> {
 pub(crate) fn error_pointer(base: &str, code: &str) -> Option<String> {
     let path = url_path(ERRORS)?;
     Some(format!("manual: {base}{path}#{}", code.escape_default()))
+}
+
+/// The URL at which the node at `base` explains its alerts.
+pub(crate) fn alerts_url(base: &str) -> Option<String> {
+    let path = url_path(MONITORING)?;
+    Some(format!("{}{path}#alerts", base.trim_end_matches('/')))
 }
 
 /// Ends the help of a top-level command with its section of the manual.
@@ -48,6 +56,10 @@ mod tests {
             Some("manual: /manual/reference/errors.html#uploads on any running node")
         );
         assert_eq!(pointer("cannot read docs/brief.pdf"), None);
+        assert_eq!(
+            alerts_url("https://reels.example/").as_deref(),
+            Some("https://reels.example/manual/reference/monitoring.html#alerts")
+        );
         assert_eq!(
             error_pointer("https://reels.example/team", "disk_full").as_deref(),
             Some("manual: https://reels.example/team/manual/reference/errors.html#disk_full")

@@ -87,7 +87,11 @@ pub(super) fn alerts(to: Address, changes: &[AlertChange], page: &str) -> Option
         0 => format!("{state}: {}", last.alert.summary),
         more => format!("{state}: {} (and {more} more)", last.alert.summary),
     };
-    let describe = |it: &AlertChange| alert_sentences(&it.alert, it.has_ended);
+    let describe = |change: &AlertChange| {
+        let sentences = alert_sentences(&change.alert, change.has_ended);
+        let name = &change.alert.name;
+        format!("{sentences}\nManual: {page}/manual/reference/monitoring.html#{name}")
+    };
     let texts: Vec<String> = changes.iter().map(describe).collect();
     let text = format!(
         "{}\n\n-- \nThis address is in mail.alerts_to in the cluster.toml of {page}\n",

@@ -1,5 +1,6 @@
 //! `reelmesh origin check`, `sweep` and `accept`: checks, cleans up and adopts the origin.
 
+use std::io::IsTerminal as _;
 use std::time::Duration;
 
 use clap::Subcommand;
@@ -137,7 +138,9 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
     println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
     if let Some(remedy) = &step.remedy {
         println!("  {:<27} hint: {remedy}", "");
-        if let Some(pointer) = node_cli::manual::pointer(remedy) {
+        if std::io::stdout().is_terminal()
+            && let Some(pointer) = node_cli::manual::pointer(remedy)
+        {
             println!("  {:<27} {pointer}", "");
         }
     }

@@ -5,7 +5,7 @@
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::HeaderMap;
-use axum::middleware::from_fn;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use catalog::cluster::node::Role;
 
@@ -17,9 +17,11 @@ use crate::{route, routes, ui};
 
 /// Builds the router.
 pub fn router(api: Api) -> Router {
+    let pages = api.pages.clone();
     route::router(routes::health(), "")
         .fallback(fallback)
         .with_state(api)
+        .layer(from_fn_with_state(pages, middleware::secure))
         .layer(from_fn(middleware::observe))
 }
 

@@ -51,6 +51,20 @@ async fn missing_pages_of_the_manual_lead_to_its_index() {
 }
 
 #[tokio::test]
+async fn a_thin_worker_serves_the_manual_with_security_headers() {
+    let mut node = Node::new().await;
+    node.router = server::thin_worker::router(node.api.clone());
+
+    let page = node.get("/manual/").await;
+    assert_eq!(page.status, StatusCode::OK);
+    assert_eq!(page.header("x-frame-options"), "DENY");
+    assert!(
+        page.header("content-security-policy")
+            .contains("default-src")
+    );
+}
+
+#[tokio::test]
 async fn the_page_includes_its_initial_data() {
     let node = Node::new().await;
     node.ready().await;

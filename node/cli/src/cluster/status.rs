@@ -13,7 +13,7 @@ use crate::access::users::print;
 use crate::access::whoami::account;
 use crate::client::Client;
 use crate::table::{printable, printable_lines};
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, manual, table};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  reelmesh status\n  reelmesh status --json")]
@@ -251,6 +251,9 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
             let label = if index == 0 { label } else { "" };
             lines.push(format!("{label:<9}{text}"));
         }
+    }
+    if !status.alerts.is_empty() && table::is_terminal() {
+        lines.extend(manual::alerts_url(&status.page_url).map(|url| format!("Manual   {url}")));
     }
     lines
 }
