@@ -14,6 +14,7 @@ import { LIBRARY } from "../strings";
 import { changeFields, useFields, type FieldChanges } from "./api";
 import { bulkChangeOf, commonFields, duplicateName, type Row } from "./change";
 import { labelOf } from "./fieldOf";
+import { withLabelFallback } from "./labelFallback";
 import { FIELDS as F } from "./strings";
 import { SuggestingInput } from "./SuggestingInput";
 
@@ -45,12 +46,12 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
     await changeFields(undo).catch((error: Error) => notify(error.message, { tone: "bad" }));
     for (const key of REFETCHED) void client.invalidateQueries({ queryKey: [key] });
   };
-  const submit = async () => {
-    const duplicate = duplicateName(added);
+  const save = async (rows: readonly Row[]) => {
+    const duplicate = duplicateName(rows);
     if (duplicate) throw new Error(F.duplicate(duplicate));
     // A suggested label stands for its field, whose name can be unrelated to it.
     const labels: Record<string, string> = {};
-    const newFields = added
+    const newFields = rows
       .filter(({ value }) => value.trim())
       .map(({ name, value }) => {
         const text = name.trim();
@@ -79,7 +80,7 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
       title={F.of(subject(videos.length))}
       action={F.save}
       refetch={[...REFETCHED]}
-      onSubmit={submit}
+      onSubmit={() => withLabelFallback(added, save)}
       onClose={onClose}
     >
       <div className="video-fields bulk-fields">

@@ -11,6 +11,7 @@ import { takeFocus } from "../../lib/hooks";
 import { Icon } from "../../ui/Icon";
 import { duplicateName, labelledChangeOf, type LabelledRow, type Row } from "./change";
 import { labelOf } from "./fieldOf";
+import { withLabelFallback } from "./labelFallback";
 import { FIELDS as F } from "./strings";
 
 export function Fields({ video }: { video: Video }) {
@@ -70,18 +71,19 @@ function Form({ video, fields, onClose }: { video: Video; fields: Video["fields"
   const edit = (key: number, part: Partial<Row>) =>
     setRows((all) => all.map((row) => (row.key === key ? { ...row, ...part } : row)));
   const duplicate = duplicateName(rows);
+  const save = async (edited: readonly LabelledRow[]) => {
+    const change = labelledChangeOf(before, edited);
+    if (Object.keys(change.labels).length > 0) {
+      await request("PATCH", "/fields", { body: { videos: [video.id], ...change } });
+    } else if (Object.keys(change.fields).length > 0) {
+      await request("PATCH", `/videos/${encode(video.id)}/fields`, { body: change.fields });
+    }
+    await client.invalidateQueries({ queryKey: ["video", video.id] });
+    return true;
+  };
   const submit = async (event: FormEvent) => {
     event.preventDefault();
-    if (duplicate) return;
-    const change = labelledChangeOf(before, rows);
-    const hasLabels = Object.keys(change.labels).length > 0;
-    const save = async () => {
-      if (hasLabels) await request("PATCH", "/fields", { body: { videos: [video.id], ...change } });
-      else await request("PATCH", `/videos/${encode(video.id)}/fields`, { body: change.fields });
-      await client.invalidateQueries({ queryKey: ["video", video.id] });
-      return true;
-    };
-    if ((!hasLabels && Object.keys(change.fields).length === 0) || (await run(save))) onClose();
+    if (!duplicate && (await run(() => withLabelFallback(rows, save)))) onClose();
   };
   return (
     <form onSubmit={(event) => void submit(event)}>
