@@ -98,10 +98,12 @@ fn archives_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for file in catalog.originals_after(None) {
         for copy in file.archival.iter().flat_map(|it| &it.copies) {
             let folder = catalog.archive_folder(copy.folder);
+            // An import can find files in a closed folder, but no new copy goes there.
+            let is_new = copy.verified_at.is_none();
             found.require(
-                folder.is_some_and(|it| it.archive == copy.archive && !it.is_closed)
+                folder.is_some_and(|it| it.archive == copy.archive && !(it.is_closed && is_new))
                     && catalog.archive(&copy.archive).is_some(),
-                "a copy's archive exists, and its folder is open",
+                "a copy's archive exists, and a new copy's folder is open",
                 file.id,
             );
             let key = catalog.archive_key(copy).map(|key| folded(&key));

@@ -34,7 +34,7 @@ pub struct Folder {
     pub number: u64,
     /// Whether a copy in it was ever verified. From then on its path can't change.
     pub is_used: bool,
-    /// Whether all its files were deleted. It then gets no new ones.
+    /// Whether all its files were deleted. Only an import then adds files to it.
     pub is_closed: bool,
 }
 
