@@ -169,14 +169,14 @@ export function Library() {
       </Suspense>
       <Suspense fallback={null}>
         {canAddAll && (
-                <AddResults
-                  total={total}
-                  search={view.q}
-                  loaded={items}
-                  isStale={!isLoaded}
-                  load={videos.loadRange}
-                />
-              )}
+          <AddResults
+            total={total}
+            search={view.q}
+            loaded={items}
+            isStale={!isLoaded}
+            load={videos.loadRange}
+          />
+        )}
       </Suspense>
     </div>
   );

@@ -33,7 +33,8 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
   const [edits, setEdits] = useState<ReadonlyMap<string, string | null>>(new Map());
   const [added, setAdded] = useState<readonly Row[]>([]);
   const known = useFields();
-  const valuesOf = (name: string) => known.find((field) => field.name === name || field.label === name)?.values;
+  const valuesOf = (name: string) =>
+    known.find((field) => field.name === name || field.label === name)?.values;
   const edit = (name: string, value: string | null) => setEdits((old) => new Map(old).set(name, value));
   // There is always an empty row for one more field.
   const newRows = added.some(({ name, value }) => !name && !value)
@@ -115,7 +116,9 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
           <fieldset key={index} aria-label={F.add}>
             <SuggestingInput
               aria-label={F.name}
-              suggestions={known.filter(({ name }) => !before.has(name)).map(({ name, label }) => label ?? name)}
+              suggestions={known
+                .filter(({ name }) => !before.has(name))
+                .map(({ name, label }) => label ?? name)}
               placeholder={F.add}
               value={row.name}
               required={row.value !== ""}

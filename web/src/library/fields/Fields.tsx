@@ -62,7 +62,12 @@ function Form({ video, fields, onClose }: { video: Video; fields: Video["fields"
   const { busy, run } = useChange("proxies");
   const [before] = useState(fields);
   const nextKey = useRef(0);
-  const newRow = (saved?: LabelledRow["saved"], value = "") => ({ key: nextKey.current++, name: saved?.label ?? "", value, saved });
+  const newRow = (saved?: LabelledRow["saved"], value = "") => ({
+    key: nextKey.current++,
+    name: saved?.label ?? "",
+    value,
+    saved,
+  });
   const [rows, setRows] = useState(() => [
     ...Object.entries(before).map(([name, value]) => newRow({ name, label: labelOf([video], name) }, value)),
     newRow(),

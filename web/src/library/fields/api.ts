@@ -28,6 +28,9 @@ export function useFieldLabel(enabled: boolean): (name: string) => string {
 
 /** Changes all videos or none. Videos that are gone are skipped. */
 export async function changeFields(body: FieldChanges): Promise<ChangedFields> {
-  const result = await request<ChangedFields | undefined>("PATCH", "/fields", { body, query: { undo: "true" } });
+  const result = await request<ChangedFields | undefined>("PATCH", "/fields", {
+    body,
+    query: { undo: "true" },
+  });
   return result ?? { skipped: [] };
 }
