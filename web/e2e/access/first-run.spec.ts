@@ -1,4 +1,5 @@
 import { expectAccessible } from "../support/accessibility.mjs";
+import { Client } from "../support/client.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { PASSWORD } from "../support/seeds.mjs";
 import { button, enter, expectText } from "../support/ui.mjs";
@@ -27,5 +28,11 @@ test("an empty installation leads through sign-in, a project and an invitation",
   await button(checklist, "Invite user").click();
   await enter(page, "ben@studio.example");
   await expect(checklist).toHaveCount(0);
+  await expectText(page.getByRole("dialog"), "ben@studio.example was added to Harbour");
+
+  // The first upload replaces the empty library, but leaves the dialog open.
+  const session = (await page.context().cookies()).find(({ name }) => name === "reelmesh_token");
+  await new Client(node.url, session?.value).startUpload("first.mov");
+  await expect(page.locator(".first-run")).toHaveCount(0);
   await expectText(page.getByRole("dialog"), "ben@studio.example was added to Harbour");
 });

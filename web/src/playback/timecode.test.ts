@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import {
-  canDrop,
+  durationTimecode,
   formatTimecode,
   frameAt,
   microseconds,
@@ -27,9 +27,8 @@ const RATES = [
 ];
 
 describe("timecode", () => {
-  it("counts at the nominal rate and drops only at multiples of 29.97", () => {
+  it("counts at the nominal rate", () => {
     expect(RATES.map(nominalRate)).toEqual([24, 24, 25, 30, 30, 50, 60, 120]);
-    expect(RATES.map(canDrop)).toEqual([false, false, false, true, false, false, true, true]);
   });
 
   it("skips two numbers a minute at 29.97, but not in the tenth (SMPTE ST 12-1)", () => {
@@ -56,7 +55,7 @@ describe("timecode", () => {
 
   it("parses every timecode that it formats, around each minute of an hour", () => {
     for (const rate of RATES) {
-      for (const drop of canDrop(rate) ? [false, true] : [false]) {
+      for (const drop of nominalRate(rate) % 30 === 0 ? [false, true] : [false]) {
         const nominal = nominalRate(rate);
         for (let minute = 0; minute <= 60; minute += 1) {
           for (let near = -3; near <= 3; near += 1) {
@@ -75,6 +74,12 @@ describe("timecode", () => {
     // Drop-frame skips this number.
     expect(parseTimecode("00:01:00;00", NTSC)).toBeNull();
     expect(parseTimecode("00:10:00;00", NTSC)).toEqual({ frame: 17_982, drop: true });
+  });
+
+  it("drops numbers only if the source does", () => {
+    expect(timecodeAt(1830, NTSC, null)).toBe("00:01:01:00");
+    expect(durationTimecode(1830, NTSC, "01:00:00:00")).toBe("00:01:01:00");
+    expect(durationTimecode(1830, NTSC, "01:00:00;00")).toBe("00:01:01;02");
   });
 
   it("adds the start timecode of the source", () => {
@@ -114,7 +119,7 @@ describe("typed positions", () => {
     expect([go("10:00:02:05"), go("10:00:02.05"), go("10000205")]).toEqual([55, 55, 55]);
     expect(typedFrame("2:05", 0, PAL, null, 1000)).toBe(55);
     expect(typedFrame("205", 0, PAL, null, 1000)).toBe(55);
-    expect(typedFrame("1:00:02", 0, NTSC, null, 9000)).toBe(1800);
+    expect(typedFrame("1:00:02", 0, NTSC, null, 9000)).toBe(1802);
   });
 
   it("take omitted hours from the start timecode", () => {

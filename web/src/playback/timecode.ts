@@ -14,12 +14,6 @@ export function nominalRate(rate: FrameRate): number {
   return Math.floor((2 * rate.num + rate.den) / (2 * rate.den));
 }
 
-/** Whether timecode at this rate is usually drop-frame: at 29.97 and its multiples (SMPTE ST 12-1). */
-export function canDrop(rate: FrameRate): boolean {
-  const nominal = nominalRate(rate);
-  return rate.den === 1001 && rate.num === nominal * 1000 && nominal % 30 === 0;
-}
-
 /** Parses `01:00:00:12`, or `01:00:00;12` for drop-frame; `null` if invalid. */
 export function parseTimecode(text: string, rate: FrameRate): Timecode | null {
   const match = /^(\d{2}):(\d{2}):(\d{2})([:;.])(\d{2,3})$/.exec(text.trim());
@@ -68,10 +62,16 @@ export function formatTimecode(timecode: Timecode, rate: FrameRate): string {
   return `${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}${drop ? ";" : ":"}${last}`;
 }
 
-/** The source timecode of a frame; counts from zero if the source has no start timecode. */
+/** The source timecode of a frame. Without a start timecode, it is non-drop-frame from zero, as in exports. */
 export function timecodeAt(frame: number, rate: FrameRate, start: string | null): string {
   const origin = start === null ? null : parseTimecode(start, rate);
-  return formatTimecode({ frame: (origin?.frame ?? 0) + frame, drop: origin?.drop ?? canDrop(rate) }, rate);
+  return formatTimecode({ frame: (origin?.frame ?? 0) + frame, drop: origin?.drop ?? false }, rate);
+}
+
+/** A duration as a timecode. It is drop-frame only if `start` is. */
+export function durationTimecode(frames: number, rate: FrameRate, start: string | null): string {
+  const origin = start === null ? null : parseTimecode(start, rate);
+  return formatTimecode({ frame: frames, drop: origin?.drop ?? false }, rate);
 }
 
 /**
@@ -90,7 +90,7 @@ export function typedFrame(
   const nominal = nominalRate(rate);
   const width = nominal > 100 ? 3 : 2;
   const origin = start === null ? null : parseTimecode(start, rate);
-  const drop = origin?.drop ?? canDrop(rate);
+  const drop = origin?.drop ?? false;
   const hour = start?.slice(0, 2) ?? "00";
   let parts: string[];
   if (/^\d+$/.test(typed) && typed.length <= 6 + width) {

@@ -6,6 +6,7 @@ import { ExportRow } from "../editing/timeline-export/ExportRow";
 import type { Editor } from "../playback/video-page/useEditor";
 import { Select } from "../ui/Select";
 import { downloadTranscript, TRANSCRIPT_FORMATS, useSubtitles, useTranscripts, videoPath } from "./api";
+import { exportLanguages } from "./subtitles/exportLanguages";
 import { TRANSCRIPT as T } from "./strings";
 
 interface Callbacks {
@@ -39,7 +40,8 @@ export function StringoutTranscriptRows({
   revision,
   ...rest
 }: Callbacks & { id: string; revision: string }) {
-  const sources = useSubtitles({ of: "stringouts", id, revision }).map(({ label, language }) => ({
+  const tracks = useSubtitles({ of: "stringouts", id, revision });
+  const sources = exportLanguages(tracks).map(({ label, language }) => ({
     name: label,
     path: `/stringouts/${encode(id)}`,
     query: { language },

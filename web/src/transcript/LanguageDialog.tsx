@@ -3,6 +3,7 @@
 import { useState } from "react";
 import type { Transcript } from "../api/types";
 import { FormDialog } from "../ui/dialogs/FormDialog";
+import { notify } from "../ui/notify";
 import { setLanguage } from "./api";
 import { LanguageField } from "./Speech";
 import { TRANSCRIPT as T } from "./strings";
@@ -20,7 +21,10 @@ export function LanguageDialog({ video, transcript, onClose }: LanguageDialogPro
       title={T.setLanguage}
       action={T.setLanguage}
       refetch={["transcripts", "video"]}
-      onSubmit={() => setLanguage(video, transcript.id, chosen || null)}
+      onSubmit={async () => {
+        await setLanguage(video, transcript.id, chosen || null);
+        notify(T.languageSaved);
+      }}
       onClose={onClose}
     >
       <LanguageField

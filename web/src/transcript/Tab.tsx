@@ -199,11 +199,12 @@ function Loaded({ transcript, buttons, ...props }: LoadedProps) {
   const query = useTranscriptText(video.id, transcript);
   const { data, error } = query;
   if (data?.cues.length && video.frame_rate) {
-    const { language } = data.transcript;
+    const { label, language } = data.transcript;
     // The status already shows the error.
     const warnings = data.warnings.filter((warning) => warning !== transcript.error);
     return (
       <>
+        {language && <p className="transcript-status hint">{T.languageIs(label)}</p>}
         {warnings.length > 0 && (
           <p className="transcript-status transcript-warning">{quoteCommands(warnings.join(" "))}</p>
         )}

@@ -39,7 +39,8 @@ pub(crate) async fn list_subtitles(
 
 /// List the subtitles of a string-out
 ///
-/// There is one track for each language. Times count from the start of the string-out.
+/// There is one track for each language. Times count from the start of the string-out. If the
+/// items differ in language, a last track with the language `mul` has the words of all of them.
 #[utoipa::path(get, path = "/api/v1/stringouts/{id}/subtitles", tag = "transcripts",
     params(("id" = StringoutId, Path)),
     responses((status = 200, body = Page<PlayerSubtitles>), (status = 404, body = Problem), (status = 503, body = Problem)))]
@@ -49,7 +50,7 @@ pub(crate) async fn list_stringout_subtitles(
 ) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     let timeline = stringout::timeline(&api, id)?;
     let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
-    page(sources.subtitles(Edge::Overlapping), sources.outage)
+    page(sources.player_subtitles(Edge::Overlapping), sources.outage)
 }
 
 /// An `outage` is an error only if it leaves no track, so that it doesn't hide the other tracks.

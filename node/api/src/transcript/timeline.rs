@@ -19,6 +19,9 @@ use crate::state::Api;
 /// Number of videos whose transcripts one request reads concurrently.
 const READS_AT_ONCE: usize = 16;
 
+/// The ISO 639 code for text in several languages.
+const MULTIPLE_LANGUAGES: &str = "mul";
+
 /// Selects one of a video's transcripts.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Choice<'a> {
@@ -143,6 +146,26 @@ impl Sources {
             }
         }
         cues
+    }
+
+    /// [`Self::subtitles`], followed by a track with each item's default transcript if those are
+    /// in different languages.
+    pub(crate) fn player_subtitles(&self, edge: Edge) -> Vec<PlayerSubtitles> {
+        let mut tracks = self.subtitles(edge);
+        let defaults = self
+            .texts
+            .values()
+            .filter_map(|texts| Choice::Default.among(texts));
+        let languages: BTreeSet<String> = defaults.filter_map(|text| language(text)).collect();
+        if tracks.len() > 1 && languages.len() > 1 {
+            let cues = self.cues(Choice::Default, edge);
+            let all = subtitles::for_player("All languages".to_owned(), None, &cues);
+            tracks.extend(all.map(|track| PlayerSubtitles {
+                language: Some(MULTIPLE_LANGUAGES.to_owned()),
+                ..track
+            }));
+        }
+        tracks
     }
 
     /// One track for each language that has words. Its label says nothing about the sources.

@@ -1,15 +1,19 @@
 //! `reelmesh transcripts export`: saves a transcript as SRT, WebVTT or text.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use media::transcript::Format;
+use protocol::http::Page;
+use protocol::http::editing::stringout::{Stringout, StringoutCue};
 use protocol::http::editing::subclip::Clip;
 use protocol::id::ClipId;
 
 use crate::client::Client;
 use crate::client::matching::Accept;
 use crate::editing::{export, stringout};
-use crate::{Error, Kind, Shared};
+use crate::progress::print_notice;
+use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("source").required(true))]
@@ -50,6 +54,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
         (path, Some(video))
     } else if let Some(name) = &args.stringout {
         let found = stringout::find(client, name, Accept::Partial).await?;
+        warn_of_missing_words(client, &found).await;
         (format!("/stringouts/{}", found.id), None)
     } else {
         let name = args.video.as_deref().unwrap_or_default();
@@ -66,6 +71,32 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
     let document = client.bytes(&path, &query).await?;
     let target = file.map(|path| (path, args.force));
     export::write(shared, format, target, &document, None)
+}
+
+/// Names the items that add nothing to the export, apart from gaps and stills.
+async fn warn_of_missing_words(client: &Client, stringout: &Stringout) {
+    let path = format!("/stringouts/{}/transcript", stringout.id);
+    // Older nodes lack this route. The export itself reports other errors, and an empty result.
+    let Ok(cues) = client.fetch::<Page<StringoutCue>>(&path, &[]).await else {
+        return;
+    };
+    let spoken: BTreeSet<u32> = cues.items.iter().map(|cue| cue.item).collect();
+    if spoken.is_empty() {
+        return;
+    }
+
+    for (index, item) in stringout.items.iter().enumerate() {
+        if let Some(source) = &item.source
+            && source.hold_frames.is_none()
+            && !spoken.contains(&item.id)
+        {
+            print_notice(&format!(
+                "Item {} has no transcribed words. If it has speech, transcribe {}.",
+                index + 1,
+                table::printable(&source.filename)
+            ));
+        }
+    }
 }
 
 /// The format that `--format` names, or else the extension of the output file.

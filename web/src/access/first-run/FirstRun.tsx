@@ -1,9 +1,11 @@
 // The checklist that leads the administrator of an empty installation through sign-in, a project and an invitation.
 
 import "./first-run.css";
-import { useState, type ReactNode } from "react";
+import type { ReactNode } from "react";
+import { useQueryClient } from "@tanstack/react-query";
 import type { Me } from "../../api/types";
 import { Link } from "../../lib/router";
+import { showDialog } from "../../ui/dialogs/showDialog";
 import { Section, SettingRow } from "../../ui/PageHeader";
 import { Chip } from "../../ui/StateChip";
 import { usePeople } from "../api";
@@ -14,20 +16,30 @@ import { FIRST_RUN as F } from "./strings";
 
 export function FirstRun({ me }: { me: Me }) {
   const users = usePeople(me.has_people).data?.items;
-  const [dialog, setDialog] = useState<"project" | "invite" | null>(null);
-  const [invited, setInvited] = useState<Invited | null>(null);
+  const client = useQueryClient();
   if (me.has_people && !users) return null;
 
   // Every cluster has the default project, whose ID is the lowest.
   const [, project] = me.projects.map(({ id }) => id).sort();
   const hasInvited = (users?.length ?? 0) > 1;
-  const opener = (name: typeof dialog, label: string, isNext: boolean) => (
+
+  // The first video removes the checklist, but must not close its dialogs.
+  const addProject = () => showDialog(client, (close) => <NewProject onClose={close} />);
+  const invite = async () => {
+    const showLink = (invited: Invited) =>
+      void closed.then(() => showDialog(client, (close) => <LinkDialog invited={invited} onClose={close} />));
+    const closed: Promise<void> = showDialog(client, (close) => (
+      <InviteDialog initialProject={project} onInvited={showLink} onClose={close} />
+    ));
+    await closed;
+  };
+  const opener = (open: () => Promise<void>, label: string, isNext: boolean) => (
     <button
       className={me.has_people && isNext ? "button button-primary" : "button"}
       type="button"
       aria-haspopup="dialog"
       disabled={!me.has_people}
-      onClick={() => setDialog(name)}
+      onClick={() => void open()}
     >
       {label}
     </button>
@@ -44,19 +56,14 @@ export function FirstRun({ me }: { me: Me }) {
               </Link>
             </Step>
             <Step title={F.project} hint={PROJECTS.hint} isDone={project !== undefined}>
-              {opener("project", PROJECTS.add, true)}
+              {opener(addProject, PROJECTS.add, true)}
             </Step>
             <Step title={F.invite} hint={F.inviteHint} isDone={hasInvited}>
-              {opener("invite", USERS.invite, project !== undefined)}
+              {opener(invite, USERS.invite, project !== undefined)}
             </Step>
           </ol>
         </Section>
       )}
-      {dialog === "project" && <NewProject onClose={() => setDialog(null)} />}
-      {dialog === "invite" && (
-        <InviteDialog initialProject={project} onInvited={setInvited} onClose={() => setDialog(null)} />
-      )}
-      {invited && <LinkDialog invited={invited} onClose={() => setInvited(null)} />}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { Choice, Choices, Field } from "../../ui/Field";
 import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { STRINGOUTS as S } from "./strings";
 
-export interface AddDialogProps {
+interface AddDialogProps {
   stringouts: readonly Stringout[];
   current: Stringout | undefined;
   binName: string | undefined;

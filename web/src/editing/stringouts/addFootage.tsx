@@ -1,14 +1,13 @@
 // Adds footage to the current or a chosen string-out, and reports the result.
 
-import { createRoot } from "react-dom/client";
-import { QueryClientProvider, type QueryClient } from "@tanstack/react-query";
+import type { QueryClient } from "@tanstack/react-query";
 import { fetchProjects } from "../../access/api";
 import { allowedIn } from "../../access/permissions";
 import type { Me, Stringout } from "../../api/types";
 import { SHELL } from "../../app/strings";
-import { onNavigate } from "../../lib/router";
+import { showDialog } from "../../ui/dialogs/showDialog";
 import { notify, notifyUntil } from "../../ui/notify";
-import { AddDialog, type AddDialogProps } from "./AddDialog";
+import { AddDialog } from "./AddDialog";
 import { addItems, cacheStringout, createStringout, listStringouts, sendEdit, trashStringout } from "./api";
 import { currentStringout, setCurrentStringout } from "./current";
 import { additionOf, type Footage } from "./footage";
@@ -68,26 +67,6 @@ async function add(client: QueryClient, footage: Footage, choose: boolean): Prom
   const currentId = currentStringout(project);
   const current = stringouts.find(({ id }) => id === currentId);
   if (current && !choose) return onAdd(current.id);
-  return showDialog(client, { stringouts, current, binName: bin?.name, onAdd, onCreate });
-}
-
-/** Resolves when the dialog closes. It has its own root, so the pages that add footage don't have to mount it. */
-function showDialog(client: QueryClient, props: Omit<AddDialogProps, "onClose">): Promise<void> {
-  const host = document.body.appendChild(document.createElement("div"));
-  const root = createRoot(host);
-  return new Promise((resolve) => {
-    const close = () => {
-      unsubscribe();
-      root.unmount();
-      host.remove();
-      resolve();
-    };
-    const { pathname } = location;
-    const unsubscribe = onNavigate(() => location.pathname !== pathname && close());
-    root.render(
-      <QueryClientProvider client={client}>
-        <AddDialog {...props} onClose={close} />
-      </QueryClientProvider>,
-    );
-  });
+  const props = { stringouts, current, binName: bin?.name, onAdd, onCreate };
+  return showDialog(client, (close) => <AddDialog {...props} onClose={close} />);
 }

@@ -70,6 +70,7 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   audioChannel: (track: number, channel: number) => `Track ${track}, channel ${channel}`,
   audioOnlyRendered:
     "Applies to the MP4 and review links. To hear it here too, solo it in the source’s audio tracks.",
+  noItemWords: (filename: string) => `No transcribed words. If this item has speech, transcribe ${filename}.`,
   noWords: "These items have no transcribed words. Transcribe their videos, or import subtitles.",
   cutComments: (number: number) => `${count(number, "comment is", "comments are")} on frames that were cut`,
   commentsKept: "The comments are kept.",

@@ -1,7 +1,7 @@
 // Pure: maps between timeline frames and source frames. Must agree with `Conform` in the protocol crate.
 
 import type { FrameRate, Marker, Stringout, StringoutItem, StringoutSource } from "../../api/types";
-import { timecodeAt } from "../../playback/timecode";
+import { durationTimecode } from "../../playback/timecode";
 import type { View } from "../../playback/timeline/zoom";
 
 export type Timeline = Pick<Stringout, "items" | "frame_rate" | "duration_frames">;
@@ -46,7 +46,7 @@ export function durationLabel(
   { frame_rate, start_timecode }: Pick<Stringout, "frame_rate" | "start_timecode">,
   frames: number,
 ): string {
-  return timecodeAt(frames, frame_rate, `00${start_timecode.slice(2)}`);
+  return durationTimecode(frames, frame_rate, start_timecode);
 }
 
 /** The first timeline frame after an item. */

@@ -200,6 +200,8 @@ export default {
     audioChannel: (track, channel) => `Spur ${track}, Kanal ${channel}`,
     audioOnlyRendered:
       "Gilt für die MP4-Datei und Review-Links. Hier erst hörbar, wenn in den Audiospuren der Quelle Solo gewählt ist.",
+    noItemWords: (filename: string) =>
+      `Kein transkribierter Text. Falls hier gesprochen wird, muss ${filename} transkribiert werden.`,
     noWords: "Für diese Elemente gibt es weder ein Transkript noch Untertitel.",
     cutComments: (number) => `${n(number, "Kommentar", "Kommentare")} zu herausgeschnittenen Frames`,
     commentsKept: "Die Kommentare bleiben erhalten.",

@@ -200,6 +200,8 @@ export default {
     audioChannel: (track, channel) => `Piste ${track}, canal ${channel}`,
     audioOnlyRendered:
       "S’applique au MP4 et aux liens partagés. Pour l’entendre ici, activez son solo dans les pistes audio de la source.",
+    noItemWords: (filename: string) =>
+      `Aucun texte transcrit. Si cet élément contient des paroles, transcrivez ${filename}.`,
     noWords: "Ces éléments n’ont pas de texte. Transcrivez leurs vidéos ou importez des sous-titres.",
     cutComments: (number) => `${n(number, "commentaire", "commentaires")} sur des images coupées`,
     commentsKept: "Les commentaires sont conservés.",

@@ -87,6 +87,7 @@ export default {
     watermark: "Wasserzeichen",
     watermarkHint: "Zeigt den Namen des Gastes im Player, aber nicht in Downloads.",
     stringouts: (number) => `${n(number, "String-out", "String-outs")}`,
+    subtitlesHint: "Gäste erhalten vorhandene Transkripte als Untertitel.",
     binHint: "Gäste sehen die Dokumente in dieser Bin nicht.",
     oldLinkHint:
       "Damit Gäste einen String-out freigeben können, erstellen Sie nach dem Upgrade des Clusters einen neuen Link.",

@@ -87,6 +87,7 @@ export default {
     watermark: "Filigrane",
     watermarkHint: "Affiche le nom de l’invité dans le lecteur, mais pas dans les téléchargements.",
     stringouts: (number) => `${n(number, "bout-à-bout", "bout-à-bout")}`,
+    subtitlesHint: "Les invités voient les transcriptions en sous-titres.",
     binHint: "Les invités ne voient pas les documents de ce chutier.",
     oldLinkHint:
       "Pour que les invités valident un bout-à-bout, créez un nouveau lien après la mise à niveau du cluster.",

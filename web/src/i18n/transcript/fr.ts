@@ -46,6 +46,9 @@ export default {
     replaced: (number) => `${n(number, "occurrence remplacée", "occurrences remplacées")}.`,
     skippedCues: (number) =>
       `${n(number, "sous-titre trop long", "sous-titres trop longs")} pour une correction.`,
+    allLanguages: "Toutes les langues",
+    languageIs: (name: string) => `Langue : ${name}`,
+    languageSaved: "La langue a été enregistrée.",
     setLanguage: "Définir la langue",
     textLanguage: "Langue",
     sourceLanguage: "Comme la source",

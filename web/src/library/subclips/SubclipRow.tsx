@@ -4,7 +4,7 @@ import { useState, type PointerEvent } from "react";
 import { sharedLook } from "../../editing/luts/graded";
 import { ago } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { timecodeAt } from "../../playback/timecode";
+import { durationTimecode, timecodeAt } from "../../playback/timecode";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { Icon } from "../../ui/Icon";
 import type { ItemProps } from "../video-list/Browser";
@@ -56,7 +56,9 @@ export function SubclipRow({ video: item, project, nowMs, tabIndex }: ItemProps<
       </span>
       <span className="row-fact numeric">{label(clip.in_frame)}</span>
       <span className="row-fact numeric">{label(clip.out_frame - 1)}</span>
-      <span className="row-fact numeric">{timecodeAt(clip.duration_frames, frame_rate, null)}</span>
+      <span className="row-fact numeric">
+        {durationTimecode(clip.duration_frames, frame_rate, item.start_timecode)}
+      </span>
       <time className="row-fact" dateTime={clip.created_at}>
         {ago(clip.created_at, nowMs)}
       </time>

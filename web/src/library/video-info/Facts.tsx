@@ -19,7 +19,7 @@ import { colourNames, describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
 import { OriginalLink } from "../downloads/OriginalLink";
 import { filesOf, totalBytes, type VideoFile } from "../parts";
-import { timecodeAt } from "../../playback/timecode";
+import { durationTimecode } from "../../playback/timecode";
 
 export function Facts({ video }: { video: Video }) {
   const { frame_rate: rate, duration_frames: frames } = video;
@@ -33,7 +33,10 @@ export function Facts({ video }: { video: Video }) {
   if (rate && !video.is_still && !video.sequence)
     facts.push([F.rate, `${frameRate(rate)} fps${rate.den === 1 ? "" : ` (${rate.num}/${rate.den})`}`]);
   if (rate && frames !== null && !video.is_still) {
-    facts.push([F.duration, `${timecodeAt(frames, rate, null)} · ${PLAYER.frames(frames)}`]);
+    facts.push([
+      F.duration,
+      `${durationTimecode(frames, rate, video.start_timecode)} · ${PLAYER.frames(frames)}`,
+    ]);
   }
   if (video.start_timecode !== null && !video.is_still) facts.push([F.start, video.start_timecode]);
   if (probe?.reel) facts.push([F.reel, probe.reel]);

@@ -7,7 +7,7 @@ import { LutControls } from "../../editing/luts/LutControls";
 import { MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { Menu } from "../../ui/menus/Menu";
-import { timecodeAt } from "../timecode";
+import { durationTimecode } from "../timecode";
 import { TimecodeField } from "./TimecodeField";
 import type { Playback } from "./usePlayback";
 import { VolumeControl } from "../audio/VolumeControl";
@@ -80,7 +80,7 @@ export function Controls({
         />
         {!isNumbered && (
           <span className="player-duration hint" title={PLAYER.duration}>
-            / {timecodeAt(frames, rate, null)}
+            / {durationTimecode(frames, rate, playback.timecode(0))}
           </span>
         )}
         <span className="player-frames hint">

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ticks, type Scale } from "./ticks";
 
 const PAL: Scale = { rate: { num: 25, den: 1 }, startTimecode: "01:00:00:00", first: undefined };
-const NTSC: Scale = { ...PAL, rate: { num: 30_000, den: 1001 }, startTimecode: null };
+const NTSC: Scale = { ...PAL, rate: { num: 30_000, den: 1001 }, startTimecode: "00:00:00;00" };
 
 const labels = (from: number, to: number, width: number, scale: Scale) =>
   ticks({ from, to }, width, scale).flatMap(({ frame, label }) => (label ? [`${frame} ${label}`] : []));
@@ -38,4 +38,8 @@ it("labels the frame numbers of a sequence, also negative ones", () => {
 
 it("has no ticks before the width is known", () => {
   expect(ticks({ from: 0, to: 200 }, 0, PAL)).toEqual([]);
+});
+
+it("drops no numbers without a start timecode", () => {
+  expect(labels(0, 4000, 300, { ...NTSC, startTimecode: null })).toContain("1800 00:01:00:00");
 });

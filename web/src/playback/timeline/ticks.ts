@@ -1,7 +1,7 @@
 // Pure: the ticks of the timeline's ruler, at round source timecodes or frame numbers.
 
 import type { FrameRate } from "../../api/types";
-import { canDrop, formatTimecode, nominalRate, parseTimecode } from "../timecode";
+import { formatTimecode, nominalRate, parseTimecode } from "../timecode";
 import type { View } from "./zoom";
 
 export interface Tick {
@@ -29,7 +29,7 @@ export function ticks({ from, to }: View, width: number, { rate, startTimecode, 
   const isTimecode = first === undefined;
   const start = startTimecode === null ? null : parseTimecode(startTimecode, rate);
   const origin = first ?? start?.frame ?? 0;
-  const drop = isTimecode && (start?.drop ?? canDrop(rate));
+  const drop = isTimecode && (start?.drop ?? false);
   const steps = isTimecode
     ? [...FRAME_STEPS.filter((step) => nominal % step === 0), ...SECOND_STEPS.map((step) => step * nominal)]
     : NUMBER_STEPS;

@@ -65,6 +65,7 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
         {(items.length > 0 || (share?.approves_stringouts ?? true)) && (
           <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
         )}
+        <p className="hint">{S.subtitlesHint}</p>
         {share?.stringouts?.[0] && !share.approves_stringouts && <p className="hint">{S.oldLinkHint}</p>}
       </Choices>
       <Field label={S.download}>

@@ -29,6 +29,7 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   watermark: "Watermark",
   watermarkHint: "Shows the guest’s name in the player, but not in downloads.",
   stringouts: (number: number) => `${count(number, "string-out")}`,
+  subtitlesHint: "Guests get any transcripts as subtitles.",
   binHint: "Guests don’t see the documents in this bin.",
   oldLinkHint: "To let guests approve a string-out, create a new link after the cluster’s upgrade.",
   stringoutHint: "Guests get only the frames in this string-out. Later edits update the link.",

@@ -31,7 +31,7 @@ pub(super) async fn list_shared_subtitles(
 ) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     if let Some(timeline) = guest.timeline(&api) {
         let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
-        return subtitles::page(sources.subtitles(Edge::Strict), sources.outage);
+        return subtitles::page(sources.player_subtitles(Edge::Strict), sources.outage);
     }
     let video = guest.video(&api)?;
     let ranges = api

@@ -42,3 +42,33 @@ async fn the_team_reads_each_items_words_and_guests_only_the_shared_ones() {
     let subtitles = guest.get(&format!("/videos/{id}/subtitles")).await;
     assert_eq!(words(subtitles.utf8()), ["inside", "later"]);
 }
+
+#[tokio::test]
+async fn items_in_different_languages_share_a_track() {
+    let (node, video, _) = Box::pin(subtitled()).await;
+    let probe = fixture::long_probe();
+    let (other, _) = fixture::probed_as(&node.catalog, 2, "EXT.mov", b"other", probe).await;
+    node.import_subtitles(other, "EXT.fr.srt", &SRT.replace("before", "later"))
+        .await;
+    let items =
+        [video, other].map(|video| json!({ "video": video, "in_frame": 0, "out_frame": 90 }));
+    let stringout = node
+        .post_value("/stringouts", json!({ "name": "Cut", "items": items }))
+        .await;
+    let id = stringout["id"].as_str().unwrap();
+    let link = node
+        .post_value("/shares", json!({ "stringouts": [id] }))
+        .await;
+    let guest = Browser::new(&node, &serde_json::from_value(link).unwrap());
+
+    let team: Value = node
+        .get(&format!("/api/v1/stringouts/{id}/subtitles"))
+        .await
+        .json();
+    let shared: Value = guest.get(&format!("/videos/{id}/subtitles")).await.json();
+    for tracks in [team, shared] {
+        let all = &tracks["items"][2];
+        assert_eq!(all["language"], "mul");
+        assert_eq!(words(&all.to_string()), ["before", "later"]);
+    }
+}

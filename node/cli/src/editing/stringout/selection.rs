@@ -97,9 +97,7 @@ impl Selection {
         let mut items = if let Some(file) = &self.timeline {
             self.events(client, file, project).await?
         } else if is_search {
-            if query.iter().all(|(name, _)| *name != "sort") {
-                query.push(("sort", "filename".to_owned()));
-            }
+            add_defaults(&mut query, self.sentences);
             let id = project.map(|id| id.to_string());
             for (name, value) in [("q", &self.search), ("sort", &self.sort), ("project", &id)] {
                 if let Some(value) = value {
@@ -234,6 +232,17 @@ impl Selection {
     }
 }
 
+/// Adds the search parameters that neither a filter nor a saved search has set.
+fn add_defaults(query: &mut Vec<(&str, String)>, is_for_sentences: bool) {
+    // The versions of a video repeat its sentences.
+    let versions = is_for_sentences.then_some(("versions", "newest_match"));
+    for (name, value) in std::iter::once(("sort", "filename")).chain(versions) {
+        if query.iter().all(|(known, _)| *known != name) {
+            query.push((name, value.to_owned()));
+        }
+    }
+}
+
 /// An item for each sentence of `videos` that matches `search`.
 async fn sentences(
     client: &Client,
@@ -289,4 +298,18 @@ fn footage(mut videos: Vec<Video>, has_kind: bool) -> Result<Vec<Video>, Error> 
         return Err(Error::new(Kind::NotFound, "no videos match"));
     }
     Ok(videos)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sentences_come_from_one_version_of_each_video() {
+        let mut query = vec![("sort", "size".to_owned())];
+        add_defaults(&mut query, false);
+        assert_eq!(query.len(), 1);
+        add_defaults(&mut query, true);
+        assert_eq!(query[1], ("versions", "newest_match".to_owned()));
+    }
 }

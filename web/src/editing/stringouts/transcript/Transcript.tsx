@@ -40,6 +40,7 @@ export function Transcript({ workspace }: { workspace: Workspace }) {
           number={row + 1}
           timecode={workspace.label(item.start_frame)}
           cues={words.data?.get(item.id)}
+          isWordless={!words.isPlaceholderData && !words.data?.has(item.id)}
           isCurrent={item === current}
           spoken={item === current ? spoken : undefined}
           engine={engine}
@@ -54,13 +55,16 @@ interface ParagraphProps {
   number: number;
   timecode: string;
   cues: readonly Cue[] | undefined;
+  /** False while the words of an edit are loading. */
+  isWordless: boolean;
   isCurrent: boolean;
   /** The cue under the playhead. */
   spoken: Cue | undefined;
   engine: Engine;
 }
 
-const Paragraph = memo(({ item, number, timecode, cues, isCurrent, spoken, engine }: ParagraphProps) => {
+const Paragraph = memo((props: ParagraphProps) => {
+  const { item, number, timecode, cues, isWordless, isCurrent, spoken, engine } = props;
   const goTo = (cue: Cue) => {
     // A drag selects text to copy.
     if (getSelection()?.isCollapsed === false) return;
@@ -75,6 +79,9 @@ const Paragraph = memo(({ item, number, timecode, cues, isCurrent, spoken, engin
         </span>
         <span className="numeric">{timecode}</span>
       </button>
+      {isWordless && item.source && !item.source.hold_frames && (
+        <p className="hint">{S.noItemWords(item.source.filename)}</p>
+      )}
       {cues && (
         <p dir="auto">
           {cues.map((cue, at) => (
