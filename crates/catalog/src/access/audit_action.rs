@@ -194,7 +194,7 @@ actions! {
     TokenRevoke "token.revoke" 1 Admins "revoked the API token {}",
     TokenScope "token.scope" 1 Admins "changed the permissions of the API token {}",
     TranscriptAttach "transcript.attach" 4 Managers "added subtitles to {}",
-    TranscriptCorrect "transcript.correct" 4 Managers "corrected a transcript of {}",
+    TranscriptCorrect "transcript.correct" 4 Managers "changed the text or language of a transcript of {}",
     TranscriptCreate "transcript.create" 4 Managers "started transcribing {}",
     TranscriptRemove "transcript.remove" 4 Managers "removed a transcript of {}",
     UploadLinkChange "upload_link.change" 3 Managers "changed the upload link {}",

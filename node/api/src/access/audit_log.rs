@@ -191,10 +191,6 @@ fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
         .map(|details| sign_in_log::shown(catalog, details));
     let text = match (&sign_in, Action::named(&entry.action)) {
         (Some(sign_in), _) => sign_in_log::sentence(&who, sign_in),
-        // Corrections and language changes are stored as the same action.
-        (None, Some(Action::TranscriptCorrect)) => {
-            format!("{who} changed the text or language of a transcript of {subject}")
-        }
         (None, Some(action)) => action.sentence(&who, &subject),
         (None, None) => format!("{who} {} {subject}", entry.action),
     };
