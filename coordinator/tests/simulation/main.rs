@@ -867,7 +867,7 @@ fn a_revoked_user_changes_nothing_on_any_node() {
 
 #[test]
 fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
-    let outcomes = run_all(seeds(2), Scenario::OwnWork);
+    let outcomes = run_all(seeds(4), Scenario::OwnWork);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
