@@ -1,6 +1,6 @@
 //! `reelmesh fields`: lists, sets, removes and imports the free-form fields of videos.
 
-use protocol::fields::{Changes, label};
+use protocol::fields::{Changes, check_name, label};
 use protocol::http::library::video::Video;
 use reqwest::Method;
 
@@ -8,7 +8,7 @@ use super::field_import;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::table::{self, printable_lines};
-use crate::{Error, Shared, examples};
+use crate::{Error, Kind, Shared, examples};
 
 #[derive(Debug, clap::Args)]
 #[command(subcommand_negates_reqs = true, disable_help_subcommand = true)]
@@ -71,7 +71,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         video = client.video(&video.id.to_string()).await?;
     } else if !changes.is_empty() {
         let path = format!("/videos/{}/fields", video.id);
-        video = client.send_json(Method::PATCH, &path, &changes).await?;
+        video = client
+            .send_json(Method::PATCH, &path, &changes)
+            .await
+            .map_err(|error| prefer_invalid_name(error, &changes))?;
     }
     print(shared, &video.fields, || {
         let mut lines: Vec<String> = video
@@ -85,4 +88,33 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         printable_lines(&lines)
     });
     Ok(())
+}
+
+/// A cluster without labels accepts only names, so an invalid name is a usage error there, even if
+/// the cluster has no fields yet.
+fn prefer_invalid_name(error: Error, changes: &Changes) -> Error {
+    match changes.keys().find_map(|name| check_name(name).err()) {
+        Some(invalid) if error.code() == "format_level_too_low" => {
+            Error::new(Kind::Usage, invalid.to_string()).hint(error.to_string())
+        }
+        _ => error,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invalid_name_is_a_usage_error_in_a_cluster_without_fields() {
+        for (name, code, expected) in [
+            ("Shot", "format_level_too_low", Kind::Usage),
+            ("shot", "format_level_too_low", Kind::Refused),
+            ("Shot", "token_unknown", Kind::Refused),
+        ] {
+            let error = Error::new(Kind::Refused, "refused").coded(code.to_owned());
+            let changes = Changes::from([(name.to_owned(), Some("a".to_owned()))]);
+            assert_eq!(prefer_invalid_name(error, &changes).kind(), expected);
+        }
+    }
 }
