@@ -1,5 +1,6 @@
 //! A node among its peers: Raft over QUIC, membership, the CA, status reports and upgrades.
 
+pub mod applied_rules;
 pub mod ca;
 pub mod ca_server;
 pub mod format_level;

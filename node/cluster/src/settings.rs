@@ -89,9 +89,7 @@ pub fn removed_rules(agreed: &Shared, file: &Shared) -> Shared {
 /// of the node in `data_dir`. Rules that were never in that file, such as those from the web UI,
 /// are kept.
 pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
-    // An API client can also send individual settings, which says nothing about the rules.
-    let is_sent = |key: &&str| shared::OPTIONAL_KEYS.contains(key) || file.contains_key(*key);
-    if !shared::KEYS.iter().all(is_sent) {
+    if !is_whole_file(file) {
         return file.clone();
     }
     let bytes = tokio::fs::read(data_dir.join(RECORD)).await;
@@ -100,6 +98,12 @@ pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
     let mut all = removed_rules(&agreed, file);
     all.extend(file.clone());
     all
+}
+
+/// An API client can also send individual settings, which says nothing about the rules.
+pub(crate) fn is_whole_file(file: &Shared) -> bool {
+    let is_sent = |key: &&str| shared::OPTIONAL_KEYS.contains(key) || file.contains_key(*key);
+    shared::KEYS.iter().all(is_sent)
 }
 
 /// Applies a node's own file like [`apply_with`], but its rules separately. A rule for a project

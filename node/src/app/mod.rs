@@ -72,7 +72,7 @@ pub(crate) struct App {
     /// Declared after the endpoint to outlive it: the catalogue is closed on these threads.
     _threads: Threads,
     /// Locks the data folder while the node runs, because two processes on it would corrupt it.
-    _folder: DataFolder,
+    folder: DataFolder,
 }
 
 impl App {
@@ -153,7 +153,7 @@ impl App {
             statuses: core.statuses,
             file: options.file,
             _threads: core.net.threads,
-            _folder: folder,
+            folder,
         })
     }
 
@@ -174,6 +174,7 @@ impl App {
         let mut interrupt = signal(SignalKind::interrupt()).context("cannot handle SIGINT")?;
         let mut hang_up = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
         let (catalog, statuses, file) = (self.catalog, self.statuses.watch(), self.file);
+        let data_dir = self.folder.path();
         let mut restarts = catalog.restarts();
         let mut ended = Ended::Stopped;
         let stop = async {
@@ -203,7 +204,7 @@ impl App {
                         return;
                     }
                     _ = hang_up.recv() => {
-                        reload::apply_file(&catalog, &statuses, file.as_deref()).await;
+                        reload::apply_file(&catalog, &statuses, data_dir, file.as_deref()).await;
                     }
                 }
             }

@@ -41,6 +41,7 @@ pub(super) fn ignore() -> anyhow::Result<DropGuard> {
 pub(super) async fn apply_file(
     catalog: &raft::Handle,
     statuses: &watch::Receiver<Table>,
+    data_dir: &Path,
     file: Option<&Path>,
 ) {
     let Some(file) = file else {
@@ -52,7 +53,8 @@ pub(super) async fn apply_file(
     let applied = async {
         let config = Config::load(Some(file))?;
         let desired = node_specs(&config)?;
-        let mut sentences = settings::apply(catalog, Caller::Node, &config.shared()).await?;
+        let shared = settings::with_removed_rules(data_dir, &config.shared()).await;
+        let mut sentences = settings::apply(catalog, Caller::Node, &shared).await?;
         sentences
             .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &desired).await?);
         let started_with = settings::started_with(catalog, statuses);

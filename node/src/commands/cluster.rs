@@ -13,6 +13,8 @@ use protocol::cluster::join::Token;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::{Applied, Apply, ClusterLevel, Machine};
+use protocol::http::editing::proxy_rule::ProxyRule;
+use protocol::name::folded;
 use tokio::time::Instant;
 
 use super::{machine, recover};
@@ -245,6 +247,9 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             "This node runs an older version, which applies only the node list from the file. To apply the settings too, run this command against an upgraded node.",
         );
     }
+    if !shared.json {
+        Box::pin(report_kept_rules(&client, &config)).await;
+    }
     if args.no_wait {
         return Ok(());
     }
@@ -314,6 +319,30 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         println!("The cluster matches the file.");
     }
     Ok(())
+}
+
+/// Names the rules that the file lacks. One of them may have been removed from a file that was
+/// applied on another node, which looks the same as a rule from the web UI.
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+async fn report_kept_rules(client: &Client, config: &Config) {
+    // The file has been applied, so a node that can't list its rules must not fail the command.
+    let Ok(page) = client.fetch::<Page<ProxyRule>>("/rules", &[]).await else {
+        return;
+    };
+
+    let in_file: Vec<String> = config.rules.iter().map(|rule| folded(&rule.name)).collect();
+    let kept: Vec<String> = page
+        .items
+        .iter()
+        .filter(|rule| !in_file.contains(&folded(&rule.name)))
+        .map(|rule| format!("{:?}", rule.name))
+        .collect();
+    if !kept.is_empty() {
+        eprintln!(
+            "Kept proxy rules that aren't in the file: {}. To delete one, run `reelmesh rules rm NAME`.",
+            kept.join(", ")
+        );
+    }
 }
 
 /// Returns messages about the differences that `apply` can't resolve.

@@ -14,8 +14,7 @@ use catalog::{Catalog, Command};
 use coordinator::raft::idempotency::side_step;
 use coordinator::raft::{self, Change, Handle, Refusal};
 use node_base::authority;
-use node_base::config::shared::Shared;
-use node_cluster::settings;
+use node_cluster::{applied_rules, settings};
 use protocol::cluster::join::Token;
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
@@ -198,10 +197,6 @@ pub(crate) async fn apply_file(
             format!("The configuration file can list at most {MACHINES_MAX} nodes."),
         ));
     }
-    let shared = match &file.settings {
-        Some(shared) => settings::with_removed_rules(&api.data_dir, shared).await,
-        None => Shared::new(),
-    };
     let desired = file
         .nodes
         .into_iter()
@@ -215,7 +210,15 @@ pub(crate) async fn apply_file(
         })
         .collect::<Result<Vec<_>, Error>>()?;
     let (roles, about_nodes) = plan(&api.catalog, &desired, &file.readmit).await?;
+
+    let sent = file.settings.unwrap_or_default();
+    let mut shared = settings::with_removed_rules(&api.data_dir, &sent).await;
+    // A rule in both records must be deleted only once, even if its names differ in case.
+    let removed = applied_rules::removed(&api.catalog, &api.data_dir, &shared).await;
+    shared.extend(removed);
     let mut sentences = settings::apply_with(&api.catalog, caller, &shared, roles).await?;
+    applied_rules::save(&api.catalog, &api.data_dir, &sent).await;
+
     sentences.extend(about_nodes);
     Ok(Json(Applied {
         sentences,

@@ -92,6 +92,45 @@ async fn membership_is_managed_from_local_machines_only() {
 }
 
 #[tokio::test]
+async fn apply_deletes_a_removed_rule_on_a_node_without_a_file() {
+    let node = Node::new().await;
+    let whole = node_base::config::Config::default().shared();
+    let partial = node_base::config::shared::Shared::new();
+
+    // Each step has the other settings, a rule, whether it is set or deleted, and the rules left.
+    for (others, name, is_set, expected) in [
+        (&partial, "manual", true, "manual"),
+        (&whole, "a", true, "a manual"),
+        (&partial, "manual", true, "a manual"),
+        (&whole, "b", true, "b manual"),
+        // A new rule with the same name doesn't belong to the file.
+        (&partial, "b", false, "manual"),
+        (&partial, "b", true, "b manual"),
+        (&whole, "c", true, "b c manual"),
+    ] {
+        let mut settings = others.clone();
+        let rule = is_set.then(|| serde_json::json!({ "name": name }));
+        settings.insert(format!("rule.{name}"), rule.unwrap_or_default());
+        let body = serde_json::json!({ "nodes": [], "settings": settings });
+
+        let request = Request::post("/api/v1/cluster/apply")
+            .header(header::HOST, "localhost")
+            .header(header::CONTENT_TYPE, "application/json")
+            .extension(Peer::Network("127.0.0.1:5000".parse().unwrap()))
+            .body(Body::from(body.to_string()))
+            .unwrap();
+        let answer = node.send(request).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+
+        let mut names: Vec<String> = node
+            .catalog
+            .read(|all| all.rules().map(|rule| rule.name.clone()).collect());
+        names.sort();
+        assert_eq!(names.join(" "), expected);
+    }
+}
+
+#[tokio::test]
 async fn a_node_lists_its_missing_elements_except_unused_raw_decoders() {
     let mut node = Node::new().await;
     let status = StatusReport {
