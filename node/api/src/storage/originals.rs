@@ -58,10 +58,10 @@ pub(crate) async fn archive(
             frees,
         })
     });
-    if !is_dry_run {
-        api.catalog.propose_difference(caller, commands).await?;
+    if is_dry_run {
+        return Ok(Json(change));
     }
-    Ok(Json(change))
+    commit(&api, caller, commands, change).await
 }
 
 /// Restore originals from their archives
@@ -81,10 +81,10 @@ pub(crate) async fn restore(
     let is_dry_run = request.dry_run;
     let plan = selection::blocking(&api, move |api| plan_restore(api, &access, &request)).await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Restore(ids(files)));
-    if !is_dry_run {
-        api.catalog.propose_difference(caller, commands).await?;
+    if is_dry_run {
+        return Ok(Json(change));
     }
-    Ok(Json(change))
+    commit(&api, caller, commands, change).await
 }
 
 /// Stop archiving or restoring originals
@@ -111,6 +111,24 @@ pub(crate) async fn cancel(
     });
     let plan = plan.await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Cancel(ids(files)));
+    commit(&api, caller, commands, change).await
+}
+
+/// Proposes a plan's commands, and responds with what they changed.
+async fn commit(
+    api: &Api,
+    caller: Caller,
+    commands: Vec<Command>,
+    mut change: OriginalsChange,
+) -> Result<Json<OriginalsChange>, Error> {
+    // A retry changes nothing. Its files count as remaining, so that a client that lost the
+    // response to one batch still requests the next.
+    if api.catalog.level().has_transactions() && api.catalog.is_retry() {
+        let planned = std::mem::take(&mut change.changed);
+        change.remaining.files += planned.files;
+        change.remaining.bytes = change.remaining.bytes.saturating_add(planned.bytes);
+    }
+
     api.catalog.propose_difference(caller, commands).await?;
     Ok(Json(change))
 }

@@ -222,12 +222,13 @@ async fn retries_of_archiving_and_cancelling_do_not_undo_each_other() {
     let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
     storage::policies::mount(&node).await;
 
-    for (action, key, expected) in [
-        ("archive", "first", 1),
-        ("cancel", "first", 0),
-        ("archive", "first", 0),
-        ("archive", "second", 1),
-        ("cancel", "first", 1),
+    for (action, key, expected, changed, remaining) in [
+        ("archive", "first", 1, 1, 0),
+        ("archive", "first", 1, 0, 0),
+        ("cancel", "first", 0, 1, 0),
+        ("archive", "first", 0, 0, 1),
+        ("archive", "second", 1, 1, 0),
+        ("cancel", "first", 1, 0, 1),
     ] {
         let mut body = json!({ "selection": { "videos": [video] } });
         if action == "archive" {
@@ -236,6 +237,10 @@ async fn retries_of_archiving_and_cancelling_do_not_undo_each_other() {
         let path = format!("/originals/{action}");
         let answer = post(&node, &path, key, &body.to_string()).await;
         assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+
+        let report: Value = answer.json();
+        assert_eq!(report["changed"]["files"], changed, "{action} {key}");
+        assert_eq!(report["remaining"]["files"], remaining, "{action} {key}");
 
         let copies = node
             .catalog
