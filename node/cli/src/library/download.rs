@@ -1,10 +1,12 @@
 //! `reelmesh download`: downloads one video as a plain file, or several as a ZIP archive.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
 use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER, MediaKind, Video};
 use protocol::id::{ProjectId, VideoId};
+use protocol::name::folded;
 use protocol::sequence::set::FrameSet;
 use reqwest::header::HeaderMap;
 
@@ -184,6 +186,12 @@ async fn save(
     if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
         bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
     }
+    // Files on cards are in their cards' folders.
+    let loose = videos.iter().filter(|video| video.cards.is_empty());
+    let names: Vec<&str> = loose.map(|video| video.filename.as_str()).collect();
+    if !args.separate_names && has_equal_names(&names, args.proxies) {
+        bars.say("Files with the same name are numbered, so an exported timeline can link to the wrong one. To put them into separate folders, add --separate-names.");
+    }
     if is_plain && summary.parts > 0 {
         bars.say("This recording consists of several files, and only the first is saved. To get all of them, download it to a .zip file.");
     }
@@ -219,6 +227,18 @@ async fn save(
         output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
     check_complete(&headers)
+}
+
+/// Whether two of these originals, or their proxies, have the same name.
+fn has_equal_names(filenames: &[&str], is_proxy: bool) -> bool {
+    let distinct: BTreeSet<String> = filenames
+        .iter()
+        .map(|name| match name.rsplit_once('.') {
+            Some((stem, _)) if is_proxy => folded(stem),
+            _ => folded(name),
+        })
+        .collect();
+    distinct.len() < filenames.len()
 }
 
 /// Fails if the response headers of a ZIP file say that it lacks originals.
@@ -316,4 +336,16 @@ async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String
         )
     })?;
     Ok(format!("/proxies/{}/download", newest.id))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn equal_names_ignore_case_and_for_proxies_the_extension() {
+        assert!(has_equal_names(&["a.mov", "b.mov", "A.MOV"], false));
+        assert!(!has_equal_names(&["a.mov", "a.mxf"], false));
+        assert!(has_equal_names(&["a.mov", "a.mxf"], true));
+    }
 }

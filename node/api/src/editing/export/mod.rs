@@ -2,6 +2,7 @@
 
 mod delivered;
 pub(crate) mod model;
+mod namesakes;
 pub(crate) mod paths;
 mod proxies;
 pub(crate) mod stringout;
@@ -9,6 +10,7 @@ pub(crate) mod stringout;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use catalog::Catalog;
 use catalog::access::users::Permission;
 use media::interchange::ale::VideoFormat;
 use media::interchange::{self, Document, Format, Stringout};
@@ -223,11 +225,23 @@ impl<'a> Request<'a> {
 
         let Self { format, media, .. } = *self;
         let name = title.to_owned();
-        let write = move || model::write(format, &name, media, exported, stringout.as_ref());
-        let mut document = blocking(write).await?;
+        let media_folder = self.media_folder.to_owned();
+        let catalog = Box::new(api.catalog.read(Catalog::clone));
+        let write = move || {
+            let ambiguous = namesakes::warning(&catalog, format, &media_folder, &exported);
+            model::write(format, &name, media, exported, stringout.as_ref())
+                .map(|document| (document, ambiguous))
+        };
+        let (mut document, ambiguous) = blocking(write).await?;
 
         // These warnings come first, because the header can be truncated.
-        for warning in self.warning.iter().cloned().chain(equal_names) {
+        for warning in self
+            .warning
+            .iter()
+            .cloned()
+            .chain(ambiguous)
+            .chain(equal_names)
+        {
             document.warnings.insert(0, warning);
         }
         document.warnings.extend(unread);

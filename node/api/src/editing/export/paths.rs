@@ -219,7 +219,7 @@ fn equal_names_warning(exported: &[Exported]) -> Option<String> {
     ))
 }
 
-fn listed(names: &BTreeSet<&str>) -> Option<String> {
+pub(super) fn listed(names: &BTreeSet<&str>) -> Option<String> {
     let first: Vec<&str> = names.iter().copied().take(NAMED_MAX).collect();
     match names.len() {
         0 => None,

@@ -179,6 +179,27 @@ async fn different_videos_never_link_to_one_file() {
     }
 }
 
+#[tokio::test]
+async fn an_export_warns_of_an_equal_name_that_it_does_not_include() {
+    let node = Node::new().await;
+    let first = marked(&node, 1, "reel1.mp4", fixture::probe()).await;
+    let second = marked(&node, 2, "REEL1.mp4", fixture::probe()).await;
+    let similar = marked(&node, 3, "reel01.mp4", fixture::probe()).await;
+
+    for (videos, format, expected) in [
+        (vec![first], "otio", true),
+        (vec![second], "fcp7xml&media_folder=/san", true),
+        (vec![second], "edl", true),
+        (vec![second], "csv", false),
+        (vec![first, second], "otio", false),
+        (vec![similar], "otio", false),
+    ] {
+        let (_, warnings) = exported(&node, &videos, format).await;
+        let is_warned = warnings.contains("other files with these names");
+        assert_eq!(is_warned, expected, "{format}: {warnings}");
+    }
+}
+
 /// Every camera card has a C0001.
 #[tokio::test]
 async fn an_export_identifies_a_video_whose_name_is_not_unique() {

@@ -1,0 +1,113 @@
+//! Pure: warns if a file that isn't in an export could be at the path of one that is.
+//!
+//! Most downloads number equal names, so the file that keeps the name can be the wrong one.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeSet;
+use std::iter::{once, successors};
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
+use catalog::library::video::Video;
+use media::interchange::Format;
+use protocol::id::VideoId;
+use protocol::name::{folded, natural_key};
+
+use super::model::Exported;
+use super::paths::{Link, listed};
+use crate::view::proxy_name;
+
+/// Number of videos that are read at a time. Most names are unique.
+const PAGE_SIZE: usize = 16;
+
+/// Equal names within the export are left to [`super::paths::assign`].
+pub(super) fn warning(
+    catalog: &Catalog,
+    format: Format,
+    media_folder: &str,
+    exported: &[Exported],
+) -> Option<String> {
+    let media_folder = match format {
+        Format::AvidMarkers | Format::Csv | Format::ResolveMarkers => return None,
+        Format::Edl | Format::EdlLongReels => "",
+        _ => media_folder,
+    };
+
+    let files = exported.iter().flat_map(|one| {
+        let recorded = one.recorded.iter().map(|link| (link.video, link, false));
+        once((one.video, &one.link, one.proxy.is_some())).chain(recorded)
+    });
+    let included: BTreeSet<VideoId> = files.clone().map(|(id, ..)| id).collect();
+
+    let mut names = BTreeSet::new();
+    for (id, link, is_proxy) in files {
+        let Some(video) = catalog.video(id) else {
+            continue;
+        };
+
+        let path = folded(link.location(media_folder).plain());
+        let is_ambiguous = namesakes(catalog, video, is_proxy)
+            .filter(|other| !included.contains(&other.id))
+            .filter(|other| other.blob.is_none() || other.blob != video.blob)
+            .any(|other| {
+                let raw = catalog.raw_original_of(&other).filter(|_| !is_proxy);
+                let file = raw.map_or(&other, |(_, raw)| raw);
+                let rival = Link::new(catalog, file, &link.name, is_proxy);
+                folded(rival.location(media_folder).plain()) == path
+            });
+        if is_ambiguous {
+            names.insert(link.name.as_str());
+        }
+    }
+
+    let names = listed(&names)?;
+    Some(format!(
+        "The project has other files with these names, so the NLE can link to the wrong one: {names}. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
+    ))
+}
+
+/// The videos whose original or proxy has the same name as that of `video`, which is one of them.
+/// Other projects aren't searched, because the user may not have permission to see them.
+fn namesakes(catalog: &Catalog, video: &Video, is_proxy: bool) -> impl Iterator<Item = Arc<Video>> {
+    let name_of = move |filename: &str| {
+        if is_proxy {
+            folded(&proxy_name(filename))
+        } else {
+            folded(filename)
+        }
+    };
+    let name = name_of(&video.filename);
+
+    // The originals of two proxies can differ in their extensions.
+    let start = match video.filename.rsplit_once('.') {
+        Some((stem, _)) => format!("{stem}."),
+        None => video.filename.clone(),
+    };
+    let prefix = natural_key(&start);
+
+    let project = video.project;
+    let page_after = move |cursor: VideoCursor| {
+        catalog.page_of_videos(&VideoQuery {
+            projects: Some(BTreeSet::from([project])),
+            order: VideoOrder::Filename,
+            after: Some(cursor),
+            limit: PAGE_SIZE,
+            ..VideoQuery::default()
+        })
+    };
+    let first = page_after(VideoCursor {
+        key: start,
+        id: VideoId::LEAST,
+    });
+
+    successors(Some(first), move |page| page.next.clone().map(page_after))
+        .flat_map(|page| page.items)
+        .take_while(move |other| natural_key(&other.filename).starts_with(&prefix))
+        .filter(move |other| name_of(&other.filename) == name)
+}
