@@ -45,6 +45,8 @@ it("answers questions within the first five results", { timeout: 60_000 }, async
     ["a server died", /node fails/i],
     ["back up the database", /back up the catalogue/i],
     ["use my graphics card", /GPU/],
+    ["archive project to LTO", /Archives|Tape/],
+    ["cancel a review link", /Disabling a link/],
     ["promethues", /Prometheus/],
     ["bad_cursor", /bad_cursor/],
   ] as const) {
