@@ -119,6 +119,18 @@ describe("a page", () => {
     expect(at("/hls/a")).toBe("/hls/a");
   });
 
+  it("sends its time to another node without a custom header", async () => {
+    const { request } = await open();
+    const sent = vi.spyOn(globalThis, "fetch");
+    states["http://home"] = "dead";
+    vi.setSystemTime(1234);
+    await request("GET", "/trash");
+
+    const [url, init] = sent.mock.lastCall ?? [];
+    expect(url).toBe("http://a/api/v1/trash");
+    expect([...new Headers(init?.headers)]).toEqual([["accept", "application/json;client-time=1234"]]);
+  });
+
   it("repeats a change with the same key, and none that ignores the key", async () => {
     const { request } = await open();
     states["http://home"] = "dead";

@@ -216,8 +216,7 @@ export async function fetchAnywhere(
     init.signal?.addEventListener("abort", abort, { once: true });
     if (isRepeatable) waiting.add(abort);
     try {
-      const target = at(url);
-      return await fetch(target, { ...withClientTime(target, init), signal: request.signal });
+      return await fetch(at(url), { ...withClientTime(url, init), signal: request.signal });
     } catch (cause) {
       const isHopeless = !isRepeatable || moves > others.length || init.signal?.aborted;
       if (isHopeless || !(await leave(origin))) throw cause;
@@ -227,12 +226,12 @@ export async function fetchAnywhere(
   }
 }
 
-/** Expiry dates then refer to this browser's clock. Other nodes' CORS rules don't allow the header. */
+/** Expiry dates then refer to this browser's clock. Unlike a custom header, `Accept` passes every node's CORS rules. */
 function withClientTime(url: string, init: RequestInit): RequestInit {
   if (!url.startsWith(withBase("/api/"))) return init;
 
   const headers = new Headers(init.headers);
-  headers.set("reelmesh-client-time", new Date().toISOString());
+  headers.set("accept", `${headers.get("accept") ?? "*/*"};client-time=${Date.now()}`);
   return { ...init, headers };
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::http::{HeaderMap, header};
 
 use crate::error::Error;
-use crate::server::extract::text;
+use crate::server::extract::{accept_parameter, text};
 
 /// The longest hold. Shorter than the timeouts of common proxies.
 pub(super) const LONGEST_S: u64 = 25;
@@ -44,8 +44,7 @@ pub(super) fn not_ready() -> Error {
 /// Parses `Accept: */*;wait=25`. `Prefer` would need a CORS preflight for each segment, and a query
 /// parameter would change its cache key.
 fn requested_s(headers: &HeaderMap) -> Option<u64> {
-    let mut parameters = text(headers, &header::ACCEPT)?.split([';', ',']);
-    parameters.find_map(|parameter| parameter.trim().strip_prefix("wait=")?.parse().ok())
+    accept_parameter(headers, "wait")
 }
 
 fn player_s(headers: &HeaderMap, target_s: u64) -> u64 {

@@ -12,11 +12,15 @@ use catalog::deletion::{GAP_FROM, postponed};
 use catalog::upload::offline::HELD_UNTIL;
 use protocol::time::{Span, Timestamp};
 
+use super::extract::accept_parameter;
 use crate::error::Error;
 use crate::state::Api;
 
 /// The time on the client's clock, in RFC 3339.
 const HEADER: &str = "reelmesh-client-time";
+/// The same in Unix milliseconds, as a parameter of `Accept`. The web UI uses it, because it can
+/// fail over to a released node, whose CORS rules refuse a request with [`HEADER`].
+const ACCEPT_PARAMETER: &str = "client-time";
 const MINUTE_MS: u64 = 60_000;
 
 /// The clock to which the dates in a request and its response refer.
@@ -35,6 +39,10 @@ impl ClientClock {
         headers
             .get(HEADER)
             .and_then(|value| value.to_str().ok()?.parse::<Timestamp>().ok())
+            .or_else(|| {
+                let time_ms = accept_parameter(headers, ACCEPT_PARAMETER)?;
+                i64::try_from(time_ms).ok().map(Timestamp::from_millis)
+            })
             .map_or_else(|| Self::of_cluster(api), |time| Self::at(api, time))
     }
 

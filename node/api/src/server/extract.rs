@@ -152,6 +152,16 @@ pub(crate) fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h 
     headers.get(name)?.to_str().ok()
 }
 
+/// Parses a numeric parameter of `Accept`, as in `*/*;wait=25`. Browsers can send it to another
+/// origin without a CORS preflight.
+pub(crate) fn accept_parameter(headers: &HeaderMap, name: &str) -> Option<u64> {
+    text(headers, &header::ACCEPT)?
+        .split([';', ','])
+        .filter_map(|parameter| parameter.trim().split_once('='))
+        .filter(|(key, _)| *key == name)
+        .find_map(|(_, value)| value.parse().ok())
+}
+
 /// Extracts the authenticated caller. A request that bypassed the authentication middleware has
 /// none, and is rejected.
 impl FromRequestParts<crate::state::Api> for catalog::access::caller::Caller {

@@ -258,23 +258,26 @@ async fn the_trash_shows_its_expiry_on_the_clock_of_the_client() {
         format!("Bearer {}", secret("admin")),
         client_now.to_string(),
     );
-    let headers = [
-        ("authorization", token.as_str()),
+    let accept = format!("application/json;client-time={}", client_now.as_millis());
+
+    for clock in [
         ("reelmesh-client-time", time.as_str()),
-    ];
+        ("accept", accept.as_str()),
+    ] {
+        let headers = [("authorization", token.as_str()), clock];
+        let trash: Page<TrashedVideo> = node
+            .call(Method::GET, "/api/v1/trash", &headers, "")
+            .await
+            .json();
 
-    let trash: Page<TrashedVideo> = node
-        .call(Method::GET, "/api/v1/trash", &headers, "")
-        .await
-        .json();
-
-    let hours_left = trash.items[0]
-        .kept_until
-        .since(client_now)
-        .as_millis()
-        .div_ceil(3_600_000);
-    assert_eq!(hours_left, 30 * 24);
-    assert_eq!(trash.items[0].locked_until, None);
+        let hours_left = trash.items[0]
+            .kept_until
+            .since(client_now)
+            .as_millis()
+            .div_ceil(3_600_000);
+        assert_eq!(hours_left, 30 * 24, "{clock:?}");
+        assert_eq!(trash.items[0].locked_until, None);
+    }
 }
 
 #[tokio::test]
