@@ -10,6 +10,7 @@ import { FormDialog } from "../ui/dialogs/FormDialog";
 import { Section } from "../ui/PageHeader";
 import { Select } from "../ui/Select";
 import { setSpeechRule, transcribe, useSpeechSetup } from "./api";
+import { languageName } from "./subtitles/languageName";
 import { TRANSCRIPT as T } from "./strings";
 
 /** The languages that Whisper recognises well. The API also accepts its others. */
@@ -93,20 +94,10 @@ interface LanguageFieldProps extends ComponentProps<"select"> {
   unset?: string;
 }
 
-/** `Intl` refuses some tags that files can have, such as `zh-cmn`. */
-function languageName(names: Intl.DisplayNames, code: string): string {
-  try {
-    return names.of(code) ?? code;
-  } catch {
-    return code;
-  }
-}
-
 export function LanguageField({ label = T.language, unset = T.detect, ...props }: LanguageFieldProps) {
   const locale = document.documentElement.lang || "en";
-  const names = new Intl.DisplayNames(locale, { type: "language" });
   const languages = [...new Set([...LANGUAGES.split(" "), String(props.value || "en")])]
-    .map((code) => ({ code, name: languageName(names, code) }))
+    .map((code) => ({ code, name: languageName(code, locale) }))
     .sort((a, b) => a.name.localeCompare(b.name, locale));
   return (
     <Field label={label}>

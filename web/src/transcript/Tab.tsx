@@ -28,6 +28,7 @@ import { LanguageDialog } from "./LanguageDialog";
 import { ReplaceDialog } from "./ReplaceDialog";
 import { SetupNote, TranscribeDialog } from "./Speech";
 import { TRANSCRIPT as T } from "./strings";
+import { languageName } from "./subtitles/languageName";
 import { Text } from "./Text";
 
 export interface TabProps extends PanelProps {
@@ -199,12 +200,12 @@ function Loaded({ transcript, buttons, ...props }: LoadedProps) {
   const query = useTranscriptText(video.id, transcript);
   const { data, error } = query;
   if (data?.cues.length && video.frame_rate) {
-    const { label, language } = data.transcript;
+    const { language } = data.transcript;
     // The status already shows the error.
     const warnings = data.warnings.filter((warning) => warning !== transcript.error);
     return (
       <>
-        {language && <p className="transcript-status hint">{T.languageIs(label)}</p>}
+        {language && <p className="transcript-status hint">{T.languageIs(languageName(language))}</p>}
         {warnings.length > 0 && (
           <p className="transcript-status transcript-warning">{quoteCommands(warnings.join(" "))}</p>
         )}
