@@ -62,6 +62,7 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     ]);
     await expect(page.locator(".transcript-warning")).toBeVisible();
     await expect(page.locator(".upload-row")).toHaveCount(0);
+    await expect(page.getByText(/^Language: /)).toHaveText("Language: English");
   });
 
   await test.step("a replacement is previewed and undone", async () => {
@@ -195,6 +196,14 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     await paragraphs.last().getByText("at noon").click();
     await expect(paragraphs.last()).toHaveAttribute("aria-current", "true");
     await screenshot(page, "stringout-transcript");
+  });
+
+  await test.step("the Export dialog warns of an item without a transcript", async () => {
+    const [{ id }] = await api.list("/stringouts");
+    await api.post(`/stringouts/${id}/items`, { items: [{ video: videos.second.id }] });
+    await button(page, "Export").click();
+    await expect(page.locator(".export-warning")).toContainText("omits 1 item");
+    await expect(page.locator(".export-warning")).toContainText(videos.second.filename);
   });
 
   await test.step("a guest turns subtitles on", async () => {

@@ -1,12 +1,15 @@
 // The rows of the export dialogs for the transcript of a video, a subclip or a string-out.
 
-import { useState } from "react";
+import { useState, type ReactNode } from "react";
 import { encode } from "../api/client";
+import type { Stringout } from "../api/types";
+import { useWords } from "../editing/stringouts/transcript/useWords";
 import { ExportRow } from "../editing/timeline-export/ExportRow";
 import type { Editor } from "../playback/video-page/useEditor";
 import { Select } from "../ui/Select";
 import { downloadTranscript, TRANSCRIPT_FORMATS, useSubtitles, useTranscripts, videoPath } from "./api";
 import { exportLanguages } from "./subtitles/exportLanguages";
+import { omissionWarning } from "./subtitles/omissionWarning";
 import { TRANSCRIPT as T } from "./strings";
 
 interface Callbacks {
@@ -18,6 +21,7 @@ interface Source {
   name: string;
   path: string;
   query: Parameters<typeof downloadTranscript>[2];
+  warning?: ReactNode;
 }
 
 export function VideoTranscriptRows({
@@ -35,18 +39,25 @@ export function VideoTranscriptRows({
   return <Rows label={T.exportScope} sources={sources} {...rest} />;
 }
 
-export function StringoutTranscriptRows({
-  id,
-  revision,
-  ...rest
-}: Callbacks & { id: string; revision: string }) {
+export function StringoutTranscriptRows({ stringout, ...rest }: Callbacks & { stringout: Stringout }) {
+  const { id, revision } = stringout;
   const tracks = useSubtitles({ of: "stringouts", id, revision });
   const sources = exportLanguages(tracks).map(({ label, language }) => ({
     name: label,
     path: `/stringouts/${encode(id)}`,
     query: { language },
+    warning: <OmittedItems stringout={stringout} language={language ?? null} />,
   }));
   return <Rows label={T.language} sources={sources} {...rest} />;
+}
+
+function OmittedItems({ stringout, language }: { stringout: Stringout; language: string | null }) {
+  const { data, isPlaceholderData } = useWords(stringout, language);
+  return (
+    <p className="warn export-warning" aria-live="polite">
+      {data && !isPlaceholderData && omissionWarning(stringout.items, data, language)}
+    </p>
+  );
 }
 
 function Rows({
@@ -91,6 +102,7 @@ function Rows({
           </Select>
         </ExportRow>
       )}
+      {source.warning}
     </>
   );
 }

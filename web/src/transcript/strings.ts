@@ -44,6 +44,10 @@ export const TRANSCRIPT = texts("TRANSCRIPT", {
   nothingToReplace: "There is nothing to replace.",
   replaced: (number: number) => `Replaced ${count(number, "match", "matches")}.`,
   skippedCues: (number: number) => `${count(number, "subtitle is", "subtitles are")} too long to correct.`,
+  omitted: (number: number, files: string) =>
+    `The transcript omits ${count(number, "item", "items")} without transcribed words: ${files}`,
+  omittedInLanguage: (number: number, files: string) =>
+    `The transcript omits ${count(number, "item", "items")} without transcribed words in this language: ${files}`,
   allLanguages: "All languages",
   languageIs: (name: string) => `Language: ${name}`,
   languageSaved: "The language was saved.",

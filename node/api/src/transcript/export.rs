@@ -182,7 +182,7 @@ fn parse_format(name: Option<&str>) -> Result<Format, Error> {
     format.ok_or_else(|| Error::bad_query("`format` must be one of srt, vtt, txt."))
 }
 
-fn choice(language: Option<&str>) -> Choice<'_> {
+pub(super) fn choice(language: Option<&str>) -> Choice<'_> {
     language.map_or(Choice::Default, |_| Choice::Language(language))
 }
 

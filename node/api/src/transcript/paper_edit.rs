@@ -13,8 +13,9 @@ use protocol::id::{StringoutId, VideoId};
 use protocol::upload::NAME_BYTES_MAX;
 use serde::Deserialize;
 
-use super::timeline::{Choice, Sources};
-use super::{TranscriptPath, check_exists, times_ms, timing};
+use super::export::choice;
+use super::timeline::Sources;
+use super::{TranscriptPath, check_exists, parse_language, times_ms, timing};
 use crate::editing::stringout;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
@@ -27,6 +28,15 @@ pub(crate) struct SentenceQuery {
     /// Only the sentences that match this search text. Terms that aren't spoken are ignored. If no
     /// sentence has all the others, those with the rarest term match.
     q: Option<String>,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WordsQuery {
+    /// Uses the transcripts in this language, such as `en` or `French`. A video without one uses a
+    /// transcript whose language is unknown.
+    language: Option<String>,
 }
 
 /// List the sentences of a transcript
@@ -74,12 +84,18 @@ pub(crate) async fn list_sentences(
 /// Each item has the cues of its video's default transcript, in timeline order. A subtitle without
 /// word times has its whole text, even if the item plays only a part of it.
 #[utoipa::path(get, path = "/api/v1/stringouts/{id}/transcript", tag = "transcripts",
-    params(("id" = StringoutId, Path)),
-    responses((status = 200, body = Page<StringoutCue>), (status = 404, body = Problem), (status = 503, body = Problem)))]
+    params(("id" = StringoutId, Path), WordsQuery),
+    responses(
+        (status = 200, body = Page<StringoutCue>),
+        (status = 400, body = Problem),
+        (status = 404, body = Problem),
+        (status = 503, body = Problem)))]
 pub(crate) async fn get_stringout_transcript(
     State(api): State<Api>,
     Id(id): Id<StringoutId>,
+    Query(query): Query<WordsQuery>,
 ) -> Result<Json<Page<StringoutCue>>, Error> {
+    let language = query.language.as_deref().map(parse_language).transpose()?;
     let timeline = stringout::timeline(&api, id)?;
     let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
     if let Some(error) = sources.outage {
@@ -87,7 +103,7 @@ pub(crate) async fn get_stringout_transcript(
     }
 
     let rate = timeline.format.rate;
-    let cues = sources.cues(Choice::Default, Edge::Overlapping);
+    let cues = sources.cues(choice(language.as_deref()), Edge::Overlapping);
     let cues = cues.into_iter().filter_map(|cue| {
         let started = timeline
             .items

@@ -28,8 +28,8 @@ export const purgeStringout = (id: string) => request<void>("DELETE", `/trash${p
 export const renderStringout = (id: string) => request<Stringout>("POST", `${pathOf(id)}/render`);
 export const saveAsVideo = (id: string) => request<Video>("POST", `${pathOf(id)}/video`);
 export const downloadUrl = (id: string) => `${BASE}${pathOf(id)}/download`;
-export const fetchCues = (id: string, signal?: AbortSignal) =>
-  request<Page<Body<"StringoutCue">>>("GET", `${pathOf(id)}/transcript`, { signal });
+export const fetchCues = (id: string, language: string | null, signal?: AbortSignal) =>
+  request<Page<Body<"StringoutCue">>>("GET", `${pathOf(id)}/transcript`, { query: { language }, signal });
 export const addItems = (id: string, items: NewStringoutItem[]) =>
   sendEdit(id, { kind: "restore", ids: [], items, before: null });
 

@@ -1,6 +1,7 @@
 // Exports a string-out for an NLE.
 
 import { useState, type ReactNode } from "react";
+import type { Stringout } from "../../api/types";
 import { PLAYER } from "../../playback/strings";
 import { StringoutTranscriptRows } from "../../transcript/ExportRows";
 import { Dialog } from "../../ui/dialogs/Dialog";
@@ -10,7 +11,7 @@ import { EXPORT } from "./dialogStrings";
 import { FormatRows } from "./ExportRow";
 
 interface StringoutExportDialogProps {
-  stringout: { id: string; name: string; revision: string; item_count: number; gap_count: number };
+  stringout: Stringout;
   onClose: () => void;
   /** Further rows, shown above the formats. */
   children?: ReactNode;
@@ -32,12 +33,7 @@ export default function StringoutExportDialog({ stringout, onClose, children }: 
           onDone={onClose}
           onError={setError}
         />
-        <StringoutTranscriptRows
-          id={stringout.id}
-          revision={stringout.revision}
-          onDone={onClose}
-          onError={setError}
-        />
+        <StringoutTranscriptRows stringout={stringout} onDone={onClose} onError={setError} />
       </div>
       {error && (
         <p className="bad" role="alert">

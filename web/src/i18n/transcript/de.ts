@@ -45,6 +45,10 @@ export default {
     nothingToReplace: "Es gibt nichts zu ersetzen.",
     replaced: (number) => `${n(number, "Treffer", "Treffer")} ersetzt.`,
     skippedCues: (number) => `${n(number, "Untertitel ist", "Untertitel sind")} zu lang für eine Korrektur.`,
+    omitted: (number, files) =>
+      `Das Transkript lässt ${n(number, "Element", "Elemente")} ohne transkribierten Text aus: ${files}`,
+    omittedInLanguage: (number, files) =>
+      `Das Transkript lässt ${n(number, "Element", "Elemente")} ohne Text in dieser Sprache aus: ${files}`,
     allLanguages: "Alle Sprachen",
     languageIs: (name: string) => `Sprache: ${name}`,
     languageSaved: "Die Sprache wurde gespeichert.",

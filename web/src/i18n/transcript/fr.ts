@@ -46,6 +46,10 @@ export default {
     replaced: (number) => `${n(number, "occurrence remplacée", "occurrences remplacées")}.`,
     skippedCues: (number) =>
       `${n(number, "sous-titre trop long", "sous-titres trop longs")} pour une correction.`,
+    omitted: (number, files) =>
+      `La transcription omet ${n(number, "élément", "éléments")} sans texte transcrit : ${files}`,
+    omittedInLanguage: (number, files) =>
+      `La transcription omet ${n(number, "élément", "éléments")} sans texte dans cette langue : ${files}`,
     allLanguages: "Toutes les langues",
     languageIs: (name: string) => `Langue : ${name}`,
     languageSaved: "La langue a été enregistrée.",

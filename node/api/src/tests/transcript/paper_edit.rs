@@ -71,4 +71,11 @@ async fn items_in_different_languages_share_a_track() {
         assert_eq!(all["language"], "mul");
         assert_eq!(words(&all.to_string()), ["before", "later"]);
     }
+
+    let french: Page<StringoutCue> = node
+        .get(&format!("/api/v1/stringouts/{id}/transcript?language=fr"))
+        .await
+        .json();
+    let with_words: Vec<_> = french.items.iter().map(|cue| cue.item).collect();
+    assert_eq!(with_words, [2]);
 }

@@ -8,11 +8,11 @@ import { fetchCues } from "../api";
 export type Cue = Body<"StringoutCue">;
 
 /** The data has the cues by the ID of their item, so it stays valid while items are moved or removed. */
-export function useWords({ id, revision }: Stringout) {
+export function useWords({ id, revision }: Stringout, language: string | null = null) {
   return useQuery({
     // The event stream refreshes this key when a source's transcript changes.
-    queryKey: ["subtitles-of-stringouts", id, revision, "words"],
-    queryFn: ({ signal }) => fetchCues(id, signal),
+    queryKey: ["subtitles-of-stringouts", id, revision, "words", language],
+    queryFn: ({ signal }) => fetchCues(id, language, signal),
     select: byItem,
     placeholderData: keepPreviousData,
     refetchInterval: usePolling(),
