@@ -39,7 +39,9 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
   const facets = useFacets().data;
   const cards = facets?.cards ?? [];
   const hasFolders = useHasFolders(videos);
-  const me = useMe().data;
+  const { data: me, isFetched } = useMe();
+  // The sections below the projects wait for them, so that they don't move.
+  const hasLoadedProjects = hasFolders !== undefined && (me !== undefined || isFetched);
   const { person = null, projects = [] } = me ?? {};
   // No event reports a new card, but its videos name it.
   const behind = useDebounced(facets ? cardsBehind(videos, cards) : "", 500);
@@ -104,19 +106,21 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           </ul>
         </>
       )}
-      <Bins
-        here={here}
-        chosen={view.bin}
-        project={view.project}
-        isLoaded={facets !== undefined}
-        urlOfBin={(bin) => at({ bin })}
-        onChoose={(bin) => onChange({ bin })}
-        onVideos={(ids, bin) => {
-          const change = { kind: "bin", value: bin.id, add: true } as const;
-          void changeLabels(client, dragged(ids), [change], (number) => LABELS.binAdded(number, bin.name));
-        }}
-      />
-      {hasFolders !== undefined && (
+      {hasLoadedProjects && (
+        <Bins
+          here={here}
+          chosen={view.bin}
+          project={view.project}
+          isLoaded={facets !== undefined}
+          urlOfBin={(bin) => at({ bin })}
+          onChoose={(bin) => onChange({ bin })}
+          onVideos={(ids, bin) => {
+            const change = { kind: "bin", value: bin.id, add: true } as const;
+            void changeLabels(client, dragged(ids), [change], (number) => LABELS.binAdded(number, bin.name));
+          }}
+        />
+      )}
+      {hasLoadedProjects && (
         <Storages isOfflineOnly={hasFolders} here={here} urlOfFolder={(folder) => at({ folder })} />
       )}
       {hasFolders === false && cards.length > 0 && (
