@@ -9,14 +9,14 @@ import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { TestCluster } from "../../tests/support/node.mjs";
-import { temporaryFolder } from "../../tests/support/process.mjs";
+import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
 import { openRelinkCheck, stageManual } from "./manual-screens.mjs";
 import { openBrowser } from "./support/browser.mjs";
 import { BINARY, Client } from "./support/client.mjs";
 import { makeVideo } from "./support/media.mjs";
 import { limitUpload, playable } from "./support/page.mjs";
-import { NODE_NAME, startSeeded } from "./support/seeds.mjs";
+import { startSeeded } from "./support/seeds.mjs";
 import { makeFrames, uploadFrames } from "./support/sequence.mjs";
 import { button, menuItem, press } from "./support/ui.mjs";
 
@@ -78,6 +78,11 @@ async function captureManual(trailer) {
 
 async function capturePages() {
   const node = await startSeeded("library", process.env.SEEDS ?? temporaryFolder("seeds"));
+  // With a folder of its own, a pause affects no other node on this machine.
+  const env = { REELMESH_PAUSE_DIR: temporaryFolder("pause") };
+  await node.kill();
+  await node.start(env);
+
   const api = new Client(node.url);
   const { main, second, failed } = node.seed.videos;
   await api.post(`/videos/${main.id}/proxies`, { preset: "prores-proxy" });
@@ -97,8 +102,9 @@ async function capturePages() {
   await api.post(`/videos/${main.id}/markers`, { text: "Use this take", author: "Mia", in_frame: 30 });
   const items = [{ clip: clip.id }, { video: second.id }, { video: main.id, in_frame: 120 }];
   const stringout = `/stringouts/${(await api.post("/stringouts", { name: "Selects", items })).id}`;
-  // A draining node starts no jobs, so these two videos stay in their states.
-  await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+  // A paused node starts no jobs, so these two videos stay in their states. A draining one would refuse uploads.
+  await run(node.program, ["pause"], { env });
+  await until("the node is paused", async () => (await api.list("/nodes"))[0].hold === "paused");
   await api.post(`/videos/${second.id}/render`, { missing: false });
   const probing = await api.upload(await makeVideo(join(node.folder, "A003_C013.mov")));
 
