@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { isRunning, run, start } from "../process.mjs";
-import { until } from "../wait.mjs";
+import { pause, until } from "../wait.mjs";
 import { isPiece } from "./cluster.mjs";
 
 export const NOBODY = 65534;
@@ -43,11 +43,14 @@ const signalChildren = (pids, signal) => {
   signalAll(children, signal);
 };
 
+/** Time for a node to report a finished piece, and to start its next one. */
+const NEXT_PIECE_MS = 500;
+
 /**
  * Stops the render processes of the workers `pids()` in the middle of a piece, and returns the running pieces among
  * `runningJobs()`. Tiny videos would otherwise be finished before a test can interrupt them.
  */
-export const freezeMidPiece = (pids, runningJobs) => {
+export const freezeMidPiece = async (pids, runningJobs) => {
   const freeze = async () => {
     signalChildren(pids(), "SIGSTOP");
     const pieces = (await runningJobs()).filter(isPiece);
@@ -55,7 +58,11 @@ export const freezeMidPiece = (pids, runningJobs) => {
     signalChildren(pids(), pieces.length > 0 ? "SIGSTOP" : "SIGCONT");
     return pieces.length > 0 && pieces;
   };
-  return until("a worker is rendering a piece", freeze, 120, 10);
+  const pieces = await until("a worker is rendering a piece", freeze, 120, 10);
+
+  // If a process was between two pieces, its node resumes it, and it would render the rest of the video.
+  for (const end = Date.now() + NEXT_PIECE_MS; Date.now() < end; await pause(10)) signalChildren(pids(), "SIGSTOP");
+  return pieces;
 };
 
 export class PoolWorker {
