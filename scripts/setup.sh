@@ -25,7 +25,7 @@ packages_faults=(libfaketime)
 packages_fuse=(bindfs fuse3 python3-fusepy)
 # For the stand-in GPU drivers in tests/support/gpu.
 packages_gpu=(gcc libavcodec-dev libc6-dev libffmpeg-nvenc-dev libglib2.0-dev libva-dev libx264-dev mount pkg-config)
-packages_cdn=(ffmpeg nginx varnish)
+packages_cdn=(ffmpeg iproute2 nginx openssl varnish)
 packages_proxy=(caddy chromium curl haproxy iproute2 keepalived nginx openssl)
 packages_players=(chromium ffmpeg gir1.2-gstreamer-1.0 gstreamer1.0-tools openssl python3-gi)
 packages_sequences=(tesseract-ocr tesseract-ocr-eng unzip)

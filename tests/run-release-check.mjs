@@ -40,6 +40,7 @@ const OVERRIDES = [
   "REELMESH_CASE",
   "REELMESH_SEEDS",
   "SEEDS",
+  "SIMULATION_SEEDS",
 ];
 
 /** @type {(only: string) => Promise<boolean>} */

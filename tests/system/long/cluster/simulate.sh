@@ -27,7 +27,9 @@ simulate() {
   tests/support/rust-test.sh "${@:2}"
 }
 
-simulate 4 --package coordinator --test simulation whatever
+simulate 4 --package coordinator --test simulation whatever -- --skip their_own_work
+# It asserts an average of rendered units, which a few seeds can miss by chance.
+simulate 12 --package coordinator --test simulation their_own_work
 simulate 8 --package coordinator --test simulation disconnected_site
 simulate 2 --package coordinator --test simulation no_single_clock
 simulate 20 --package node-storage --lib archive::simulation::the_
