@@ -6,6 +6,7 @@ mod batch;
 mod card_download;
 pub(crate) mod cards;
 mod choices;
+mod clients;
 mod dry_run;
 mod failures;
 mod folder;
@@ -34,10 +35,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use choices::Choices;
+use clients::Clients;
 use failures::Failures;
 use folder::{Folder, Item, Skipped};
 use futures::{FutureExt, StreamExt};
-use known_nodes::{ConnectedNode, KnownNodes};
+use known_nodes::KnownNodes;
 use node_base::checksum_files;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Finished, Source};
@@ -56,7 +58,7 @@ use serde_json::json;
 use tokio::sync::{OnceCell, Semaphore};
 use wait::Waiter;
 
-use super::client::{Client, SIGN_IN_HINT, addresses};
+use super::client::{Client, SIGN_IN_HINT};
 use super::progress::{Bars, Progress};
 use super::{Error, Kind, Shared, table};
 use crate::access::login;
@@ -411,8 +413,9 @@ fn files_without_item(folder: &Folder) -> usize {
 struct Turns {
     sending: Semaphore,
     waiter: Waiter,
+    clients: Clients,
     /// Records the folders of videos; `None` if the cluster doesn't store them.
-    folder_client: OnceCell<Option<Client>>,
+    folder_client: OnceCell<Option<Arc<Client>>>,
 }
 
 impl Turns {
@@ -420,6 +423,7 @@ impl Turns {
         Self {
             sending: Semaphore::new(FILES_AT_ONCE),
             waiter: Waiter::new(),
+            clients: Clients::default(),
             folder_client: OnceCell::new(),
         }
     }
@@ -465,14 +469,17 @@ async fn one(
     let lacks_folder = !item.uses_intake && item.location.is_none() && !is_pending;
     if lacks_folder
         && source_folder::is_wav(path)
-        && let Ok(client) = Box::pin(client_near(shared, &node)).await
+        && let Ok(client) = turns.clients.near(shared, &node).await
     {
         Box::pin(legacy::source_folder::add(&client, bars, args, path, video)).await;
     }
     // The versions of a shot share their audio, which keeps the fields of the first.
     let is_shared = item.is_shot_audio && finished.was_there;
     if (!args.fields.is_empty() || args.first_frame.is_some()) && !is_kept && !is_shared {
-        let set = async { set_metadata(&client_near(shared, &node).await?, video, args).await };
+        let set = async {
+            let client = turns.clients.near(shared, &node).await?;
+            set_metadata(&client, video, args).await
+        };
         Box::pin(set).await.inspect_err(|_| progress.clear())?;
     }
     progress.clear();
@@ -494,7 +501,7 @@ async fn one(
     drop((turn, source));
     if lacks_folder && legacy::source_folder::is_video(path) {
         let connect = async {
-            let client = Box::pin(client_near(shared, &node)).await.ok()?;
+            let client = turns.clients.near(shared, &node).await.ok()?;
             let is_supported = Box::pin(source_folder::is_supported(&client)).await;
             is_supported.then_some(client)
         };
@@ -507,31 +514,10 @@ async fn one(
         }
     }
     if args.wait {
-        let ready = turns.waiter.until_ready(shared, bars, path, (video, &node));
-        Box::pin(ready).await?;
+        let client = turns.clients.near(shared, &node).await?;
+        Box::pin(turns.waiter.until_ready(&client, bars, path, video)).await?;
     }
     Ok((video, is_new))
-}
-
-/// A client of the node that received a file, if that is possible.
-async fn client_near(shared: &Shared, node: &ConnectedNode) -> Result<Client, Error> {
-    let client = match node.http() {
-        // Poll the node that received the file, unless `--server` or TLS is used. With `--server`, that
-        // node's HTTP port may be unreachable. With TLS, the token must not go to another node in
-        // plain text.
-        Some(base)
-            if shared.to.is_none() && !addresses(shared).any(|url| url.starts_with("https:")) =>
-        {
-            let near = Client::of(&base, shared)?;
-            if near.answers().await {
-                near
-            } else {
-                Client::new(shared)?
-            }
-        }
-        _ => Client::new(shared)?,
-    };
-    Ok(client)
 }
 
 /// Sets the fields and the first frame number of an uploaded file.

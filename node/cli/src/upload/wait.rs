@@ -1,8 +1,7 @@
 //! `upload --wait`: polls uploaded videos until they are ready.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use protocol::http::library::video::{MediaKind, Video, VideoStatus};
@@ -10,11 +9,10 @@ use protocol::id::VideoId;
 use serde_json::json;
 use tokio::sync::{Mutex, Semaphore};
 
-use super::known_nodes::ConnectedNode;
-use super::{RetryTimer, client_near};
+use super::RetryTimer;
 use crate::client::Client;
 use crate::progress::{Bars, Progress};
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, table};
 
 /// Number of videos that are polled and shown at a time. The others queue in order of upload.
 const POLLED_AT_ONCE: usize = 4;
@@ -27,8 +25,6 @@ const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(20), Duration::f
 pub(super) struct Waiter {
     began: Instant,
     turns: Semaphore,
-    /// By the address of the node that has received the file. Connecting costs more than a poll.
-    clients: Mutex<BTreeMap<String, Arc<Client>>>,
     /// The videos whose warnings have been printed. Several files can be parts of one video.
     reported: Mutex<BTreeSet<VideoId>>,
 }
@@ -38,24 +34,22 @@ impl Waiter {
         Self {
             began: Instant::now(),
             turns: Semaphore::new(POLLED_AT_ONCE),
-            clients: Mutex::default(),
             reported: Mutex::default(),
         }
     }
 
-    /// Waits until the file at `path`, which `node` has received as `id`, is ready or has failed.
+    /// Waits until the file at `path`, which was uploaded as `id`, is ready or has failed.
     pub(super) async fn until_ready(
         &self,
-        shared: &Shared,
+        client: &Client,
         bars: &Bars,
         path: &Path,
-        (id, node): (VideoId, &ConnectedNode),
+        id: VideoId,
     ) -> Result<(), Error> {
         let _turn = self.turns.acquire().await;
-        let client = self.client(shared, node).await?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let progress = Progress::new(bars, path, &name, 0);
-        let result = self.watch(&client, id, &progress).await;
+        let result = self.watch(client, id, &progress).await;
         progress.clear();
         let video = result?;
         match video.error {
@@ -80,17 +74,6 @@ impl Waiter {
             )
             .hint(format!("run `reelmesh show {}` for details", video.id))),
         }
-    }
-
-    async fn client(&self, shared: &Shared, node: &ConnectedNode) -> Result<Arc<Client>, Error> {
-        let mut clients = self.clients.lock().await;
-        if let Some(client) = clients.get(&node.address) {
-            return Ok(Arc::clone(client));
-        }
-        let client = Arc::new(client_near(shared, node).await?);
-        clients.insert(node.address.clone(), Arc::clone(&client));
-        drop(clients);
-        Ok(client)
     }
 
     /// Polls the video until it is ready or has failed.
