@@ -1,7 +1,8 @@
 // Fills three nodes with a realistic library, and checks that refusals, snapshots and a joining node cause no election.
 //
-//   node bench/scripts/scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--folder PATH]
+//   node bench/scripts/scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]
 //
+// `--extra` adds sidecar files to each card. They upload in batches, so the fill is faster, but has fewer videos.
 // With `--folder`, the cluster is kept, and the same command resumes an interrupted fill. The report covers all runs
 // in that folder. Elections while the nodes start don't count. Four copies of the catalogue must fit into memory.
 //
@@ -21,11 +22,11 @@ import { Client } from "../support/scale/client.mjs";
 import { memoryOf, PATIENCE_S } from "../support/scale/cluster.mjs";
 import { Library, REFUSALS } from "../support/scale/library.mjs";
 
-const usage = "scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--folder PATH]";
-const [options, program] = readArguments(usage, { files: 1_000_000, card: 500, folder: "" });
+const usage = "scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]";
+const [options, program] = readArguments(usage, { files: 1_000_000, card: 500, extra: 0, folder: "" });
 
 const folder = join(options.folder || temporaryFolder("scale"), "scale-cluster");
-const library = await Library.open(program, folder, ["a", "b", "c"], options.card);
+const library = await Library.open(program, folder, ["a", "b", "c"], options.card, options.extra);
 const { cluster, client } = library;
 const { state } = cluster;
 const voters = [...cluster.nodes];

@@ -48,13 +48,14 @@ const SETUP = [
 export class Library {
   #scratch = temporaryFolder("cards");
 
-  /** Starts the nodes in `folder`, and sets up a new library if there is none. */
-  static async open(program, folder, names, cardFiles) {
+  /** Starts the nodes in `folder`, and sets up a library if there is none. `extraFiles` adds sidecar files to cards. */
+  static async open(program, folder, names, cardFiles, extraFiles = 0) {
     if (!(cardFiles > 0) || cardFiles % CARD_UNIT) throw new Error(`--card must be a multiple of ${CARD_UNIT}`);
     const cluster = await KeptCluster.open(program, folder, names);
     const client = new Client(cluster.nodes[0], cluster.state.variables);
     const library = Object.assign(new Library(), { cluster, client });
     cluster.state.cardFiles ??= cardFiles;
+    cluster.state.extraFiles ??= extraFiles;
     if (!cluster.state.variables) await library.#setUp();
 
     await cluster.startNodes();
@@ -68,7 +69,8 @@ export class Library {
 
   /** The files on the cards of `fill`. */
   get files() {
-    return this.cluster.state.cards * this.cluster.state.cardFiles;
+    const { cards, cardFiles, extraFiles } = this.cluster.state;
+    return cards * (cardFiles + extraFiles);
   }
 
   /** Adds cards until there are `files` files. An interrupted card is uploaded again, which completes it. */
@@ -101,6 +103,9 @@ export class Library {
       if (index % 6 > 0) continue;
       write(`CLIP/${stem}.srt`, `${SUBTITLES} ${id}\n`);
       write(`REPORTS/${stem}.pdf`, `%PDF-1.4\n% ${id}\n%%EOF\n`);
+    }
+    for (let index = 0; index < this.cluster.state.extraFiles; index += 1) {
+      write(`EXTRA/E${index}.BIM`, `metadata ${index} of ${name}`);
     }
     await this.#upload([folder], project, "--detect", "all", "--field", `batch=${name}`);
     rmSync(folder, { recursive: true });
