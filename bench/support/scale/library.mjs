@@ -43,6 +43,8 @@ const SETUP = [
   'POST /bins {"name":"Client","project":"$project0"} => sharedBin=id',
   'POST /labels {"videos":["$video"],"add_bins":["$sharedBin"]}',
   'POST /shares {"title":"All","items":[{"bin":"$sharedBin"}]} => binUrl=url',
+  // The link to the bin shows only its newest videos.
+  'POST /shares {"title":"One","items":[{"video":"$video"}]}',
 ];
 
 export class Library {
