@@ -19,7 +19,7 @@ import { readArguments } from "../../tests/support/arguments.mjs";
 import { temporaryFolder } from "../../tests/support/process.mjs";
 import { Library } from "../support/scale/library.mjs";
 import { compareRoutes, measureRoutes } from "../support/scale/routes.mjs";
-import { measureChanges, measureRestart, printTargets } from "../support/scale/targets.mjs";
+import { measureChanges, measureRestart, printTargets, untilIdle } from "../support/scale/targets.mjs";
 
 const usage = "scale.mjs PROGRAM [--files 100000] [--card 500] [--rounds 5] [--parts targets,routes] [--folder PATH]";
 const defaults = { files: 100_000, card: 500, rounds: 5, parts: "targets,routes", folder: "" };
@@ -36,16 +36,22 @@ for (const files of [options.files / 10, options.files]) {
   sizes.push({ library, changes: [], samples: [] });
 }
 const [small, large] = sizes;
+const libraries = sizes.map(({ library }) => library);
 // The sizes alternate, so that a change in the machine's speed affects both.
 const turns = Array.from({ length: options.rounds }, () => sizes).flat();
 
 if (options.parts.includes("targets")) {
-  for (const size of turns) size.changes.push(await measureChanges(size.library));
+  for (const size of turns) {
+    await untilIdle(libraries);
+    size.changes.push(await measureChanges(size.library));
+  }
+  await untilIdle(libraries);
   for (const size of sizes) size.restart = await measureRestart(size.library);
   if (!printTargets(small, large)) process.exitCode = 1;
 }
 
 if (options.parts.includes("routes")) {
+  await untilIdle(libraries);
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
   const url = `http://127.0.0.1:${receiver.address().port}/`;

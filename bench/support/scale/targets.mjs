@@ -2,12 +2,29 @@
 
 import assert from "node:assert/strict";
 import { median } from "../../../tests/support/statistics.mjs";
-import { pause } from "../../../tests/support/wait.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
 import { memoryOf } from "./cluster.mjs";
 import { REFUSALS } from "./library.mjs";
 
 /** An upload's CPU time includes the background work in this time after it. */
 const BACKGROUND_MS = 150;
+
+/** A node is idle if it uses less than `IDLE_SHARE` of one core for `IDLE_MS`. */
+const IDLE_MS = 2000;
+const IDLE_SHARE = 0.05;
+const IDLE_WAIT_MAX_S = 300;
+
+/** Waits for the background work after a start or an upload, until all nodes are idle at the same time. */
+export async function untilIdle(libraries) {
+  let times = [];
+  const isIdle = async () => {
+    const used = await Promise.all(libraries.map(({ client }) => client.withCpu(() => pause(IDLE_MS))));
+    times = used.map(({ cpuMs }) => Math.round(cpuMs));
+    return Math.max(...times) < IDLE_SHARE * IDLE_MS;
+  };
+  const describe = () => `the nodes are idle (they used ${times.join(" and ")} ms of CPU time in ${IDLE_MS} ms)`;
+  await until(describe, isIdle, IDLE_WAIT_MAX_S);
+}
 
 /** One round of changes. Returns their times in ms. */
 export async function measureChanges(library) {
@@ -37,13 +54,17 @@ export async function measureChanges(library) {
 }
 
 /** Restarts the node. Returns the times, and its memory `before` and `after`. */
-export async function measureRestart({ cluster, client }) {
+export async function measureRestart(library) {
+  const { cluster, client } = library;
   const before = memoryOf(client.node);
   const stopping = performance.now();
   await cluster.stopNodes();
   const starting = performance.now();
   await cluster.startNodes();
-  return { stopMs: starting - stopping, startMs: performance.now() - starting, before, after: memoryOf(client.node) };
+  const startMs = performance.now() - starting;
+
+  await untilIdle([library]);
+  return { stopMs: starting - stopping, startMs, before, after: memoryOf(client.node) };
 }
 
 /** Prints the table from each size's `changes` and `restart`. Returns whether all targets are met. */

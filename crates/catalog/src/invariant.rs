@@ -182,6 +182,11 @@ fn transcripts_are_consistent(catalog: &Catalog, found: &mut Violations) {
 }
 
 fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    found.require(
+        catalog.charges().is_sorted_by_key(|charge| charge.video),
+        "charges are in the order of their videos",
+        "charges",
+    );
     for charge in catalog.charges() {
         found.require(
             catalog.video(charge.video).is_some(),
@@ -190,11 +195,8 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
         );
     }
     for account in catalog.accounts() {
-        let charges = catalog.charges();
-        let sum: u64 = charges
-            .filter(|charge| charge.token == account.hash)
-            .map(|charge| charge.size_bytes)
-            .sum();
+        let charges = catalog.charges.of_account(account.hash);
+        let sum: u64 = charges.iter().map(|charge| charge.size_bytes).sum();
         found.require(
             sum == account.used_bytes,
             "an account's usage is the total size of its videos",

@@ -105,7 +105,6 @@ use transcript::recognition::RecognitionTables;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
-use upload::quota::Charge;
 
 /// The whole catalogue. Cheap to clone: records and indexes are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -165,7 +164,7 @@ pub struct Catalog {
     strikes: Shared<BTreeMap<(NodeId, Work), Strikes>>,
     accounts: Map<BlobHash, Account>,
     /// The account and size charged for each video.
-    charges: OrdMap<VideoId, Charge>,
+    charges: upload::charges::ChargeTable,
     users: Shared<UserTables>,
     branding: Shared<Branding>,
     /// Review links, versions, approvals and drawings.

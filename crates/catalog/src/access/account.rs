@@ -162,8 +162,8 @@ impl Catalog {
     /// Removes an account and its charges. Its videos are kept.
     pub(crate) fn remove_account(&mut self, account: BlobHash) {
         self.accounts.remove(&account);
-        for video in self.charged_to(account) {
-            self.charges.remove(&video);
+        for charge in self.charges.of_account(account) {
+            self.charges.remove(charge.video);
         }
     }
 }

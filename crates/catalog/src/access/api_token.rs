@@ -224,10 +224,9 @@ impl Catalog {
             }
             self.accounts.insert(hash, token);
         }
-        for video in self.charged_to(old) {
-            if let Some(charge) = self.charges.get_mut(&video) {
-                charge.token = hash;
-            }
+        for mut charge in self.charges.of_account(old) {
+            charge.token = hash;
+            self.charges.insert(charge);
         }
         Ok(Reply::Done)
     }

@@ -20,6 +20,8 @@ pub(crate) struct JobIndex {
     pub(crate) by_video: Map<VideoId, Shared<SortedSet<(Timestamp, JobId)>>>,
     pub(crate) by_unit: Map<(GenerationId, Unit), JobId>,
     pub(crate) by_phase: Map<Phase, Set<(Timestamp, JobId)>>,
+    /// The number of jobs of each project in each phase.
+    pub(crate) counts: Map<(ProjectId, Phase), usize>,
     /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
     /// and one project cannot crowd out the others. Each group is sorted by priority first.
     pub(crate) waiting: Map<(Class, ProjectId), Set<QueueKey>>,
@@ -57,6 +59,12 @@ impl JobIndex {
                 }
             }
             unlink(&mut self.by_phase, &old.state.phase(), &key);
+            let group = (project, old.state.phase());
+            if let Some(jobs) = self.counts.remove(&group)
+                && jobs > 1
+            {
+                self.counts.insert(group, jobs - 1);
+            }
             if let Some(at) = failed_since(old) {
                 self.failed.remove(&(at, old.id));
             }
@@ -77,6 +85,7 @@ impl JobIndex {
             self.by_created.insert(key);
             self.by_video.entry(new.video).or_default().insert(key);
             link(&mut self.by_phase, new.state.phase(), key);
+            *self.counts.entry((project, new.state.phase())).or_default() += 1;
             if let Some(at) = failed_since(new) {
                 self.failed.insert((at, new.id));
             }

@@ -2,6 +2,7 @@
 
 mod admission;
 pub mod card;
+pub(crate) mod charges;
 pub mod duplicate;
 pub mod link;
 pub mod manifest;

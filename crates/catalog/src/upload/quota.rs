@@ -66,13 +66,13 @@ impl Catalog {
     pub(crate) fn load_charge(&mut self, charge: Charge) {
         if let Some(account) = self.accounts.get_mut(&charge.token) {
             account.used_bytes = account.used_bytes.saturating_add(charge.size_bytes);
-            self.charges.insert(charge.video, charge);
+            self.charges.insert(charge);
         }
     }
 
     /// Removes the charge of a deleted video from its account.
     pub(crate) fn release_charge(&mut self, video: VideoId) {
-        if let Some(charge) = self.charges.remove(&video)
+        if let Some(charge) = self.charges.remove(video)
             && let Some(account) = self.accounts.get_mut(&charge.token)
         {
             account.used_bytes = account.used_bytes.saturating_sub(charge.size_bytes);
@@ -100,20 +100,19 @@ impl Catalog {
         Ok(())
     }
 
-    pub(crate) fn charged_to(&self, token: BlobHash) -> Vec<VideoId> {
-        let charges = self.charges.iter();
-        let charges = charges.filter(|(_, charge)| charge.token == token);
-        charges.map(|(video, _)| *video).collect()
+    /// The charges of all upload links.
+    pub fn charges_of_links(&self) -> impl Iterator<Item = &Charge> {
+        self.charges.of_links()
     }
 
     /// The account that a video is charged to.
     pub fn owner(&self, video: VideoId) -> Option<BlobHash> {
-        self.charges.get(&video).map(|charge| charge.token)
+        self.charges.get(video).map(|charge| charge.token)
     }
 
     /// The charge of a video: its account and size.
     pub fn charge(&self, video: VideoId) -> Option<&Charge> {
-        self.charges.get(&video)
+        self.charges.get(video)
     }
 
     pub fn charges(&self) -> impl Iterator<Item = &Charge> {

@@ -10,8 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::review::review_link::ShareSecret;
 use catalog::upload::link::{
-    ChangeUploadLink, CreateUploadLink, UploadLink as Stored, UploadLinkCommand, is_link_account,
-    link_account,
+    ChangeUploadLink, CreateUploadLink, UploadLink as Stored, UploadLinkCommand, link_account,
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
@@ -272,7 +271,7 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
 /// The complete files of each link.
 fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, Vec<VideoId>> {
     let mut files = BTreeMap::<_, Vec<_>>::new();
-    for charge in catalog.charges().filter(|it| is_link_account(&it.token)) {
+    for charge in catalog.charges_of_links() {
         if catalog
             .original(charge.video)
             .is_some_and(|video| video.blob.is_some())

@@ -71,15 +71,13 @@ pub(super) fn of_card(
     catalog: &Catalog,
     permissions: &Permissions,
     card: CardId,
+    files: &[(&str, &std::sync::Arc<Video>)],
 ) -> Option<ArchivalSummary> {
     catalog.archives().next()?;
     let packs = catalog
         .sequences_from_card(card)
         .flat_map(|shot| catalog.packs_of(shot.id));
-    let files = catalog
-        .files_of_card(card)
-        .map(|(_, file)| &**file)
-        .chain(packs);
+    let files = files.iter().map(|&(_, file)| &**file).chain(packs);
     let files: Vec<&Video> = files.filter(|it| permissions.sees(it.project)).collect();
     summary(catalog, &files)
 }

@@ -23,9 +23,10 @@ pub(crate) fn card(
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
+    let files: Vec<_> = catalog.files_of_card(card.id).collect();
     let tally = Tally {
         hides_counts: has_hidden_files(catalog, permissions, card.id),
-        ..Tally::of(catalog, card, is_online)
+        ..Tally::of(catalog, card, &files, is_online)
     };
     let count_max = if tally.hides_counts { 1 } else { u32::MAX };
     let (safe_to_erase, safety_detail) = tally.assess();
@@ -40,13 +41,15 @@ pub(crate) fn card(
         shortfall: tally.shortfall.filter(|_| safe_to_erase),
         is_single_copy: safe_to_erase && tally.is_single_copy,
         safety_detail,
-        archive: super::archive::of_card(catalog, permissions, card.id),
+        archive: super::archive::of_card(catalog, permissions, card.id, &files),
         is_camera_card: false,
         verifying_files: tally.verifying_files().min(count_max),
         mismatched_files: tally.mismatched.min(count_max),
     };
-    let files = catalog.files_of_card(card.id);
-    for (path, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
+    for &(path, file) in files
+        .iter()
+        .filter(|(_, file)| permissions.sees(file.project))
+    {
         shown.is_camera_card = shown.is_camera_card || camera_root_in(&card.name, path) == Some("");
         if file.is_media() {
             shown.videos += 1;
@@ -66,8 +69,11 @@ pub(crate) fn contents(
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
-    let kept = catalog.files_of_card(card.id);
-    let kept = kept.filter(|(_, video)| permissions.sees(video.project));
+    let stored: Vec<_> = catalog.files_of_card(card.id).collect();
+    let kept = stored
+        .iter()
+        .copied()
+        .filter(|(_, video)| permissions.sees(video.project));
     let mut files: Vec<(&str, Option<&Arc<Video>>)> = empty
         .chain(kept.map(|(path, video)| (path, Some(video))))
         .collect();
@@ -79,7 +85,7 @@ pub(crate) fn contents(
             size_bytes: video.map_or(0, |video| video.size_bytes),
         })
         .collect();
-    let gaps = Gaps::of(catalog, card);
+    let gaps = Gaps::of(catalog, card, &stored);
     let shown = |indexes: Vec<usize>| {
         let shown = indexes.into_iter().map(|index| {
             let (path, video) = files[index];
@@ -126,8 +132,7 @@ fn has_hidden_files(catalog: &Catalog, permissions: &Permissions, card: CardId) 
         && second_cards(catalog, card)
             .into_iter()
             .chain([card])
-            .flat_map(|id| catalog.files_of_card(id))
-            .map(|(_, file)| file.project)
+            .flat_map(|id| catalog.projects_of_card(id))
             .chain(catalog.sequences_from_card(card).map(|shot| shot.project))
             .any(|project| !permissions.sees(project))
 }
@@ -151,13 +156,13 @@ struct Gaps<'a> {
 }
 
 impl<'a> Gaps<'a> {
-    fn of(catalog: &'a Catalog, card: &Card) -> Self {
+    fn of(catalog: &'a Catalog, card: &Card, files: &[(&'a str, &Arc<Video>)]) -> Self {
         let unmet = catalog.unmet_paths(card.id, &second_cards(catalog, card.id));
         let (mut outdated, missing): (BTreeSet<&str>, BTreeSet<&str>) = unmet
             .into_iter()
             .partition(|path| catalog.has_card_path(card.id, path));
 
-        for (path, file) in catalog.files_of_card(card.id) {
+        for &(path, file) in files {
             if card.is_outdated(path, file) {
                 outdated.insert(path);
             } else if file.blob.is_none() {
@@ -216,8 +221,13 @@ struct Tally {
 }
 
 impl Tally {
-    fn of(catalog: &Catalog, card: &Card, is_online: &impl Fn(NodeId) -> bool) -> Self {
-        let gaps = Gaps::of(catalog, card);
+    fn of(
+        catalog: &Catalog,
+        card: &Card,
+        files: &[(&str, &Arc<Video>)],
+        is_online: &impl Fn(NodeId) -> bool,
+    ) -> Self {
+        let gaps = Gaps::of(catalog, card, files);
         let mut tally = Self {
             expected: gaps.expected,
             outdated: u32::try_from(gaps.outdated.len()).unwrap_or(u32::MAX),
@@ -226,7 +236,7 @@ impl Tally {
         };
         // The files of a card have only a few different holdings, so each is assessed once.
         let mut assessed = BTreeMap::new();
-        for (_, file) in catalog.files_of_card(card.id) {
+        for &(_, file) in files {
             let safety = Holding::of(file).and_then(|holding| {
                 let known = assessed.entry(holding);
                 known
@@ -235,10 +245,9 @@ impl Tally {
             });
             tally.add(catalog, file, safety);
         }
-        tally.may_count_shots =
-            !gaps.lacks_listed_files && catalog.shots_of_card(card.id).next().is_some();
         // A shot counts as one file, which is as safe as its least safe pack.
         for shot in catalog.shots_of_card(card.id) {
+            tally.may_count_shots = !gaps.lacks_listed_files;
             tally.expected = tally.expected.map(|files| files.saturating_add(1));
             tally.add(catalog, shot, catalog.safety(shot, is_online).as_ref());
         }

@@ -34,9 +34,22 @@ impl Filter {
         is_about && catalog.can_see_entry(&self.permissions, entry)
     }
 
+    /// Whether the caller can see any entries. Only administrators and managers can.
+    fn can_match(&self, catalog: &Catalog) -> bool {
+        let permissions = &self.permissions;
+        match self.project {
+            Some(project) => permissions.is_admin || catalog.manages(permissions, project),
+            None => catalog.manages_any_project(permissions),
+        }
+    }
+
     /// The number of matching entries. Archived entries are included only for an administrator to
     /// whom all entries in the catalogue are visible.
     pub fn count(&self, catalog: &Catalog) -> u64 {
+        if !self.can_match(catalog) {
+            return 0;
+        }
+
         let matching = if self.video.is_some() {
             catalog
                 .audit_entries_after(0)
@@ -98,6 +111,10 @@ pub async fn read(
     start: Start,
     limit: usize,
 ) -> Result<EntryPage, Error> {
+    if !handle.read(|catalog| filter.can_match(catalog)) {
+        return Ok(EntryPage::default());
+    }
+
     // Fetch one extra entry to find out whether there is another page.
     let room = limit.saturating_add(1);
     let mut page = match start {

@@ -210,6 +210,16 @@ impl Catalog {
             || (permissions.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
+    /// Whether [`Self::manages`] can be true for any project, including a deleted one.
+    pub fn manages_any_project(&self, permissions: &Permissions) -> bool {
+        permissions.is_admin
+            || permissions.elsewhere == Some(AccessLevel::Manager)
+            || permissions
+                .projects
+                .keys()
+                .any(|project| self.manages(permissions, *project))
+    }
+
     /// Whether an account can upload LUTs, which all projects share.
     pub fn edits_any_project(&self, permissions: &Permissions) -> bool {
         permissions.is_admin || self.home(permissions).is_some()

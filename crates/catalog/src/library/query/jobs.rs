@@ -68,6 +68,14 @@ impl Catalog {
         };
         let total = if is_plain {
             set.len()
+        } else if let (None, Some(projects)) = (query.video, projects) {
+            index
+                .counts
+                .iter()
+                .filter(|((project, _), _)| projects.contains(project))
+                .filter(|((_, of), _)| query.phase.is_none_or(|phase| phase == *of))
+                .map(|(_, jobs)| jobs)
+                .sum::<usize>()
         } else {
             set.iter().filter(|(_, id)| fits(id)).count()
         };
@@ -80,7 +88,8 @@ impl Catalog {
         let mut found = set
             .range((Bound::Unbounded, end))
             .rev()
-            .filter(|(_, id)| fits(id));
+            .filter(|(_, id)| fits(id))
+            .take(total);
         let mut items = Vec::with_capacity(limit.min(total));
         let mut last = None;
         for &(created_at, id) in found.by_ref().take(limit) {

@@ -507,6 +507,15 @@ fn jobs_are_listed_newest_first_by_phase_and_by_video() {
         limit: 2,
         ..JobQuery::default()
     };
+    let project = world.catalog.video(video_id(0)).unwrap().project;
+    for (visible, expected) in [(Some(project), (2, 5)), (None, (0, 0))] {
+        let page = world.catalog.page_of_jobs(&JobQuery {
+            projects: Some(visible.into_iter().collect()),
+            ..all.clone()
+        });
+        assert_eq!((page.items.len(), page.total), expected);
+    }
+
     let first = world.catalog.page_of_jobs(&all);
     assert_eq!((first.items.len(), first.total), (2, 5));
     let mut seen: Vec<_> = first.items.iter().map(|job| job.video).collect();

@@ -61,5 +61,8 @@ async fn no_entry_is_skipped_however_many_files_there_are() {
         let (entries, pages) = follow(&node, "manager", query).await;
         assert_eq!(entries.len(), 2, "{query}");
         assert!(pages > 1, "one request reads a few files only");
+
+        let (entries, pages) = follow(&node, "editor", query).await;
+        assert_eq!((entries.len(), pages), (0, 1), "{query}");
     }
 }
