@@ -34,7 +34,7 @@ pub(crate) fn records_without_folders(videos: u64) -> impl Iterator<Item = Recor
         let group = number / 100;
 
         if group.is_multiple_of(4) {
-            file.source_folders = vec![format!("/mnt/media/Coast/Day {group}/edit")];
+            *file.source_folders = vec![format!("/mnt/media/Coast/Day {group}/edit")];
         } else {
             file.slots.insert(Slot {
                 card: card_id(group),

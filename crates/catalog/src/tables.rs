@@ -18,6 +18,9 @@ use crate::library::video::Video;
 use crate::render::generation::Generation;
 use crate::render::job::Job;
 
+/// How many records are searched for values to share.
+const NEIGHBOURS: usize = 8;
+
 impl Catalog {
     /// Stores `video` with its status recomputed.
     pub(super) fn put_video(&mut self, context: &mut Context, mut video: Video) {
@@ -107,10 +110,28 @@ impl Catalog {
             .map_or(ProjectId::LIBRARY, |video| video.project)
     }
 
+    /// Saves memory by sharing equal values with the preceding records. Files that were uploaded
+    /// together have adjacent IDs, and usually the same fields and folders.
+    fn share_values(&self, mut video: Video) -> Arc<Video> {
+        let (mut has_fields, mut has_sources) = (false, false);
+        let mut has_destination = video.destination.is_none();
+
+        let preceding = self.videos.range::<_, VideoId>(..=video.id).rev();
+        for (_, other) in preceding.take(NEIGHBOURS) {
+            has_fields = has_fields || share(&mut video.fields, &other.fields);
+            has_sources = has_sources || share(&mut video.source_folders, &other.source_folders);
+            has_destination = has_destination || share(&mut video.destination, &other.destination);
+            if has_fields && has_sources && has_destination {
+                break;
+            }
+        }
+        Arc::new(video)
+    }
+
     /// Bulk-loads one of the videos at the start of a snapshot, before any records that refer to
     /// them.
     pub(super) fn load_first_video(&mut self, video: Video, unsorted: &mut Unsorted) {
-        let new = Arc::new(video);
+        let new = self.share_values(video);
         self.index.videos.load(&new, unsorted);
         self.index_description(&new);
         self.index_span(new.id, None, Some(&new));
@@ -122,7 +143,7 @@ impl Catalog {
     }
 
     pub(super) fn load_video(&mut self, video: Video) {
-        let new = Arc::new(video);
+        let new = self.share_values(video);
         let before = self.project_of(new.id);
         if before != new.project {
             // Jobs are indexed by the project of their video.
@@ -242,5 +263,46 @@ impl Catalog {
             self.index.voters_and_learners.insert(node.id);
         }
         self.nodes.insert(node.id, Arc::new(node));
+    }
+}
+
+/// Points `own` at the allocation of `other` if they are equal, and returns whether they are.
+fn share<T: Clone + PartialEq>(own: &mut T, other: &T) -> bool {
+    let is_equal = *own == *other;
+    if is_equal {
+        own.clone_from(other);
+    }
+    is_equal
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_video_stays_in_its_jemalloc_size_class() {
+        // An `Arc` adds two counters. The next class has 768 bytes.
+        let bytes = size_of::<(Video, [usize; 2])>();
+        assert!(bytes <= 640, "{bytes}");
+    }
+
+    #[test]
+    fn only_equal_values_are_shared() {
+        let mut catalog = Catalog::default();
+        for (number, folder) in ["a", "b", "a"].into_iter().enumerate() {
+            let id = format!("00000000-0000-7000-8000-{number:012}");
+            catalog.load_video(Video {
+                id: id.parse().unwrap(),
+                source_folders: vec![folder.to_owned()].into(),
+                ..Video::default()
+            });
+        }
+
+        let folders: Vec<&str> = catalog
+            .videos()
+            .map(|video| video.source_folders[0].as_str())
+            .collect();
+        assert_eq!(folders, ["a", "b", "a"]);
+        assert_eq!(folders[0].as_ptr(), folders[2].as_ptr());
     }
 }

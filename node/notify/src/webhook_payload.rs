@@ -147,7 +147,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         }),
         bins: bins.map(|bin| bin.name.as_str()).collect(),
         fields: video
-            .map(|video| &video.fields)
+            .map(|video| &*video.fields)
             .filter(|fields| !fields.is_empty()),
         version,
         url: page.map(|page| match event.video {

@@ -273,10 +273,10 @@ impl OwnWork {
                 video.slots.clear();
                 video.rules = BTreeMap::new();
                 video.pairing = None;
-                video.fields = BTreeMap::default();
+                video.fields.clear();
                 video.field_labels = BTreeMap::default();
                 video.annotation = crate::library::annotation::Annotation::default();
-                video.source_folders = Vec::new();
+                video.source_folders.clear();
                 video.folder = None;
                 video.destination = None;
             }

@@ -75,11 +75,11 @@ impl Catalog {
         let fields = fields::changed(&video.fields, &command.changes).map_err(invalid)?;
         let labels =
             label::changed(&video.field_labels, &command.labels, &fields).map_err(invalid)?;
-        if fields == video.fields && labels == video.field_labels {
+        if fields == *video.fields && labels == video.field_labels {
             return Ok(Reply::Already);
         }
 
-        video.fields = fields;
+        video.fields = fields.into();
         video.field_labels = labels;
         self.put_video(context, video);
         Ok(Reply::Done)

@@ -225,7 +225,7 @@ impl Catalog {
         if is_merged {
             video.labels.tags.extend(source.labels.tags.iter().cloned());
             video.labels.bins.extend(source.labels.bins.iter().copied());
-            video.fields.extend(source.fields.clone());
+            video.fields.extend((*source.fields).clone());
             video.merge_field_labels(source);
             video.annotation.merge(&source.annotation);
             self.discard(context, source.id);

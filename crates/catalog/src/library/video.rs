@@ -25,6 +25,7 @@ use crate::limits;
 use crate::outcome::{Rejection, Reply};
 use crate::sequence::Sequence;
 use crate::sequence::pack::Pack;
+use crate::shared::Shared;
 use crate::sorted_set::SortedSet;
 use crate::upload::card::Slot;
 use crate::upload::duplicate::MergedUpload;
@@ -91,7 +92,7 @@ pub struct Video {
     pub pack: Option<Box<Pack>>,
     /// Free-form fields, such as the shot and the artist.
     #[since(3)]
-    pub fields: Fields,
+    pub fields: Shared<Fields>,
     #[since(3)]
     pub annotation: Annotation,
     /// The account that uploaded, moved or restored it into its project. Its permissions decide
@@ -112,7 +113,7 @@ pub struct Video {
     pub grade: Option<Box<Cdl>>,
     /// The folders that a file for an image sequence was uploaded from, newest first.
     #[since(4)]
-    pub source_folders: Vec<String>,
+    pub source_folders: Shared<Vec<String>>,
     /// Whether the library lists a file that is only stored. See [`Video::kind`].
     #[since(4)]
     pub is_listed_as_document: bool,
@@ -121,7 +122,7 @@ pub struct Video {
     pub folder: Option<FolderId>,
     /// The folder that its client asked for, until it is put there.
     #[since(5)]
-    pub destination: Option<Box<Destination>>,
+    pub destination: Option<Shared<Destination>>,
     /// `None` if it came without an intake. [`Video::detects`] reads it.
     #[since(5)]
     pub detect: Option<Detect>,
@@ -207,16 +208,16 @@ impl Video {
     pub(crate) fn take_in(&mut self, intake: &Intake) {
         self.detect = Some(intake.detect);
         if intake.destination != Destination::default() {
-            self.destination = Some(Box::new(intake.destination.clone()));
+            self.destination = Some(intake.destination.clone().into());
         }
         if !intake.source_folder.is_empty() {
-            self.source_folders = vec![intake.source_folder.clone()];
+            self.source_folders = vec![intake.source_folder.clone()].into();
         }
 
         if intake.is_sidecar {
             self.is_stored_only = true;
         } else {
-            self.fields.clone_from(&intake.fields);
+            self.fields = intake.fields.clone().into();
         }
     }
 

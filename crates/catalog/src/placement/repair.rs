@@ -242,7 +242,7 @@ impl Video {
     pub(crate) fn merged_with(&self, upload: &Self) -> Option<Self> {
         let mut video = self.clone();
         video.slots.extend(upload.slots.iter().cloned());
-        video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+        video.fields = protocol::fields::merged(&video.fields, &upload.fields)?.into();
         video.merge_field_labels(upload);
         video.annotation.merge(&upload.annotation);
         if video.is_listed() {

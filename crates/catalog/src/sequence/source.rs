@@ -73,7 +73,7 @@ impl Catalog {
             Some((folder, _)) => format!("{root}/{folder}"),
             None => root.to_owned(),
         };
-        let mut folders = file.source_folders.clone();
+        let mut folders = (*file.source_folders).clone();
         let location = file.in_place.as_deref();
         folders.extend(location.map(|it| join(&format!("/{}", it.folder), &it.path)));
         if folders.is_empty() {

@@ -214,7 +214,7 @@ fn scopes<'a>(catalog: &Catalog, file: &'a Video) -> Vec<Vec<Scope<'a>>> {
     }
     // Every card of a camera has the same source folder, so a card's subtitle files don't use it.
     if catalog.level().pairs_sidecars() && (file.is_media() || file.is_standalone()) {
-        for folder in &file.source_folders {
+        for folder in file.source_folders.as_slice() {
             all.push(vec![Scope::SourceFolder(folder), Scope::Project]);
         }
     }

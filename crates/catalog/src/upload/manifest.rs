@@ -4,6 +4,8 @@
 //! hashes only the files that the card already has; any other entry gets its hash when the file
 //! arrives. Entries are replaced but never removed, so a lost file can't make a card complete.
 
+use std::sync::Arc;
+
 use imbl::OrdMap;
 use protocol::Record;
 use protocol::id::{BlobHash, CardId, VideoId};
@@ -30,7 +32,8 @@ const ENTRY_BYTES: usize = 80;
 /// How long after its last change a manifest is kept without a card.
 const KEPT_WITHOUT_CARD: Span = Span::from_secs(30 * 24 * 3600);
 
-pub(crate) type ManifestTable = OrdMap<CardId, OrdMap<String, ManifestRecord>>;
+/// Entries arrive in order, which leaves the tree's leaves half empty, so they hold only pointers.
+pub(crate) type ManifestTable = OrdMap<CardId, OrdMap<Box<str>, Arc<ManifestRecord>>>;
 
 /// A file, an empty folder or a shot in a client's folder. A shot's path ends in its pattern.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -104,7 +107,10 @@ impl Catalog {
     /// The manifest of a card in path order; empty if no client has sent one.
     pub fn manifest(&self, card: CardId) -> impl Iterator<Item = &ManifestRecord> {
         let manifest = self.manifests.get(&card);
-        manifest.into_iter().flat_map(OrdMap::values)
+        manifest
+            .into_iter()
+            .flat_map(OrdMap::values)
+            .map(Arc::as_ref)
     }
 
     pub fn manifest_entry(&self, card: CardId, path: &str) -> Option<&ManifestEntry> {
@@ -149,7 +155,7 @@ impl Catalog {
         let folder = format!("{card_name}/{directory}");
 
         manifest
-            .range(directory.to_owned()..)
+            .range::<_, Box<str>>(Box::<str>::from(directory)..)
             .take_while(|(path, _)| path.starts_with(directory))
             .filter(|(path, _)| !path[start..].contains('/'))
             .filter_map(|(_, record)| record.entry.pattern())
@@ -245,7 +251,7 @@ impl Catalog {
     pub(super) fn merge_manifest(&mut self, part: &ManifestPart, at: Timestamp) {
         for entry in &part.entries {
             let manifest = self.manifests.get(&part.card);
-            let stored = manifest.and_then(|manifest| manifest.get(&entry.path));
+            let stored = manifest.and_then(|manifest| manifest.get(entry.path.as_str()));
             if stored.is_none_or(|stored| stored.reported_at <= at) {
                 self.put_manifest_entry(part.card, entry.clone(), at);
             }
@@ -285,12 +291,15 @@ impl Catalog {
     }
 
     pub(crate) fn manifest_records(&self) -> impl Iterator<Item = ManifestRecord> {
-        self.manifests.values().flat_map(OrdMap::values).cloned()
+        self.manifests
+            .values()
+            .flat_map(OrdMap::values)
+            .map(|record| (**record).clone())
     }
 
     pub(crate) fn load_manifest_record(&mut self, record: ManifestRecord) {
         let manifest = self.manifests.entry(record.card).or_default();
-        manifest.insert(record.entry.path.clone(), record);
+        manifest.insert(record.entry.path.as_str().into(), Arc::new(record));
     }
 
     fn is_met(&self, card: CardId, entry: &ManifestEntry) -> bool {
@@ -339,8 +348,11 @@ impl Catalog {
     }
 
     fn manifest_entry_mut(&mut self, slot: &Slot) -> Option<&mut ManifestEntry> {
-        let record = self.manifests.get_mut(&slot.card)?.get_mut(&slot.path)?;
-        Some(&mut record.entry)
+        let record = self
+            .manifests
+            .get_mut(&slot.card)?
+            .get_mut(slot.path.as_str())?;
+        Some(&mut Arc::make_mut(record).entry)
     }
 
     fn file_on(&self, card: CardId, path: &str) -> Option<&Video> {

@@ -71,7 +71,7 @@ impl Plan {
             let video = before.video(command.video)?;
             let values = fields::changed(&video.fields, &command.changes).ok()?;
             let labels = label::changed(&video.field_labels, &command.labels, &values).ok()?;
-            if values != video.fields || labels != video.field_labels {
+            if values != *video.fields || labels != video.field_labels {
                 let changes = (
                     difference(&values, &video.fields),
                     difference(&labels, &video.field_labels),

@@ -171,7 +171,7 @@ fn candidate(video: &Video, cards: Vec<String>) -> fields::Video {
         filename: video.filename.clone(),
         paths: paths.chain(video.sequence().map(Sequence::path)).collect(),
         reels: cards.into_iter().chain(reel).collect(),
-        fields: video.fields.clone(),
+        fields: (*video.fields).clone(),
         field_labels: video.field_labels.clone(),
     }
 }

@@ -39,7 +39,7 @@ async fn a_batch_stores_its_files_once_and_only_if_they_are_intact() {
     assert_eq!(stored, [true, true, false]);
     node.catalog.read(|all| {
         let file = all.video(result.videos[0].unwrap()).unwrap();
-        assert_eq!(file.source_folders, ["/cards/A001"]);
+        assert_eq!(*file.source_folders, ["/cards/A001"]);
     });
     assert_eq!(send("a\nbbc").await.json::<IngestBatchResult>(), result);
 }
@@ -73,7 +73,7 @@ async fn format_level_4_records_only_the_source_folder_of_an_intake() {
 
     node.catalog.read(|all| {
         let video = all.video(opened.live.video()).unwrap();
-        assert_eq!(video.source_folders, ["/show/ep01"]);
+        assert_eq!(*video.source_folders, ["/show/ep01"]);
         assert_eq!(video.detect, None);
     });
 }

@@ -114,7 +114,7 @@ async fn a_retried_import_keeps_a_later_change() {
     let state = |all: &Catalog| {
         let found = all.video(video).unwrap();
         (
-            found.fields.clone(),
+            (*found.fields).clone(),
             found.grade(),
             all.attachments(video).cloned().collect::<Vec<_>>(),
             all.originals_after(None).count(),

@@ -157,7 +157,7 @@ pub(crate) fn video(
             .collect(),
         kind: Some(video.media_kind()),
         tags: sorted_tags(video),
-        fields: video.fields.clone(),
+        fields: (*video.fields).clone(),
         field_labels: video.field_labels.clone(),
         first_frame_number: video.first_frame_number(),
         rating: video.annotation.rating,

@@ -56,7 +56,7 @@ impl Video {
     fn take_destination(&mut self, intake: &Intake) {
         let has_folder = self.folder.is_some() || self.destination.is_some();
         if !has_folder && intake.destination != Destination::default() {
-            self.destination = Some(Box::new(intake.destination.clone()));
+            self.destination = Some(intake.destination.clone().into());
         }
     }
 }

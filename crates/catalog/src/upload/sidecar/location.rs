@@ -126,7 +126,7 @@ pub(super) fn all(file: &Video) -> BTreeSet<Location> {
         found.insert(Location::new(Root::Card(slot.card), "", &slot.path));
     }
     found.extend(in_storage(file));
-    for folder in &file.source_folders {
+    for folder in file.source_folders.as_slice() {
         found.insert(Location::in_source(file.project, folder, &name));
     }
 

@@ -327,7 +327,7 @@ impl Catalog {
             video.annotation.merge(&file.annotation);
             video.annotation.first_frame_number = number;
             if let Some(fields) = protocol::fields::merged(&video.fields, &file.fields) {
-                video.fields = fields;
+                video.fields = fields.into();
                 video.merge_field_labels(&file);
             }
             self.absorb(context, id, file);

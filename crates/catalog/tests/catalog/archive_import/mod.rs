@@ -195,7 +195,7 @@ fn a_video_keeps_its_frame_numbers_grade_and_folders() {
     let video = world.catalog.video(video_id(1)).unwrap();
     assert_eq!(video.first_frame_number(), Some(1001));
     assert_eq!(video.grade(), grade);
-    assert_eq!(video.source_folders, ["/ep02", "/ep01"]);
+    assert_eq!(*video.source_folders, ["/ep02", "/ep01"]);
 }
 
 #[test]

@@ -357,7 +357,7 @@ fn an_offline_duplicate_is_merged_when_it_syncs() {
         library.0.catalog.merged_into(video_id(2)),
         Some(video_id(1))
     );
-    assert_eq!(library.first().source_folders, ["edit"]);
+    assert_eq!(*library.first().source_folders, ["edit"]);
     assert_eq!(library.first().detect, Some(Detect::ALL));
 }
 

@@ -147,7 +147,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         },
     }));
     let mut with_fields = video.clone();
-    with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
+    *with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
     with_fields.annotation.rating = 4;
     with_fields.annotation.description.push_str("Pier");
     let mut numbered = with_fields.clone();

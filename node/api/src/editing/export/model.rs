@@ -191,7 +191,7 @@ pub(crate) fn exported(
             description: video.annotation.description.clone(),
             tags: video.labels.tags.iter().cloned().collect(),
             rating: video.annotation.rating,
-            fields: video.fields.clone(),
+            fields: (*video.fields).clone(),
             field_labels: video.field_labels.clone(),
         },
     };

@@ -176,7 +176,7 @@ fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
         .filter_map(|slot| catalog.card(slot.card));
     let folders = folders.chain(cards.map(|card| card.name.as_str()));
     let sources = video.sequence().map(|it| &it.folder).into_iter();
-    let sources = sources.chain(&video.source_folders);
+    let sources = sources.chain(video.source_folders.iter());
     let sources = sources.flat_map(|it| it.split(['/', '\\']));
     let folders = folders.chain(sources.filter(|name| !name.is_empty()));
     let folders: BTreeSet<&str> = folders.collect();
@@ -185,7 +185,7 @@ fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
         video_id: video.id.to_string(),
         kind: kind_of(probe),
         folders: folders.into_iter().map(str::to_owned).collect(),
-        fields: video.fields.clone(),
+        fields: (*video.fields).clone(),
         recorded_on: recorded_at.and_then(|at| at.get(..10)).map(str::to_owned),
         is_missing: location.is_some_and(|location| location.missing.is_some()),
         first_file_frames: video.span().timing.as_ref().map(|own| own.frames),

@@ -99,7 +99,7 @@ pub(crate) async fn open(
     // and the `consistent` middleware repeats this request.
     let known = api.catalog.read(|all| {
         let known = all.find_sequence(caller.project(), &request.folder, &pattern)?;
-        Some((known.id, known.fields.clone()))
+        Some((known.id, (*known.fields).clone()))
     });
     let (video, fields) = known.unwrap_or_else(|| (id, Fields::new()));
     super::fields::check(&fields, &changes)?;

@@ -27,7 +27,7 @@ pub(crate) async fn list(
 ) -> Result<Json<Vec<String>>, Error> {
     let folders = api
         .catalog
-        .read(|all| all.video(id).map(|it| it.source_folders.clone()));
+        .read(|all| all.video(id).map(|it| (*it.source_folders).clone()));
     let folders = folders.ok_or_else(|| Error::video_not_found(id))?;
     Ok(Json(folders))
 }

@@ -142,7 +142,7 @@ async fn fields_are_imported_completely_or_not_at_all() {
     let fields = || {
         json!(
             node.catalog
-                .read(|all| all.video(video).unwrap().fields.clone())
+                .read(|all| (*all.video(video).unwrap().fields).clone())
         )
     };
     let table = "Clip Name;Artist;Status\nreel é;Ana;wip\nother.mov;Ben;\n";

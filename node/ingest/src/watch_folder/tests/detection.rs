@@ -56,7 +56,10 @@ async fn a_video_on_no_card_has_its_source_folder_and_its_library_folder() {
     node.settle(0).await;
 
     let video = world.file("sh010.mov");
-    assert_eq!(video.source_folders, [world.path("ep02").to_str().unwrap()]);
+    assert_eq!(
+        *video.source_folders,
+        [world.path("ep02").to_str().unwrap()]
+    );
     let folder = world
         .catalogue
         .read(|all| all.folder_path(video.folder.unwrap()));

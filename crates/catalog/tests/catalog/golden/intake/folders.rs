@@ -4,6 +4,7 @@ use catalog::Command;
 use catalog::access::users::MoveVideos;
 use catalog::library::folder::{Folder, FolderCommand};
 use catalog::library::video::Video;
+use catalog::shared::Shared;
 use catalog::snapshot::Record;
 use protocol::id::{FolderId, ProjectId};
 use protocol::upload::Destination;
@@ -52,7 +53,7 @@ pub(crate) fn check_records(golden: &mut Golden) {
     };
     let video = Video {
         folder: Some(folder_id(1)),
-        destination: Some(Box::new(Destination {
+        destination: Some(Shared::new(Destination {
             into: Some(folder_id(2)),
             path: "Day 1".to_owned(),
         })),
