@@ -42,7 +42,7 @@ pub mod library;
 mod lookup;
 pub mod render;
 pub mod sequence;
-mod shared;
+pub mod shared;
 mod tables;
 pub mod transcript;
 pub mod usage;
