@@ -45,9 +45,9 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("GIO_USE_VFS", "local")
         .env("GSETTINGS_BACKEND", "memory")
         .env("GST_DEBUG_NO_COLOR", "1")
-        // With one malloc arena, a worker's next task reuses the memory of the previous one,
-        // whichever thread allocates it. Each further arena would also clear its own huge page.
-        .env("MALLOC_ARENA_MAX", "1")
+        // Limit the number of malloc arenas. Each reserves 64 MiB of address space, and by default
+        // libc creates eight for every core.
+        .env("MALLOC_ARENA_MAX", "8")
         // Hundreds of multi-megabyte frames are allocated and freed. Letting libc keep that memory
         // instead of returning it to the kernel saves 3 % of the render time.
         .env("MALLOC_MMAP_THRESHOLD_", "1073741824")
