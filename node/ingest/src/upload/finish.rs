@@ -185,7 +185,7 @@ fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<V
     let has_planned_fields = meta
         .intake
         .as_ref()
-        .is_some_and(|intake| intake.fields == own.fields);
+        .is_some_and(|intake| intake.fields == *own.fields);
     let is_unused = own.blob.is_none()
         && own.labels.tags.is_empty()
         && own.labels.bins.is_empty()
