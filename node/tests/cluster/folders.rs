@@ -48,4 +48,16 @@ fn folders_are_filled_moved_deleted_and_restored() {
     assert_eq!(column("ls", "filename"), ["brief.pdf"]);
     cli(0, "trash restore script.pdf");
     assert_eq!(column("ls --in Final", "filename"), ["script.pdf"]);
+
+    // A move that exceeds the quota creates no folders.
+    let tree = || column("folders ls --recursive --project Small", "path");
+    let large = cluster.path("large.pdf");
+    fs::write(&large, "%PDF-1.4 ".repeat(200)).unwrap();
+    run(url, 0, "upload", Some(&large));
+    cli(0, "projects create Small");
+    cli(0, "projects set Small --quota 1KB");
+    cli(2, "mv large.pdf --project Small --into New/Deep");
+    assert!(tree().is_empty());
+    cli(0, "mv script.pdf --project Small --into Q&A/Deep");
+    assert_eq!(tree(), ["Q&A", "Q&A/Deep"]);
 }

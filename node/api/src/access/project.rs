@@ -18,13 +18,14 @@ use protocol::http::access::users::{
     Project, ProjectChange,
 };
 use protocol::http::problem::Problem;
-use protocol::id::{GroupId, ProjectId, UserId, VideoId};
+use protocol::id::{FolderId, GroupId, ProjectId, UserId, VideoId};
 use protocol::name::natural_key;
 use protocol::role::AccessLevel;
 
 use super::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
+use crate::library::project_folder::SubfolderQuery;
 use crate::server::client_clock::ClientClock;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
@@ -322,7 +323,7 @@ async fn set_member(
 /// All versions of a video move with it, and so does its deletion lock. The videos leave the bins and
 /// review links of their old project, and rejoin them if they are moved back.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/videos", tag = "projects",
-    params(("id" = ProjectId, Path), Expected), request_body = Moved,
+    params(("id" = ProjectId, Path), Expected, SubfolderQuery), request_body = Moved,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn take_videos(
     State(api): State<Api>,
@@ -330,8 +331,12 @@ pub(crate) async fn take_videos(
     access: Access,
     Id(to): Id<ProjectId>,
     Query(expected): Query<Expected>,
+    Query(query): Query<SubfolderQuery>,
     Json(Moved { videos, into }): Json<Moved>,
 ) -> Result<StatusCode, Error> {
+    let parent = into.unwrap_or_else(|| FolderId::top(to));
+    let (create, subfolder) = query.plan(&api, parent).unzip();
+    let into = subfolder.or(into);
     if into.is_some() {
         require_level(&api, FormatLevel::has_folders, "Moving into a folder")?;
     }
@@ -343,7 +348,7 @@ pub(crate) async fn take_videos(
         moving.map(|video| Subject::Project(video.id)).collect()
     });
     let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to, into }));
-    let guarded = expected.guard(moving, [moved]);
+    let guarded = expected.guard(moving, create.into_iter().chain([moved]));
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
 }

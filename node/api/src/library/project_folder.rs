@@ -34,6 +34,25 @@ pub(crate) struct TreeQuery {
     recursive: Option<bool>,
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SubfolderQuery {
+    /// Moves to this path below the given folder, or else below the top folder. Missing folders
+    /// are created only if the move succeeds.
+    subfolder: Option<String>,
+}
+
+impl SubfolderQuery {
+    /// The command that creates the subfolder, and the subfolder's ID.
+    pub(crate) fn plan(self, api: &Api, parent: FolderId) -> Option<(Command, FolderId)> {
+        let path = self.subfolder?;
+        let id = api
+            .catalog
+            .read(|catalog| catalog.planned_folder_id(parent, &path));
+        Some((Command::Folder(FolderCommand::Create { parent, path }), id))
+    }
+}
+
 /// List the folders of a project
 ///
 /// The top folder has the project's ID. `GET /api/v1/videos?in_folder=` lists a folder's items.
@@ -146,13 +165,14 @@ pub(crate) async fn delete_folder(
 ///
 /// Takes at most 200 items. Their other versions move with them, and their source paths don't change.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/folders/{folder}/videos", tag = "projects",
-    params(("id" = ProjectId, Path), ("folder" = FolderId, Path)), request_body = MoveIntoFolder,
+    params(("id" = ProjectId, Path), ("folder" = FolderId, Path), SubfolderQuery), request_body = MoveIntoFolder,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn move_into_folder(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Path((project, folder)): Path<(ProjectId, FolderId)>,
+    Query(query): Query<SubfolderQuery>,
     Json(MoveIntoFolder { videos }): Json<MoveIntoFolder>,
 ) -> Result<StatusCode, Error> {
     check_editable(&api, &access, project, folder)?;
@@ -167,10 +187,11 @@ pub(crate) async fn move_into_folder(
         })
     })?;
 
-    let command = FolderCommand::MoveVideos { folder, videos };
-    api.catalog
-        .propose(caller, Command::Folder(command))
-        .await?;
+    let (create, subfolder) = query.plan(&api, folder).unzip();
+    let folder = subfolder.unwrap_or(folder);
+    let moved = Command::Folder(FolderCommand::MoveVideos { folder, videos });
+    let commands: Vec<Command> = create.into_iter().chain([moved]).collect();
+    api.catalog.propose_all(caller, commands).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

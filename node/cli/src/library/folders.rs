@@ -136,11 +136,7 @@ pub(super) async fn find(
 }
 
 /// Finds or creates a folder.
-pub(super) async fn create(
-    client: &Client,
-    project: ProjectId,
-    path: &str,
-) -> Result<ProjectFolder, Error> {
+async fn create(client: &Client, project: ProjectId, path: &str) -> Result<ProjectFolder, Error> {
     let body = NewProjectFolder {
         parent: None,
         path: path.to_owned(),
@@ -150,13 +146,21 @@ pub(super) async fn create(
         .await
 }
 
-/// Moves items of the folder's project into it.
+/// The query string with which a move also creates its destination folder, atomically.
+pub(super) fn subfolder_query(path: &str) -> String {
+    let path = percent_encoding::utf8_percent_encode(path, percent_encoding::NON_ALPHANUMERIC);
+    format!("?subfolder={path}")
+}
+
+/// Moves items of `project` into the folder at `path`, which is created if necessary.
 pub(super) async fn fill(
     client: &Client,
-    folder: &ProjectFolder,
+    project: ProjectId,
+    path: &str,
     ids: &[VideoId],
 ) -> Result<(), Error> {
-    let route = format!("{}/videos", route_of(folder));
+    let top = find(client, project, "").await?;
+    let route = format!("{}/videos{}", route_of(&top), subfolder_query(path));
 
     for (number, batch) in ids.chunks(BATCH_MAX).enumerate() {
         let body = MoveIntoFolder {

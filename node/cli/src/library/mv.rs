@@ -67,8 +67,7 @@ async fn to_folder(shared: &Shared, client: &Client, args: &Args, path: &str) ->
 
     let ids: Vec<VideoId> = videos.iter().map(|video| video.id).collect();
     if !args.dry_run {
-        let folder = folders::create(client, project, path).await?;
-        folders::fill(client, &folder, &ids).await?;
+        folders::fill(client, project, path, &ids).await?;
     }
 
     let result = json!({ "videos": ids, "folder_path": path.trim_matches('/') });
@@ -130,15 +129,13 @@ async fn to_project(
         return Ok(());
     }
     if !args.dry_run {
-        let into = match &args.into {
-            Some(folder) => Some(folders::create(client, project.id, folder).await?.id),
-            None => None,
-        };
+        let query = args.into.as_deref().map(folders::subfolder_query);
+        let route = format!("{path}{}", query.unwrap_or_default());
 
         for (number, batch) in ids.chunks(BATCH_MAX).enumerate() {
             let videos = batch.to_vec();
             let moved = client
-                .change(Method::POST, &path, &Moved { videos, into })
+                .change(Method::POST, &route, &Moved { videos, into: None })
                 .await;
             moved.map_err(|error| match number * BATCH_MAX {
                 0 => error,

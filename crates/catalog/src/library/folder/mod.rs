@@ -102,15 +102,7 @@ impl FolderTable {
         parent: FolderId,
         name: &str,
     ) -> FolderId {
-        let is_free = |id: &FolderId| {
-            self.by_id.get(id).is_none_or(|old| {
-                old.is_deleted && old.parent == parent && folded(&old.name) == folded(name)
-            })
-        };
-        let id = candidate_ids(creator, parent, name)
-            .find(is_free)
-            .expect("there are more candidates than folders");
-
+        let id = self.free_id(creator, parent, name);
         let folder = Folder {
             id,
             project,
@@ -120,6 +112,18 @@ impl FolderTable {
         };
         self.put(context, folder);
         id
+    }
+
+    /// The ID for a new folder.
+    fn free_id(&self, creator: Creator, parent: FolderId, name: &str) -> FolderId {
+        let is_free = |id: &FolderId| {
+            self.by_id.get(id).is_none_or(|old| {
+                old.is_deleted && old.parent == parent && folded(&old.name) == folded(name)
+            })
+        };
+        candidate_ids(creator, parent, name)
+            .find(is_free)
+            .expect("there are more candidates than folders")
     }
 }
 
@@ -180,6 +184,17 @@ impl Catalog {
             .by_id
             .get(&id)
             .filter(|folder| !folder.is_deleted)
+    }
+
+    /// The ID of the folder at `path` below `parent`, once [`FolderCommand::Create`] has created it.
+    /// A later command of the same transaction can use this ID.
+    pub fn planned_folder_id(&self, parent: FolderId, path: &str) -> FolderId {
+        let table = &self.folder_table;
+        names_in(path).fold(parent, |parent, name| {
+            table
+                .child(parent, name)
+                .unwrap_or_else(|| table.free_id(Creator::User, parent, name))
+        })
     }
 
     /// The folders of all projects, apart from their top folders.
