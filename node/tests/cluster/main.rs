@@ -445,7 +445,7 @@ fn an_upload_continues_on_another_node(cluster: &mut Cluster) {
 }
 
 /// A browser that loses its node continues on another one, which fetches the data from the first.
-/// Only the partial last chunk is sent again.
+/// Nothing is sent again, not even the partial last chunk.
 fn a_tus_upload_continues_on_the_requested_node(cluster: &Cluster) {
     let mut bytes = vec![0; 11 << 20];
     let mut noise = blake3::Hasher::new();
@@ -466,8 +466,8 @@ fn a_tus_upload_continues_on_the_requested_node(cluster: &Cluster) {
     assert_eq!(patch(0, 0, 9 << 20), (204, None, Some(9 << 20)));
     // This node is at a different site from the chunk replicas.
     let (status, _, offset) = cluster.tus(2, ("HEAD", &path), &[], &[]);
-    assert_eq!((status, offset), (200, Some(8 << 20)));
-    let (status, video, offset) = patch(2, 8 << 20, bytes.len());
+    assert_eq!((status, offset), (200, Some(9 << 20)));
+    let (status, video, offset) = patch(2, 9 << 20, bytes.len());
     assert_eq!((status, offset), (204, Some(11 << 20)));
     let id = video.expect("it is a video");
     let original = eventually("the original is given", || {

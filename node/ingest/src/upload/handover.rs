@@ -3,11 +3,13 @@
 //! The other node first lists its chunks. They count as received from then on, so the client sends
 //! only the rest while this module fetches them one by one. If fetching fails, they count as
 //! missing again. During the transfer the catalogue records the other node as the donor, which
-//! keeps it from deleting its chunks.
+//! keeps it from deleting its chunks. The partial chunk at the end of a tus upload is fetched first,
+//! so that the client's offset stays valid.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::Upload;
@@ -22,12 +24,13 @@ use tracing::{debug, info};
 use transport::DialError;
 use transport::stream::{read_frame, write_frame};
 
-use super::Error;
 use super::active_upload::ActiveUpload;
 use super::registry::Handle;
 use super::session::Record;
+use super::{Error, writer};
 
-/// Timeout for listing the chunks. It is short because a client is waiting.
+/// Timeout for listing the chunks, and for fetching a partial one. It is short because a client is
+/// waiting.
 const LIST_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for fetching one chunk.
 const FETCH_WITHIN: Duration = Duration::from_secs(30);
@@ -93,6 +96,11 @@ impl Handle {
                 break;
             }
         }
+        // Fetch this first: the donor deletes its data once the whole chunks have been fetched.
+        let tail = match &found {
+            Some((donor, chunks)) => Box::pin(self.fetch_tail(live, donor, chunks)).await,
+            None => None,
+        };
         let claim = IngestCommand::Move(MoveUpload {
             upload: open.id,
             from: open.node,
@@ -109,8 +117,36 @@ impl Handle {
         info!(upload = %open.id, from = %open.node, "upload moved to this node");
         if let Some((donor, chunks)) = found {
             self.gather(live, donor, chunks);
+            if let Some((start, bytes)) = tail
+                && let Err(error) = Box::pin(store_tail(live, start, bytes)).await
+            {
+                info!(upload = %open.id, %error, "cannot store a partial chunk, the client will resend it");
+            }
         }
         Ok(())
+    }
+
+    /// Fetches the partial chunk after the donor's consecutive `chunks`, and returns it with its
+    /// offset. The donor refuses if it has none, or runs 0.2.0 or earlier.
+    async fn fetch_tail(
+        &self,
+        live: &ActiveUpload,
+        donor: &Donor,
+        chunks: &[(u32, ChunkHash)],
+    ) -> Option<(u64, Bytes)> {
+        let (upload, layout) = (live.upload(), live.layout());
+        let index = (0..layout.chunks())
+            .find(|index| chunks.binary_search_by_key(index, |chunk| chunk.0).is_err())?;
+
+        let request = self.ask(donor, Request::Fetch { upload, index });
+        match tokio::time::timeout(LIST_WITHIN, request).await {
+            Ok(Ok((Answer::Found { length }, bytes)))
+                if length as usize == bytes.len() && length < layout.length(index) =>
+            {
+                Some((layout.offset(index), Bytes::from(bytes)))
+            }
+            _ => None,
+        }
     }
 
     /// Resumes a transfer that was interrupted by a crash of this node or of the donor.
@@ -308,6 +344,22 @@ impl Handle {
             answer => Ok((answer, receive.read_to_end(CHUNK_SIZE as usize).await?)),
         }
     }
+}
+
+/// Appends the bytes that this node lacks of the partial chunk at offset `start`.
+async fn store_tail(live: &Arc<ActiveUpload>, start: u64, bytes: Bytes) -> Result<(), Error> {
+    let offset = live.session().offset();
+    let stored = offset
+        .checked_sub(start)
+        .and_then(|stored| usize::try_from(stored).ok())
+        .filter(|stored| *stored < bytes.len());
+
+    if let Some(stored) = stored {
+        let ticket = live.take_over().await?;
+        let rest = stream::iter([Ok::<_, std::convert::Infallible>(bytes.slice(stored..))]);
+        writer::append(live, &ticket, offset, rest).await?;
+    }
+    Ok(())
 }
 
 /// Writes a chunk alongside the current writer, unless it was received in the meantime.

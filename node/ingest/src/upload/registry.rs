@@ -279,6 +279,34 @@ impl Handle {
         }
     }
 
+    /// Whether the upload was finished on this node, and its video has since been deleted.
+    ///
+    /// # Errors
+    /// The catalogue is unavailable.
+    pub async fn is_deleted(&self, upload: UploadId) -> Result<bool, Error> {
+        let Ok(meta) = self.find(upload).map(|live| live.meta()) else {
+            return Ok(false);
+        };
+        if meta.shape.is_private() || !matches!(meta.stage, Stage::Finished(_)) {
+            return Ok(false);
+        }
+
+        // The frames of a pack can outlive the pack, so check its sequence.
+        let (video, listed) = (meta.video, meta.sequence.unwrap_or(meta.video));
+        let is_gone = || {
+            !self.has_item(video)
+                && self.catalogue().read(|all| {
+                    all.video_of_upload(upload).is_none() && all.video(listed).is_none()
+                })
+        };
+        if !is_gone() {
+            return Ok(false);
+        }
+        // The local replica may be stale, so confirm with a linearizable read.
+        self.catch_up().await?;
+        Ok(is_gone())
+    }
+
     fn known_owner(&self, upload: UploadId) -> Result<Option<BlobHash>, Error> {
         match self.find(upload) {
             Ok(live) => Ok(live.meta().owner),

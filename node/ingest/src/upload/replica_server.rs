@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use node_base::runtime::blocking;
 use protocol::id::{NodeId, UploadId};
 use protocol::upload::spool::{Answer, LISTED_MAX, REQUEST_MAX, Request};
-use protocol::upload::{Put, Refused};
+use protocol::upload::{ChunkHash, Put, Refused};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -64,6 +64,27 @@ impl Handler for Server {
             shutdown.run_until_cancelled(serve).await;
         })
     }
+}
+
+/// Reads a whole chunk, or the received part of one. A partial chunk is verified here, because the
+/// requesting node doesn't have its hash.
+fn read_chunk(live: &ActiveUpload, index: u32) -> Result<Vec<u8>, Error> {
+    if live.session().has(index) {
+        return Ok(live.folder().read(index)?);
+    }
+
+    let tail = live.session().tail();
+    let Some(tail) = tail.filter(|tail| tail.index == index && tail.length > 0) else {
+        return Err(Error::Invalid(format!("chunk {index} is not on this node")));
+    };
+    let layout = live.layout();
+    let bytes = live
+        .folder()
+        .read_at(layout.offset(index), tail.length as usize)?;
+    if bytes.len() != tail.length as usize || ChunkHash::of(layout, index, &bytes) != tail.hash {
+        return Err(Error::ChunkMismatch { index });
+    }
+    Ok(bytes)
 }
 
 /// Connection of one node.
@@ -129,10 +150,7 @@ impl PeerSession {
 
     async fn chunk(&self, upload: UploadId, index: u32) -> Result<(Answer, Bytes), Error> {
         let live = self.handle.find(upload)?;
-        if !live.session().has(index) {
-            return Err(Error::Invalid(format!("chunk {index} is not on this node")));
-        }
-        let bytes = blocking(move || live.folder().read(index)).await?;
+        let bytes = blocking(move || read_chunk(&live, index)).await?;
         let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
         Ok((Answer::Found { length }, Bytes::from(bytes)))
     }

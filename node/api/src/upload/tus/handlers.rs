@@ -133,7 +133,7 @@ pub(super) async fn dispatch(
     base: &str,
     request: Request,
 ) -> Result<Response, Error> {
-    let upload = visible_upload(handle, upload, owner(&request)).await?;
+    let upload = visible_upload(handle, &method, upload, owner(&request)).await?;
     match method {
         Method::HEAD => head_and_patch::head(handle, base, upload).await,
         Method::PATCH => head_and_patch::patch(handle, upload, request).await,
@@ -161,7 +161,7 @@ pub(super) async fn chunk(
     Path((upload, chunk)): Path<(String, u32)>,
     request: Request,
 ) -> Result<Response, Error> {
-    let upload = visible_upload(&handle, upload, owner(&request)).await?;
+    let upload = visible_upload(&handle, &Method::PUT, upload, owner(&request)).await?;
     match *request.method() {
         Method::PUT => head_and_patch::put_chunk(&handle, upload, chunk, request).await,
         _ => Err(Error::Method),
@@ -171,6 +171,7 @@ pub(super) async fn chunk(
 /// Parses an upload id and checks that the upload is visible to the client.
 async fn visible_upload(
     handle: &Handle,
+    method: &Method,
     upload: String,
     owner: Option<BlobHash>,
 ) -> Result<UploadId, Error> {
@@ -182,6 +183,10 @@ async fn visible_upload(
         .is_ok_and(|live| live.meta().is_terminated)
         || terminated::is_terminated(handle.catalogue(), upload);
     if !is_theirs || is_terminated {
+        return Err(Error::NoUpload(upload.to_string()));
+    }
+    // A client must upload a deleted video again, but can still terminate its old upload.
+    if *method != Method::DELETE && Box::pin(handle.is_deleted(upload)).await? {
         return Err(Error::NoUpload(upload.to_string()));
     }
     Ok(upload)

@@ -71,6 +71,35 @@ async fn terminating_a_finished_upload_removes_its_url_and_keeps_the_video() {
 }
 
 #[tokio::test]
+async fn the_upload_of_a_deleted_video_is_not_found_on_any_node() {
+    let first = Fixture::new();
+    let dir = tempfile::tempdir().unwrap();
+    let second = second(&first, dir.path());
+    let path = first.create(4).await;
+    let (_, headers) = first.patch(&path, 0, "data").await;
+    let id = headers["reelmesh-video-id"].to_str().unwrap();
+
+    let delete = catalog::Command::DeleteVideo {
+        video: id.parse().unwrap(),
+    };
+    let caller = catalog::access::caller::Caller::Node;
+    first
+        .handle
+        .catalogue()
+        .propose(caller, delete)
+        .await
+        .unwrap();
+
+    for method in ["HEAD", "PATCH", "GET"] {
+        let (status, _) = first.ask(&format!("{method} {path}"), &[], "").await;
+        assert_eq!(status, StatusCode::NOT_FOUND, "{method}");
+        assert_eq!(ask(&second, method, &path).await, 404, "{method}");
+    }
+    let (status, _) = first.ask(&format!("DELETE {path}"), &[], "").await;
+    assert_eq!(status, StatusCode::NO_CONTENT);
+}
+
+#[tokio::test]
 async fn a_duplicate_reports_the_existing_video_and_has_a_url_of_its_own() {
     let first = Fixture::new();
     let dir = tempfile::tempdir().unwrap();
