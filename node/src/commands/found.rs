@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use node_cli::found::Upload;
+use node_cli::found::{TemporaryTokens, Upload};
 use node_cli::{Error, Kind, Shared, examples, require_confirmation, table};
 use node_storage::blob::labels::{Entry, SequencePart};
 use node_storage::gate::found::{self, Original};
@@ -80,7 +80,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print(&shared, &originals);
             Ok(())
         }
-        Action::Import { project } => import_all(&shared, originals, project.as_deref()).await,
+        Action::Import { project } => {
+            let mut tokens = TemporaryTokens::default();
+            let result = import_all(&shared, originals, project.as_deref(), &mut tokens).await;
+            tokens.revoke(&shared).await;
+            result
+        }
         Action::Purge { yes } => purge(&shared, originals, yes).await,
     }
 }
@@ -167,6 +172,7 @@ async fn import_all(
     shared: &Shared,
     mut originals: Vec<Original>,
     fallback: Option<&str>,
+    tokens: &mut TemporaryTokens,
 ) -> Result<(), Error> {
     if originals.is_empty() {
         print(shared, &originals);
@@ -196,7 +202,7 @@ async fn import_all(
     let mut failed = 0;
     let mut new_ids = BTreeMap::new();
     for batch in batches {
-        match Box::pin(import(shared, batch, fallback, &mut new_ids)).await {
+        match Box::pin(import(shared, batch, fallback, &mut new_ids, tokens)).await {
             Ok(()) => remove(shared, batch, "imported")?,
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) => {
@@ -220,6 +226,7 @@ async fn import(
     originals: &[Original],
     fallback: Option<&str>,
     new_ids: &mut BTreeMap<VideoId, VideoId>,
+    tokens: &mut TemporaryTokens,
 ) -> Result<(), Error> {
     let mut uploads = Vec::new();
 
@@ -238,7 +245,10 @@ async fn import(
         );
     }
 
-    Box::pin(node_cli::found::import(shared, &uploads, fallback, new_ids)).await
+    Box::pin(node_cli::found::import(
+        shared, &uploads, fallback, new_ids, tokens,
+    ))
+    .await
 }
 
 fn pack_of(original: &Original) -> Option<&SequencePart> {

@@ -102,7 +102,7 @@ export class Studio {
     if (!words.includes("--json")) this.log(`  reelmesh ${words.join(" ")}`);
     const env = { ...this.clock.environment, HOME: this.path(), REELMESH_URL: node.url };
     // The other commands use the node's Unix socket, as an administrator.
-    if (["upload", "found"].includes(words[0])) env.REELMESH_TOKEN = this.#token;
+    if (words[0] === "upload") env.REELMESH_TOKEN = this.#token;
 
     try {
       const options = { env, timeout: LIMIT_SECONDS * 1000, killSignal: "SIGKILL" };

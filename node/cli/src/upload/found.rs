@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use node_base::runtime::{blocking, now};
 use node_base::upload_client::Source;
+use protocol::api_token::Secret;
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::library::sequence::OpenedSequence;
@@ -20,11 +21,11 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::known_nodes::KnownNodes;
-use super::{reported, send};
-use crate::access::login;
+pub use super::local_admin::TemporaryTokens;
+use super::reported;
 use crate::access::projects::find_project;
 use crate::client::Client;
-use crate::progress::{Bars, Progress, print_notice};
+use crate::progress::print_notice;
 use crate::storage::verify::{start, wait};
 use crate::{Error, Kind, Shared, table};
 
@@ -54,6 +55,7 @@ pub async fn import(
     uploads: &[Upload],
     fallback: Option<&str>,
     new_ids: &mut BTreeMap<VideoId, VideoId>,
+    tokens: &mut TemporaryTokens,
 ) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let nodes = KnownNodes::find(shared, None).await?;
@@ -62,7 +64,7 @@ pub async fn import(
         let mut videos = BTreeSet::new();
         for upload in uploads {
             let project = project_of(&client, upload, fallback).await?;
-            let video = Box::pin(store(shared, &client, &nodes, upload, project)).await?;
+            let video = Box::pin(store(shared, &client, &nodes, upload, project, tokens)).await?;
             videos.insert(video);
             new_ids.extend(upload.former_id.map(|former| (former, video)));
             Box::pin(attach(&client, upload, video, new_ids)).await;
@@ -139,6 +141,7 @@ async fn store(
     nodes: &KnownNodes,
     upload: &Upload,
     project: Option<ProjectId>,
+    tokens: &mut TemporaryTokens,
 ) -> Result<VideoId, Error> {
     let mut sequence = None;
     if let Some((pattern, folder)) = &upload.sequence {
@@ -147,26 +150,24 @@ async fn store(
         sequence = Some(opened.video);
     }
 
-    let path = upload.path.clone();
-    let card = upload.card.clone();
-    let filename = upload.filename.clone();
-    let mut source = blocking(move || {
-        Source::open_of_card(&path, card)?
-            .map(|source| source.renamed(filename, sequence))
-            .transpose()
-    })
-    .await
-    .map_err(|error| reported(&error))?
-    .ok_or_else(|| Error::new(Kind::Refused, "it is empty or too large"))?;
-    source.secret = login::token(shared);
-    source.project = project;
+    let open = async |secret: Option<Secret>| {
+        let path = upload.path.clone();
+        let card = upload.card.clone();
+        let filename = upload.filename.clone();
+        let mut source = blocking(move || {
+            Source::open_of_card(&path, card)?
+                .map(|source| source.renamed(filename, sequence))
+                .transpose()
+        })
+        .await
+        .map_err(|error| reported(&error))?
+        .ok_or_else(|| Error::new(Kind::Refused, "it is empty or too large"))?;
+        source.secret = secret;
+        source.project = project;
+        Ok::<_, Error>(Arc::new(source))
+    };
 
-    let bars = Bars::new(shared);
-    let progress = Progress::new(&bars, &upload.path, source.filename(), source.size_bytes());
-    let sent = Box::pin(send::send(nodes, &Arc::new(source), &progress)).await;
-    progress.clear();
-
-    let finished = sent?.finished;
+    let finished = Box::pin(tokens.send(shared, nodes, &upload.path, project, open)).await?;
     if finished.hash != upload.hash {
         return Err(Error::new(Kind::Failed, "the stored file has another hash"));
     }

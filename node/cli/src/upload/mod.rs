@@ -16,6 +16,7 @@ mod known_nodes;
 mod legacy;
 pub(crate) mod link;
 mod listing;
+mod local_admin;
 mod plan;
 mod prepare;
 mod safety;
@@ -142,14 +143,16 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 
 /// Uploads one file to the default project, and shows only its progress.
 pub(crate) async fn store(shared: &Shared, path: &Path) -> Result<VideoId, Error> {
-    let source = open(&Item::single(path.to_owned()), login::token(shared), None).await?;
+    let item = Item::single(path.to_owned());
     let statuses = KnownNodes::find(shared, None).await?;
-    let bars = Bars::new(shared);
-    let progress = Progress::new(&bars, path, source.filename(), source.size_bytes());
-    let sent = Box::pin(send::send(&statuses, &source, &progress)).await;
-    progress.clear();
+    let mut tokens = local_admin::TemporaryTokens::default();
+
+    let source = async |secret: Option<Secret>| open(&item, secret, None).await;
+    let finished = Box::pin(tokens.send(shared, &statuses, path, None, source)).await;
+
+    tokens.revoke(shared).await;
     statuses.close().await;
-    Ok(sent?.finished.video)
+    Ok(finished?.video)
 }
 
 async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), Error> {
