@@ -52,6 +52,14 @@ test("a guest at a desktop uses the player's shortcuts", { tag: "@long" }, async
   await button(page, "Reply to Mia").click();
   await enter(page, "Agreed");
   await expect(page.locator(".reply .text")).toHaveText("Agreed");
+
+  // Text that arrives together with the focus is pinned to the frame that was playing.
+  await seek(page, 100);
+  await expectPosition(page, "01:00:04:00");
+  await button(page, "Play").first().click();
+  await page.waitForFunction(() => (document.querySelector("video")?.currentTime ?? 0) > 4.5);
+  await field(page).fill("Pasted");
+  await expect(field(page)).not.toHaveAccessibleName("Comment at 01:00:04:00");
 });
 
 test.describe("on a phone", () => {

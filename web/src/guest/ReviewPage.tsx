@@ -140,7 +140,11 @@ function FilmView({ session, state, review, video, film, player, together, visit
   };
   const pause = () => {
     const handle = player.get();
-    if (!handle?.element?.paused) handle?.pause();
+    if (handle && !handle.element?.paused) {
+      handle.pause();
+      // Text can arrive before the pause event.
+      rest.set(handle.frame());
+    }
     // The poster is a later frame. A seek replaces it with the frame that the comment is on.
     if (handle?.element?.currentTime === 0) handle.seek(handle.frame());
   };

@@ -112,9 +112,12 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           placeholder={W.write}
           aria-label={film.still ? W.still.comment : W.commentAt(place)}
           onFocus={props.onPause}
-          onInput={({ currentTarget: { value } }) =>
-            onChange({ text: value, pin: value || draft.strokes.length > 0 ? pin : null })
-          }
+          onInput={({ currentTarget: { value } }) => {
+            // The frame may have changed since this render.
+            const at = rest.get();
+            const current = draft.pin ?? { in: at, out: at + 1 };
+            onChange({ text: value, pin: value || draft.strokes.length > 0 ? current : null });
+          }}
           onKeyDown={(event) => {
             if (event.key === "Escape") event.currentTarget.blur();
             submitOnEnter(event);
