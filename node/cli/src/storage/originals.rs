@@ -310,7 +310,8 @@ pub(crate) fn archive_facts(summary: &ArchivalSummary) -> Vec<(&'static str, Str
         let verified = copy
             .verified_at
             .map_or_else(String::new, |at| format!(", verified {}", table::time(at)));
-        let path = copy.path.as_deref().unwrap_or("path hidden");
+        let hidden = "path hidden (moved from a restricted project)";
+        let path = copy.path.as_deref().unwrap_or(hidden);
         (
             "archive copy",
             format!("{}: {path} ({state}{verified})", copy.archive),

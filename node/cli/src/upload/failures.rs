@@ -6,11 +6,16 @@ use std::path::Path;
 use crate::progress::Bars;
 use crate::{Error, Kind};
 
+/// The hint of a failure that leaves nothing to upload.
+pub(super) const STORED_HINT: &str = "the file is stored, so you don't need to upload it again";
+
 #[derive(Debug, Default)]
 pub(super) struct Failures {
     /// The kind of the first failure, which decides the exit code.
     kind: Option<Kind>,
     count: usize,
+    /// The number of failed files that are stored, but can't be rendered.
+    stored: usize,
     /// The number of files for each error message.
     messages: BTreeMap<String, usize>,
 }
@@ -29,6 +34,9 @@ impl Failures {
     /// Returns whether the message is new.
     fn add(&mut self, error: &Error, files: usize) -> bool {
         self.add_reported(error.kind(), files);
+        if error.has_hint(STORED_HINT) {
+            self.stored += files;
+        }
         let count = self.messages.entry(error.to_string()).or_default();
         *count += files;
         *count == files
@@ -49,7 +57,9 @@ impl Failures {
         let hints: Vec<String> = repeated
             .map(|(message, count)| format!("{count} files failed with: {message}"))
             .collect();
-        let advice = if hints.is_empty() {
+        let advice = if self.stored == self.count {
+            "all files are stored; only rendering failed"
+        } else if hints.is_empty() {
             "run the command again to upload only the missing files"
         } else {
             "fix the cause, and run the command again to upload only the missing files"
@@ -61,6 +71,18 @@ impl Failures {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_render_failure_is_not_a_missing_file() {
+        for missing in [0, 1] {
+            let mut failures = Failures::default();
+            failures.add(&Error::new(Kind::Failed, "truncated").hint(STORED_HINT), 1);
+            failures.add_reported(Kind::Failed, missing);
+            let error = failures.result(3).unwrap_err();
+            let hint = "run the command again to upload only the missing files";
+            assert_eq!(error.has_hint(hint), missing > 0);
+        }
+    }
 
     #[test]
     fn a_repeated_error_is_printed_once_and_counted_at_the_end() {

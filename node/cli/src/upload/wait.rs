@@ -72,7 +72,8 @@ impl Waiter {
                 Kind::Failed,
                 format!("{} cannot be rendered: {}", path.display(), error.message),
             )
-            .hint(format!("run `reelmesh show {}` for details", video.id))),
+            .hint(format!("run `reelmesh show {}` for details", video.id))
+            .hint(super::failures::STORED_HINT)),
         }
     }
 
