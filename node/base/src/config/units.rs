@@ -109,7 +109,7 @@ quantity!(
     /// A length of time.
     Span,
     "duration",
-    "\"15s\"",
+    "\"15s\", \"10min\", \"2h\" or \"7d\"",
     &[
         ("d", 86_400_000),
         ("h", 3_600_000),
