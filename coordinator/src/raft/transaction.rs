@@ -27,8 +27,7 @@ impl Handle {
     /// ones.
     ///
     /// # Errors
-    /// As for [`Self::propose`]. Rejecting a command after another has changed something is slow
-    /// in a large library, so check first whatever a user can get wrong.
+    /// As for [`Self::propose`].
     pub fn propose_all(
         &self,
         caller: Caller,
