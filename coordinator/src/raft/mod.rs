@@ -63,7 +63,7 @@ use handle::{Consensus, Threads};
 use network::Links;
 use read_index::ReadBatcher;
 use request_ids::RequestIds;
-use storage::backlog::Backlog;
+use storage::backlog::{Backlog, pause_after_snapshot};
 use storage::writer::Writer;
 
 pub use backup::Backup;
@@ -93,8 +93,6 @@ const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 const RECOVER_WITHIN: Duration = Duration::from_secs(30);
 /// Time limit for the snapshot at a clean stop. The node gives a service 15 s to stop.
 const STOP_SNAPSHOT_WITHIN: Duration = Duration::from_secs(10);
-/// Minimum time between two attempts to write a snapshot that is due.
-const SNAPSHOT_PAUSE: Duration = Duration::from_secs(1);
 
 /// Options for opening the catalogue.
 #[derive(Clone)]
@@ -556,10 +554,11 @@ impl Service {
         let consensus = self.handle.consensus().expect("a service has a raft");
         loop {
             consensus.backlog.due().await;
+            let began = tokio::time::Instant::now();
             if let Err(error) = self.handle.snapshot().await {
                 warn!(%error, "cannot write a snapshot");
             }
-            tokio::time::sleep(SNAPSHOT_PAUSE).await;
+            tokio::time::sleep(pause_after_snapshot(began.elapsed())).await;
         }
     }
 

@@ -10,6 +10,14 @@ const BYTES_LIMIT: u64 = 16 << 20;
 const FILES_PER_LIMIT: usize = 100_000;
 /// A clean stop writes a snapshot from this fraction of the limits. Less is quicker to replay.
 const STOP_DIVISOR: u32 = 10;
+/// The shortest pause between snapshots, which also applies after a failure.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+
+/// Limits snapshots to a tenth of the time. On a busy node, they slow down the entries that are
+/// applied meanwhile, so the next snapshot would always be due.
+pub(crate) fn pause_after_snapshot(duration: Duration) -> Duration {
+    (duration * 9).max(PAUSE_MIN)
+}
 
 /// The work since the newest snapshot.
 #[derive(Debug)]
@@ -102,6 +110,12 @@ mod tests {
         check(work(2001, 0, 100_000), (true, true));
         check(work(0, 17 << 20, 0), (true, true));
         check(work(2001, 17 << 20, 1_000_000), (false, true));
+    }
+
+    #[test]
+    fn snapshots_take_at_most_a_tenth_of_the_time() {
+        assert_eq!(pause_after_snapshot(Duration::ZERO), PAUSE_MIN);
+        assert_eq!(pause_after_snapshot(Duration::from_secs(6)).as_secs(), 54);
     }
 
     #[test]
