@@ -14,6 +14,7 @@ mod engine;
 mod exit;
 pub mod fork_server;
 mod group;
+mod output_folder;
 mod parts;
 mod pipes;
 mod reuse;
@@ -291,6 +292,10 @@ impl Launcher {
         mut on_stderr: impl FnMut(&str) + Clone + Send + 'static,
         stop: &CancellationToken,
     ) -> End {
+        // The output folder can also contain inputs, which a restarted worker needs again.
+        let output = PathBuf::from(&request.output);
+        let inputs = blocking(move || output_folder::list(&output)).await;
+
         let error = loop {
             let log = on_stderr.clone();
             let run = self.try_run(request, mode, clocks, &mut on_progress, log, stop);
@@ -303,11 +308,12 @@ impl Launcher {
             if matches!(mode, Mode::Shared(_)) {
                 mode = Mode::Alone(None);
             }
-            let (output, input) = (
-                PathBuf::from(&request.output),
-                PathBuf::from(&request.input),
-            );
-            if let Err(error) = blocking(move || clear_output(&output, &input)).await {
+            let inputs = match &inputs {
+                Ok(inputs) => inputs.clone(),
+                Err(error) => break error.to_string(),
+            };
+            let output = PathBuf::from(&request.output);
+            if let Err(error) = blocking(move || output_folder::clear(&output, &inputs)).await {
                 break error.to_string();
             }
         };
@@ -620,22 +626,6 @@ fn extend(clocks: [Pin<&mut Sleep>; 2], time: Duration) {
         let deadline = clock.deadline() + time;
         clock.reset(deadline);
     }
-}
-
-/// Removes what a worker has written to the folder `output`, which can also contain its `input`.
-fn clear_output(output: &Path, input: &Path) -> io::Result<()> {
-    if output.as_os_str().is_empty() {
-        return Ok(());
-    }
-    for entry in std::fs::read_dir(output)? {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            std::fs::remove_dir_all(entry.path())?;
-        } else if entry.path() != input {
-            std::fs::remove_file(entry.path())?;
-        }
-    }
-    Ok(())
 }
 
 /// Why no further events are expected from a worker.

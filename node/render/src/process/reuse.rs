@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use tracing::debug;
 use worker::cpu_wait::{CORES, Meter};
 
-use super::{Worker, clear_output};
+use super::{Worker, output_folder};
 use crate::sandbox::Policy;
 
 /// A short video's audio and posters run outside the slots, where a worker can't hold more memory.
@@ -204,7 +204,7 @@ fn detach(output: &Path) -> io::Result<TempDir> {
 
     // The exchange is atomic, because viewers can be reading a first piece.
     rustix::fs::renameat_with(CWD, output, CWD, spare.path(), RenameFlags::EXCHANGE)?;
-    clear_output(spare.path(), Path::new(""))?;
+    output_folder::clear(spare.path(), &[])?;
     Ok(spare)
 }
 
