@@ -39,10 +39,7 @@ impl ClientClock {
         headers
             .get(HEADER)
             .and_then(|value| value.to_str().ok()?.parse::<Timestamp>().ok())
-            .or_else(|| {
-                let time_ms = accept_parameter(headers, ACCEPT_PARAMETER)?;
-                i64::try_from(time_ms).ok().map(Timestamp::from_millis)
-            })
+            .or_else(|| accept_parameter(headers, ACCEPT_PARAMETER).map(Timestamp::from_millis))
             .map_or_else(|| Self::of_cluster(api), |time| Self::at(api, time))
     }
 

@@ -154,7 +154,7 @@ pub(crate) fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h 
 
 /// Parses a numeric parameter of `Accept`, as in `*/*;wait=25`. Browsers can send it to another
 /// origin without a CORS preflight.
-pub(crate) fn accept_parameter(headers: &HeaderMap, name: &str) -> Option<u64> {
+pub(crate) fn accept_parameter<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T> {
     text(headers, &header::ACCEPT)?
         .split([';', ','])
         .filter_map(|parameter| parameter.trim().split_once('='))
