@@ -54,6 +54,7 @@ fn folders_are_filled_moved_deleted_and_restored() {
     let large = cluster.path("large.pdf");
     fs::write(&large, "%PDF-1.4 ".repeat(200)).unwrap();
     run(url, 0, "upload", Some(&large));
+    cli(0, "users create admin --admin");
     cli(0, "projects create Small");
     cli(0, "projects set Small --quota 1KB");
     cli(2, "mv large.pdf --project Small --into New/Deep");
