@@ -4,7 +4,7 @@ export function languageName(tag: string, locale: string = document.documentElem
   try {
     return new Intl.DisplayNames(locale, { type: "language" }).of(tag) ?? tag;
   } catch {
-    // `Intl` refuses some tags that files can have, such as `zh-cmn`.
+    // `Intl` refuses some tags that files can have.
     return tag;
   }
 }
