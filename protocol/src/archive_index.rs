@@ -118,6 +118,10 @@ pub struct FileInfo {
     #[since(5)]
     #[serde(default)]
     pub library_folder: Option<LibraryFolder>,
+    /// Whether it is a held upload, which its project hasn't accepted.
+    #[since(5)]
+    #[serde(default)]
+    pub is_held: bool,
 }
 
 /// The folder of a project that a file is in.

@@ -200,6 +200,8 @@ rules! {
     /// Archives are checked, drained and removed, and one that no node can use neither counts for
     /// an original nor holds it up. Any copy with the same hash can repair another.
     survives_lost_archives = 5,
+    /// Policies that keep the nodes' copies also copy held uploads, and an import holds them again.
+    backs_up_held_uploads = 5,
     /// A new version also needs approval if a shared string-out has a gap or an older version in its
     /// place.
     guards_stringout_gaps = 5,

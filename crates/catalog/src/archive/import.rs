@@ -33,6 +33,7 @@ use crate::sequence::pack::{Pack, PackState};
 use crate::sequence::source::SourceFolder;
 use crate::sequence::{Origin, SequenceCommand};
 use crate::upload::card::{AddFile, CardCommand, Slot};
+use crate::upload::offline::{Held, HoldReason};
 
 /// Number of files in one command, which then fits into a transaction with the longest paths.
 pub const IMPORTED_AT_ONCE: usize = 40;
@@ -138,6 +139,17 @@ impl ImportFiles {
     fn slot(&self, path: Option<&String>) -> Option<Slot> {
         let (card, path) = (self.card()?.id, path?.clone());
         Some(Slot { card, path })
+    }
+
+    fn location(&self, path: Option<&String>) -> Option<CardLocation> {
+        let card = self.card()?;
+        Some(CardLocation {
+            card: card.id,
+            name: card.name.clone(),
+            path: path?.clone(),
+            files: card.files,
+            expected: None,
+        })
     }
 }
 
@@ -517,12 +529,14 @@ impl Catalog {
 
         // As in an upload, the card decides what kind of file it is before it has an original.
         self.put_video(context, video);
-        self.import_card_path(context, request, Some(id), card_path);
+        if !file.is_held {
+            self.import_card_path(context, request, Some(id), card_path);
+        }
         self.record_arrival(id, file.blake3);
 
         let current = slot.and_then(|slot| self.file_at(&slot));
         let is_replaced = file.is_replaced || current.is_some_and(|current| current != id);
-        let goes_to_trash = is_replaced && self.is_only_for_its_card(file);
+        let goes_to_trash = is_replaced && !file.is_held && self.is_only_for_its_card(file);
         if !goes_to_trash {
             self.detect_document(context, id);
         }
@@ -541,6 +555,10 @@ impl Catalog {
         self.import_grade(context, id, file.grade);
         for folder in file.source_folders.iter().rev().cloned() {
             drop(self.change_sequence(context, SequenceCommand::AddFolder { video: id, folder }));
+        }
+        if file.is_held {
+            let held = Held::new(HoldReason::Imported, request.location(card_path));
+            self.hold_in_trash(context, id, held);
         }
     }
 
@@ -566,15 +584,8 @@ impl Catalog {
         let slot = request
             .slot(path)
             .filter(|slot| self.can_take_slot(slot, video));
-        let Some((card, slot)) = request.card().zip(slot) else {
+        let Some(location) = slot.and_then(|slot| request.location(Some(&slot.path))) else {
             return false;
-        };
-        let location = CardLocation {
-            card: card.id,
-            name: card.name.clone(),
-            path: slot.path,
-            files: card.files,
-            expected: None,
         };
         let add = CardCommand::File(AddFile { video, location });
         self.change_cards(context, add) == Ok(Reply::Done)

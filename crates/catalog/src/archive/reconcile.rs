@@ -158,9 +158,14 @@ impl Catalog {
         let known = self.original(file.video)?;
         let indexed = &request.folder;
 
-        // The trash is never selected for archiving, so a user had probably restored the file.
+        let is_held = self.is_held_upload(file.video);
+        if is_held && !file.is_held {
+            return Some("it is a held upload, but was restored in the changes that the catalogue has lost; see `reelmesh trash ls`".to_owned());
+        }
+
+        // Deleted files are never selected for archiving, so a user had probably restored the file.
         let is_new_copy = folder.is_none_or(|folder| self.recorded_copy(folder, file).is_none());
-        if is_new_copy && !file.is_replaced && self.trashed(file.video).is_some() {
+        if is_new_copy && !is_held && !file.is_replaced && self.trashed(file.video).is_some() {
             return Some("it is in the trash and will expire, but was archived in the changes that the catalogue has lost; see `reelmesh trash ls`".to_owned());
         }
 

@@ -4,12 +4,13 @@ use catalog::archive::policy::{Policy, PolicyCommand, SCAN_AT_ONCE, Skip};
 use catalog::archive::{ArchiveCommand, Details, Mount, Refusal, Scope};
 use catalog::library::trash::TrashCommand;
 use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::offline::Item;
 use catalog::{Command, Outcome, Reply};
 use protocol::id::{CardId, NodeId, ProjectId, UserId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::CardLocation;
 use testkit::commands;
-use testkit::world::{World, at_ms, node, video_id};
+use testkit::world::{World, at_ms, blob, node, offline_file, video_id};
 
 const NODE: NodeId = NodeId(1);
 
@@ -142,6 +143,33 @@ fn an_old_video_is_freed_with_an_audit_entry() {
     let entry = catalog.audit_entries_before(None).next().unwrap();
     assert_eq!(entry.action, "policy.apply");
     assert_eq!(entry.subject, "Old, which archived a.mov to nas");
+}
+
+#[test]
+fn a_held_upload_is_backed_up_but_not_moved() {
+    let mut library = Library::new(frees(), 0);
+    let (deleted, held) = (video_id(1), video_id(2));
+    library.apply(Command::Trash(TrashCommand::Put { video: deleted }));
+    let mut file = offline_file(2);
+    // An unknown token counts as revoked.
+    file.token = Some(blob(50));
+    for command in Item::File(file).commands(NODE, true, true) {
+        library.apply(command);
+    }
+
+    assert_eq!(library.scan(), []);
+    let stale = Command::Policy(PolicyCommand::Apply(Box::new(frees()), vec![(held, None)]));
+    assert_eq!(library.apply(stale).reply, Ok(Reply::Already));
+
+    library.put(copies());
+    library.run();
+    let catalog = &library.world.catalog;
+    let file = catalog.original(held).unwrap();
+    let folder = file.archive_copies().next().unwrap().folder;
+    assert_eq!(catalog.due_copies(folder).count(), 1);
+    assert!(catalog.is_held_upload(held));
+    assert!(!file.leaves_nodes());
+    assert!(catalog.original(deleted).unwrap().archival.is_none());
 }
 
 #[test]

@@ -308,6 +308,7 @@ impl Import<'_> {
         let has_folders = self.api.catalog.level().has_folders();
         for file in &mut part.files {
             file.is_replaced &= reconciles;
+            file.is_held &= self.api.catalog.level().backs_up_held_uploads();
             if !has_folders {
                 file.library_folder = None;
             }

@@ -119,6 +119,19 @@ impl Catalog {
             .retain(|_, policy| policy.project != Some(project));
     }
 
+    /// Finds a file in the library, or a held upload if `policy` only copies it.
+    fn file_for_policy(&self, policy: &Policy, id: VideoId) -> Option<&Video> {
+        if let Some(file) = self.video(id) {
+            return Some(file.as_ref());
+        }
+
+        let file = self.original(id).filter(|_| self.is_held_upload(id))?;
+        // A restricted project's files stay out of shared archives even after it is removed.
+        let is_restricted = self.project(file.project).is_none() && self.was_sealed(file.project);
+        let backs_up = policy.keep_local && self.level().backs_up_held_uploads();
+        (backs_up && !is_restricted).then_some(file)
+    }
+
     fn policy_covers(&self, policy: &Policy, project: ProjectId) -> bool {
         match policy.project {
             Some(own) => own == project,
@@ -162,7 +175,7 @@ impl Catalog {
         // A user may have moved, deleted or restored a file since the leader chose it.
         let mut by_project = BTreeMap::<ProjectId, Vec<(VideoId, Option<CardId>)>>::new();
         for (id, card) in files {
-            if let Some(file) = self.video(id)
+            if let Some(file) = self.file_for_policy(policy, id)
                 && self.policy_covers(policy, file.project)
                 && policy.would_undo(file, context.at).is_none()
                 && self.needs_archiving(file, card, archive, frees) == Ok(true)

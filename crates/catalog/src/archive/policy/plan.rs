@@ -60,13 +60,13 @@ struct Planner<'a> {
 impl Catalog {
     /// The next files to inspect, and the position after them; `None` at the end of the library.
     pub fn scan_batch(&self, after: Option<VideoId>) -> (Vec<VideoId>, Option<VideoId>) {
-        let files = self.videos_after(after).take(SCAN_AT_ONCE);
+        let files = self.originals_after(after).take(SCAN_AT_ONCE);
         let ids: Vec<VideoId> = files.map(|file| file.id).collect();
         let next = ids.get(SCAN_AT_ONCE - 1).copied();
         (ids, next)
     }
 
-    /// What `policy` would do with these files if it were enabled. Ignores the trash.
+    /// What `policy` would do with these files if it were enabled. Ignores deleted files.
     pub fn plan_policy(
         &self,
         policy: &Policy,
@@ -85,7 +85,7 @@ impl Catalog {
             unfinished_cards: BTreeMap::new(),
         };
         let planned = ids.iter().filter_map(|id| {
-            let file: &Video = self.video(*id)?.as_ref();
+            let file = self.file_for_policy(policy, *id)?;
             let outcome = planner.outcome(file)?;
             Some(Planned { file, outcome })
         });

@@ -40,10 +40,13 @@ pub enum HoldReason {
     ProjectQuota = 3,
     ProjectArchived = 4,
     ProjectRemoved = 5,
+    /// Imported from an archive, whose index doesn't record the first reason.
+    #[since(5)]
+    Imported = 6,
 }
 
 impl Held {
-    pub(super) const fn new(reason: HoldReason, location: Option<CardLocation>) -> Self {
+    pub(crate) const fn new(reason: HoldReason, location: Option<CardLocation>) -> Self {
         Self {
             reason,
             location,
@@ -65,6 +68,7 @@ impl HoldReason {
             Self::ProjectRemoved => {
                 "The project was removed, so the video will be restored to the default project."
             }
+            Self::Imported => "The upload was imported from an archive, which lists it as held.",
         }
     }
 }
@@ -73,6 +77,10 @@ impl Catalog {
     /// The uploads that are held in the trash.
     pub fn held_uploads(&self) -> impl Iterator<Item = &Trashed> {
         self.trash().filter(|one| one.held.is_some())
+    }
+
+    pub fn is_held_upload(&self, id: VideoId) -> bool {
+        self.trashed(id).is_some_and(|one| one.held.is_some())
     }
 
     /// Whether an account can see, restore and delete the held uploads of a project. If the project
@@ -159,6 +167,10 @@ impl Catalog {
             return;
         };
         let project = self.existing_project(video.project);
+        // The indexes of its archives still list it as held.
+        for copy in video.archive_copies() {
+            self.mark_outdated(copy.folder, video.project != project);
+        }
         video.project = project;
         let (blob, uploaded_at) = (video.blob, video.created_at);
         self.put_video(context, video);

@@ -110,6 +110,24 @@ fn a_card_is_imported_once_and_stays_in_the_archive() {
 }
 
 #[test]
+fn a_held_upload_is_imported_as_held() {
+    let (mut world, mut request, video) = (cluster(), card(), video_id(1));
+    request.files[0].is_held = true;
+    import(&mut world, &request);
+    let all = &world.catalog;
+    assert!(all.is_held_upload(video));
+    assert_eq!(all.files_of_card(card_id(1)).count(), 1);
+    assert_eq!(all.import_warning(&request, None, &request.files[0]), None);
+    assert_eq!(import(&mut world, &request), Reply::Already);
+
+    apply(&mut world, Command::Trash(TrashCommand::Restore { video }));
+    let all = &world.catalog;
+    assert_eq!(all.files_of_card(card_id(1)).count(), 2);
+    let copy = all.video(video).unwrap().archive_copies().next().unwrap();
+    assert!(all.outdated_folder(copy.folder).is_some());
+}
+
+#[test]
 fn a_sealed_project_is_not_merged_with_another_of_its_name() {
     let mut world = cluster();
     let other = ProjectId::from_uuid(*video_id(78).as_uuid());

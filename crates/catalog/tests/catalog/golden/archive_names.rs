@@ -2,6 +2,7 @@
 
 use catalog::archive::rename::{Cause, Outdated, Rename};
 use catalog::archive::{ArchiveCommand, ArchiveRecord};
+use catalog::upload::offline::HoldReason;
 use protocol::archive_index::LibraryFolder;
 
 use super::*;
@@ -34,6 +35,7 @@ pub(super) fn commands() -> [Command; 3] {
 pub(super) fn check(golden: &mut Golden) {
     let mut import = crate::archive_import::card();
     import.files[0].is_replaced = true;
+    import.files[1].is_held = true;
     import.files[0].library_folder = Some(LibraryFolder {
         path: "Day 1/名".to_owned(),
         card_depth: Some(2),
@@ -43,6 +45,7 @@ pub(super) fn check(golden: &mut Golden) {
         "command_archive_import_replaced",
         &Command::Archive(ArchiveCommand::Import(Box::new(import))),
     );
+    golden.check("hold_reason_imported", &HoldReason::Imported);
     golden.check("command_archive_rename_promoted", &rename(Cause::Promoted));
     golden.check(
         "command_archive_rename_corrected",

@@ -188,6 +188,7 @@ impl File {
             source_folders: newest_folders(video),
             is_replaced: has_lost_path && copy.number > 1 && catalog.renames_in(&copy.archive),
             library_folder: catalog.folder_for_index(video),
+            is_held: catalog.is_held_upload(video.id),
         };
 
         let project = catalog.project(video.project);

@@ -115,6 +115,7 @@ impl Update {
                 file.size_bytes,
                 file.pack,
                 file.is_replaced,
+                file.is_held,
                 project.id,
                 project.is_sealed,
             )

@@ -180,9 +180,9 @@ async fn rewrite_history(
     Ok(was_wrong)
 }
 
-/// Whether `new` is the same file in another folder of the library, which needs no change to the
-/// earlier checksum files.
+/// Whether `new` is the same file in another folder of the library, or is no longer held. Neither
+/// needs a change to the earlier checksum files.
 fn has_only_moved(old: &FileInfo, new: &FileInfo) -> bool {
-    old.library_folder != new.library_folder
+    (old.library_folder != new.library_folder || old.is_held != new.is_held)
         && (old.video, old.size_bytes, &old.xxh64) == (new.video, new.size_bytes, &new.xxh64)
 }
