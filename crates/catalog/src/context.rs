@@ -29,6 +29,8 @@ pub(super) struct Context {
     pub(super) files_to_pair: BTreeSet<VideoId>,
     /// The subtitle files to match by name when the command ends.
     pub(super) subtitle_files: BTreeSet<VideoId>,
+    /// The files that are available again. Jobs that lacked them are retried when the command ends.
+    pub(super) returned_inputs: BTreeSet<VideoId>,
 }
 
 impl Context {
@@ -44,6 +46,7 @@ impl Context {
             changed_videos: BTreeSet::new(),
             files_to_pair: BTreeSet::new(),
             subtitle_files: BTreeSet::new(),
+            returned_inputs: BTreeSet::new(),
         }
     }
 

@@ -254,6 +254,7 @@ impl Catalog {
             }
             self.pair_sidecars(context);
             self.maintain_sequences(context);
+            self.retry_for_returned_inputs(context);
             self.attach_by_name(context);
             self.maintain_recognitions(context);
         }

@@ -32,6 +32,9 @@ impl Catalog {
         let stored = self.video(video.id).map(AsRef::as_ref);
         self.queue_pairing(context, stored, &video);
         self.queue_subtitles(context, stored, Some(&video));
+        if stored.is_some_and(|old| self.has_input_returned(old, &video)) {
+            context.returned_inputs.insert(video.id);
+        }
         context.wake(Effect::VideoChanged(video.id));
         let (id, old) = (video.id, self.video(video.id).map(|old| old.status));
         self.load_video(video);

@@ -31,6 +31,8 @@ pub(crate) struct JobIndex {
     pub(crate) running: Map<NodeId, Set<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
     pub(crate) failed: Set<(Timestamp, JobId)>,
+    /// Speech jobs that failed without an input, which can be the cluster's model.
+    pub(crate) speech_without_input: Set<JobId>,
 }
 
 /// Sort key of a queued job.
@@ -71,6 +73,9 @@ impl JobIndex {
             if let Kind::Unit { generation, unit } = old.kind {
                 self.by_unit.remove(&(generation, unit));
             }
+            if old.is_speech() && old.lacked_input() {
+                self.speech_without_input.remove(&old.id);
+            }
             if old.is_parked {
                 self.parked.remove(&old.id);
             } else if old.state == State::Waiting {
@@ -91,6 +96,9 @@ impl JobIndex {
             }
             if let Kind::Unit { generation, unit } = new.kind {
                 self.by_unit.insert((generation, unit), new.id);
+            }
+            if new.is_speech() && new.lacked_input() {
+                self.speech_without_input.insert(new.id);
             }
             if new.is_parked {
                 self.parked.insert(new.id);
@@ -123,6 +131,7 @@ struct IndexedFields {
     priority: Priority,
     not_before: Timestamp,
     is_parked: bool,
+    lacked_input: bool,
     node: Option<NodeId>,
     duplicate: Option<NodeId>,
     failed_since: Option<Timestamp>,
@@ -140,6 +149,7 @@ impl IndexedFields {
             priority: job.priority,
             not_before: job.not_before,
             is_parked: job.is_parked,
+            lacked_input: job.lacked_input(),
             node: job.attempt_nodes().next(),
             duplicate: job.duplicate.map(|duplicate| duplicate.node),
             failed_since: failed_since(job),

@@ -3,6 +3,7 @@
 mod copies;
 mod policy;
 mod repair;
+mod retry;
 mod safety;
 mod site_rules;
 mod space;

@@ -10,14 +10,12 @@ use crate::context::Context;
 use crate::library::tags::BINS_PER_VIDEO_MAX;
 use crate::library::video::Video;
 use crate::render::job::{Job, Phase, State};
-use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::sorted_set::SortedSet;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
 use crate::upload::quota::Charge;
 
-/// The failure codes of jobs that can't get their original.
-const ORIGINAL_MISSING: &str = "original_missing";
-const ORIGINAL_DAMAGED: &str = "original_damaged";
+/// The failure code of a job that can't get its original.
+pub(super) const ORIGINAL_MISSING: &str = "original_missing";
 
 impl Catalog {
     /// Repairs the videos that lack `blob`, which has just been uploaded to `nodes`. `upload` is
@@ -147,16 +145,10 @@ impl Catalog {
             self.index_pack_again(&mut video);
             let jobs = self.jobs_reading(&video);
             self.put_original(context, video);
+            // Retry now rather than when the command ends, because the caller may go on to merge
+            // an upload into this video. Older format levels retry only here.
             for id in jobs {
-                let has_failed = self.job(id).is_some_and(|job| {
-                    let code = job.failure.as_ref().map(|failure| failure.code.as_str());
-                    job.state == State::Failed
-                        && matches!(
-                            code,
-                            Some(ORIGINAL_MISSING | ORIGINAL_DAMAGED | FRAMES_UNAVAILABLE)
-                        )
-                });
-                if has_failed {
+                if self.job(id).is_some_and(|job| job.lacked_original()) {
                     // A failed job can always be retried.
                     drop(self.retry_job(context, id));
                 }
@@ -206,7 +198,7 @@ impl Catalog {
 
     /// The jobs that read the original of `file`. Those of a camera proxy or a part belong to the
     /// videos that are rendered from it.
-    fn jobs_reading(&self, file: &Video) -> Vec<JobId> {
+    pub(super) fn jobs_reading(&self, file: &Video) -> Vec<JobId> {
         let mut jobs = Vec::new();
         if file.shown_from.is_none() {
             jobs.extend(self.job_ids_of_video(file.id));

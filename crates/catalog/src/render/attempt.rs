@@ -318,8 +318,9 @@ impl Catalog {
                     "{what} {} times; look at the nodes, then retry.",
                     job.lost_attempts
                 );
-                let failure =
-                    Failure::new(FailureClass::Resource, "attempts_lost", message, reason);
+                let failure = self.missing_input_failure(&job).unwrap_or_else(|| {
+                    Failure::new(FailureClass::Resource, "attempts_lost", message, reason)
+                });
                 job.failure = Some(failure.clone());
                 self.fail_or_omit(context, job, failure);
             }

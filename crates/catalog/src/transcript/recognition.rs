@@ -230,6 +230,7 @@ impl Catalog {
         if previous == Some(id) {
             return Ok(Reply::Already);
         }
+        context.returned_inputs.insert(id);
         if let Some(video) = previous {
             // This can only fail if the file was already deleted.
             drop(self.change_trash(context, TrashCommand::Put { video }));

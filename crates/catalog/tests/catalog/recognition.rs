@@ -1,8 +1,11 @@
 //! Tests speech recognition: its jobs, its rules, and their scheduling.
 
+use catalog::cluster::membership::{AddCopy, ClusterCommand};
+use catalog::command::{AssignJob, ReleaseJob};
 use catalog::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
+use catalog::placement::MarkDamaged;
 use catalog::playback::DeliveryCommand;
 use catalog::rejection::Reason;
 use catalog::render::generation::{Generation, Stage};
@@ -15,7 +18,7 @@ use catalog::{Command, Rejection, Reply};
 use proptest::prelude::*;
 use protocol::cluster::node_status::SpeechEngine;
 use protocol::format_level::FormatLevel;
-use protocol::id::{GenerationId, ProjectId};
+use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::job::Priority;
 use protocol::media::audio_roles::{AudioChoice, AudioSource};
 use protocol::media::probe::{Probe, VideoTrack};
@@ -152,6 +155,46 @@ fn the_old_text_stays_until_the_new_one_is_published() {
     studio.publish(new);
     assert_eq!(studio.state().published, new);
     assert_eq!(studio.stage(old), Some(Stage::Retired));
+}
+
+#[test]
+fn a_transcription_continues_when_its_lost_model_is_repaired_or_replaced() {
+    for is_replaced in [false, true] {
+        let mut studio = transcribing();
+        let mut settings = studio.0.catalog.settings().clone();
+        settings.max_lost_attempts = 1;
+        studio.must(Command::SetSettings { settings });
+        let node = NodeId(1);
+        let blob = studio.0.catalog.speech_model().unwrap().blob.unwrap();
+        studio.must(Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged {
+            node,
+            blobs: vec![blob],
+        })));
+
+        let job = studio.jobs(studio.building().id)[0].id;
+        for epoch in [1, 2] {
+            studio.must(Command::AssignJob(AssignJob::new(job, node, at_ms(0))));
+            studio.must(Command::ReleaseJob(ReleaseJob {
+                job,
+                epoch,
+                reason: String::new(),
+                node: None,
+            }));
+        }
+        assert_eq!(studio.state().failure.unwrap().code, "original_missing");
+
+        if is_replaced {
+            studio.set_model(MODEL + 1);
+        } else {
+            studio.must(Command::Cluster(ClusterCommand::AddCopy(AddCopy {
+                video: video_id(MODEL),
+                blob,
+                node,
+            })));
+        }
+        assert_eq!(studio.state().failure, None);
+        assert_eq!(studio.0.catalog.count_of_queued_jobs(), 3);
+    }
 }
 
 #[test]

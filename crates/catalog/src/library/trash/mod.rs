@@ -453,6 +453,8 @@ impl Catalog {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
+        // Its original may have returned while it was in the trash.
+        context.returned_inputs.insert(id);
         self.detect_document(context, id);
         context.wake(Effect::TrashChanged);
     }

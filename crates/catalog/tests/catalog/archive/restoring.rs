@@ -1,5 +1,6 @@
 //! Restores, and the jobs and rules that need an archived original.
 
+use catalog::command::ReleaseJob;
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::placement::MarkDamaged;
 use protocol::id::RuleId;
@@ -131,4 +132,36 @@ fn a_proxy_rule_skips_a_cold_video_until_it_is_restored() {
     cluster.send(ArchiveCommand::Restore(vec![video_id(1)]));
     cluster.add_copy(1);
     assert_eq!(cluster.catalog().due_rule_applications().len(), 1);
+}
+
+#[test]
+fn a_job_is_retried_when_its_lost_original_is_found_in_an_archive() {
+    for (level, expected) in [
+        (FormatLevel::FOURTH, State::Failed),
+        (FormatLevel::NEWEST, State::Waiting),
+    ] {
+        let mut cluster = Cluster::at_level(level);
+        cluster.upload(1, "a.mov", None);
+        cluster.render();
+        cluster.must(request(video_id(1), "nas", false));
+        let found = report(cluster.catalog(), Finding::Intact);
+        cluster.create_proxy(1);
+        let job = cluster.next_job().unwrap().id;
+
+        cluster.must(Command::AssignJob(AssignJob::new(job, NODE, cluster.now)));
+        cluster.must(Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged {
+            node: NODE,
+            blobs: vec![blob(1)],
+        })));
+        cluster.must(Command::ReleaseJob(ReleaseJob {
+            job,
+            epoch: 1,
+            reason: String::new(),
+            node: None,
+        }));
+        assert_eq!(cluster.catalog().job(job).unwrap().state, State::Failed);
+
+        cluster.must(found);
+        assert_eq!(cluster.catalog().job(job).unwrap().state, expected);
+    }
 }

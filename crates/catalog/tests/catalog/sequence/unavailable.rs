@@ -2,13 +2,17 @@
 
 use catalog::Command;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
-use catalog::command::{AssignJob, FailJob};
-use catalog::render::job::{Job, Kind};
+use catalog::command::{AssignJob, FailJob, ReleaseJob};
+use catalog::placement::MarkDamaged;
+use catalog::render::job::{Job, Kind, State};
 use catalog::sequence::unavailable::{self, FramePolicy};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
+use protocol::preset::Preset;
 use protocol::sequence::list::Location;
-use testkit::world::{at_ms, blob, node};
+use testkit::commands;
+use testkit::world::{at_ms, blob, node, proxy_id};
 
 use super::in_place::in_place;
 use super::{NODE, Shot, range};
@@ -128,4 +132,34 @@ fn a_new_piece_does_not_wait_for_a_changed_frame() {
     let mut shot = in_place();
     shot.write_later(1097..=1120);
     assert_eq!(shot.policy(4), FramePolicy::Normal);
+}
+
+#[test]
+fn a_proxy_continues_when_a_lost_frame_list_is_rebuilt() {
+    let mut shot = in_place();
+    for to in [FormatLevel::FOURTH, FormatLevel::NEWEST] {
+        shot.must(commands::raise_level(to));
+    }
+    shot.settle();
+    let preset = Preset::built_in().remove(0).name;
+    shot.must(commands::create_proxy(proxy_id(1), shot.id, preset));
+    let job = shot.due_jobs()[0].id;
+
+    let blobs = vec![shot.video().blob.unwrap()];
+    shot.must(Command::AssignJob(AssignJob::new(job, NODE, at_ms(0))));
+    shot.must(Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged {
+        node: NODE,
+        blobs,
+    })));
+    shot.must(Command::ReleaseJob(ReleaseJob {
+        job,
+        epoch: 1,
+        reason: String::new(),
+        node: None,
+    }));
+    assert_eq!(shot.world.catalog.job(job).unwrap().state, State::Failed);
+
+    let rebuilt = shot.list_command(shot.list.clone(), Vec::new());
+    shot.must(rebuilt);
+    assert_eq!(shot.queued(), [Unit::Proxy]);
 }
