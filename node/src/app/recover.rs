@@ -109,7 +109,7 @@ impl Remaining {
         let blobs = blobs.context("cannot open the folder of originals")?;
         let catalog = &stopped.backup.catalog;
         let is_away = |hash: &BlobHash| !blobs.contains(hash);
-        let away = catalog.videos_after(None);
+        let away = catalog.undeleted_originals();
         let away = away.filter(|it| it.in_place.is_none() && it.intact_archives().is_empty());
         let away = away.filter(|video| video.blob.as_ref().is_some_and(is_away));
         let uploads = catalog.uploads();

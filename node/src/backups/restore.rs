@@ -297,7 +297,7 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
         blob::Store::open(data_dir.join("blobs")).context("cannot open the folder of originals")?;
     blob::unmerge::recover_packs(catalog, &blobs).context("cannot list the originals")?;
     Ok(catalog.read(|catalog| {
-        let videos = || catalog.videos_after(None);
+        let videos = || catalog.undeleted_originals();
         // In-place and archived media aren't in the data folder, and a frame list can be rebuilt.
         let stored = videos().filter(|it| it.in_place.is_none() && it.sequence().is_none());
         let stored = stored.filter(|it| !it.is_only_in_archives());

@@ -15,6 +15,7 @@ use crate::access::authorize;
 use crate::access::users::{Permission, Permissions};
 use crate::context::Context;
 use crate::library::trash::Trashed;
+use crate::library::video::Video;
 
 /// The `kept_until` of a held upload: the start of the year 9999.
 pub const HELD_UNTIL: Timestamp = Timestamp::from_millis(253_370_764_800_000);
@@ -77,6 +78,12 @@ impl Catalog {
     /// The uploads that are held in the trash.
     pub fn held_uploads(&self) -> impl Iterator<Item = &Trashed> {
         self.trash().filter(|one| one.held.is_some())
+    }
+
+    /// The files in the library, and the held uploads.
+    pub fn undeleted_originals(&self) -> impl Iterator<Item = &Video> {
+        self.originals_after(None)
+            .filter(|file| self.trashed(file.id).is_none_or(|one| one.held.is_some()))
     }
 
     pub fn is_held_upload(&self, id: VideoId) -> bool {
