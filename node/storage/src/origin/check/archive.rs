@@ -9,7 +9,7 @@ use node_base::config;
 use uuid::Uuid;
 
 use super::report::Finding;
-use super::{Check, Outcome, Report, Step};
+use super::{Check, Outcome, Report, Step, existing_cluster};
 use crate::archive::{OWN_FOLDER, marker};
 use crate::origin::{Environment, Error, Origin, folder};
 
@@ -48,6 +48,9 @@ async fn examine(
     };
     let mut findings = match marker::read(&origin, &section.name).await {
         Ok(Some(_)) => Vec::new(),
+        Ok(None) if existing_cluster(data_dir).is_none() => {
+            vec![Finding::skipped("no node has used this storage yet")]
+        }
         Ok(None) => vec![Finding::warning(
             "it has no marker, so no node has used this storage yet",
             "if the archive is new, start the node; otherwise check that the right storage is mounted",
@@ -154,8 +157,22 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_new_cluster_needs_no_marker() {
+        let data = tempfile::tempdir().unwrap();
+        let store = FakeStore::start(Behaviour::default());
+        let section = store.archive("");
+        node_base::authority::Identity::open(&data.path().join("tls")).unwrap();
+        let findings = Box::pin(examine(&section, data.path(), &keys)).await;
+        assert_eq!(findings[0].outcome, Outcome::Skipped);
+
+        std::fs::create_dir(data.path().join("raft")).unwrap();
+        let findings = Box::pin(examine(&section, data.path(), &keys)).await;
+        assert_eq!(findings[0].outcome, Outcome::Warning);
+    }
+
+    #[tokio::test]
     async fn problems_are_reported_and_nothing_is_left() {
-        use Outcome::{Failed, Ok as Fine, Warning};
+        use Outcome::{Failed, Ok as Fine, Skipped, Warning};
         let dir = tempfile::tempdir().unwrap();
         let store = FakeStore::start(Behaviour {
             keeps_versions: true,
@@ -166,8 +183,8 @@ mod tests {
             ..config::Archive::default()
         };
         for (section, expected) in [
-            (store.archive(""), vec![Warning, Fine, Warning]),
-            (folder(dir.path()), vec![Warning, Warning, Fine]),
+            (store.archive(""), vec![Skipped, Fine, Warning]),
+            (folder(dir.path()), vec![Skipped, Warning, Fine]),
             (folder(&dir.path().join("unmounted")), vec![Failed]),
         ] {
             let findings = Box::pin(examine(&section, &dir.path().join("data"), &keys)).await;
