@@ -243,6 +243,12 @@ pub struct SpeechSetup {
 pub struct SpeechModel {
     pub name: String,
     pub size_bytes: u64,
+    /// BLAKE3 hash of the model's file. Older nodes leave it out.
+    #[serde(default)]
+    pub blake3: Option<String>,
+    /// Whether no node or archive has the file, so that it must be added again.
+    #[serde(default)]
+    pub is_lost: bool,
 }
 
 /// Makes an uploaded file the cluster's speech model.

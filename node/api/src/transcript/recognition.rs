@@ -24,6 +24,8 @@ use crate::server::extract::{Id, Json};
 use crate::state::Api;
 use crate::view::DOWN_AFTER;
 
+const MODEL_LOST: &str = "No node or archive has the speech model's file. An administrator can add it again with `reelmesh transcripts setup --model NAME`.";
+
 /// Transcribe a video
 ///
 /// Queues speech recognition. An earlier result stays available until the new one is ready, and
@@ -206,8 +208,15 @@ fn setup(api: &Api, access: &Access) -> SpeechSetup {
         let model = catalog.speech_model().map(|file| SpeechModel {
             name: file.stem(),
             size_bytes: file.size_bytes,
+            blake3: file.blob.map(|hash| hash.to_string()),
+            is_lost: catalog.lacks_original(file),
         });
-        let missing = [(model.is_none(), NO_MODEL), (nodes.is_empty(), NO_ENGINE)];
+        let is_lost = model.as_ref().is_some_and(|model| model.is_lost);
+        let missing = [
+            (model.is_none(), NO_MODEL),
+            (is_lost, MODEL_LOST),
+            (nodes.is_empty(), NO_ENGINE),
+        ];
         let missing = missing.into_iter().filter(|(is_missing, _)| *is_missing);
         let rules = catalog.speech_rules();
         let rules = rules.filter(|(project, _)| access.0.sees(*project));

@@ -298,7 +298,13 @@ async fn recognition_needs_a_valid_model_and_a_known_language() {
         1,
     ];
     let answer = set_model(3, tiny.map(u32::to_le_bytes).as_flattened()).await;
-    assert_eq!(answer.json::<SpeechSetup>().model.unwrap().name, "tiny");
+    let model = answer.json::<SpeechSetup>().model.unwrap();
+    let hash = protocol::id::BlobHash::of(tiny.map(u32::to_le_bytes).as_flattened());
+    assert_eq!(model.name, "tiny");
+    assert_eq!(
+        (model.blake3, model.is_lost),
+        (Some(hash.to_string()), false)
+    );
 
     let unknown = node
         .by("editor", "POST", &path, r#"{"language":"Elvish"}"#)

@@ -3,9 +3,11 @@
 mod engine;
 mod model;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use protocol::http::transcript::{NewSpeechModel, SpeechSetup};
+use node_base::file_hash::hash_file;
+use node_base::runtime::blocking;
+use protocol::http::transcript::{NewSpeechModel, SpeechModel, SpeechSetup};
 use reqwest::Method;
 use speech::model::AUTO;
 
@@ -77,7 +79,7 @@ async fn set_up_cluster(shared: &Shared, bars: &Bars, args: &Args) -> Result<(),
     let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
     let name = match &args.model {
         Some(name) => Some(name.clone()),
-        None if setup.model.is_some() => None,
+        None if stored_model(&setup).is_some() => None,
         None if prompt::is_interactive() && !shared.json => Some(ask_for_model()?),
         None => Some(DEFAULT_MODEL.to_owned()),
     };
@@ -93,10 +95,7 @@ async fn set_up_cluster(shared: &Shared, bars: &Bars, args: &Args) -> Result<(),
 
         if let Some(name) = name {
             let source = resolve(&name, has_gpu)?;
-            let is_current = setup
-                .model
-                .as_ref()
-                .is_some_and(|model| model.name == source.name());
+            let is_current = stored_model(&setup).is_some_and(|model| model.name == source.name());
             if name != AUTO || !is_current {
                 add_model(shared, &client, bars, source).await?;
             }
@@ -109,6 +108,11 @@ async fn set_up_cluster(shared: &Shared, bars: &Bars, args: &Args) -> Result<(),
         Ok::<(), Error>(())
     }))
     .await
+}
+
+/// The cluster's model, unless its file is lost.
+fn stored_model(setup: &SpeechSetup) -> Option<&SpeechModel> {
+    setup.model.as_ref().filter(|model| !model.is_lost)
 }
 
 fn ask_for_model() -> Result<String, Error> {
@@ -139,12 +143,28 @@ async fn add_model(
     let folder = temporary_folder()?;
     let path = folder.path().join(format!("{}.ggml", source.name()));
     source.write(bars, Part::replacing(&path)?).await?;
+
+    // The cluster's model may have changed during the download.
+    let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
+    let converted = path.clone();
+    if blocking(move || is_stored(&setup, &converted)).await {
+        return Ok(());
+    }
+
     let file = Box::pin(upload::store(shared, &path)).await?;
     let model = NewSpeechModel { file };
     client
         .send_json::<SpeechSetup>(Method::PUT, "/speech/model", &model)
         .await?;
     Ok(())
+}
+
+/// Whether the file at `path` is the cluster's stored model. Blocks on the disk.
+fn is_stored(setup: &SpeechSetup, path: &Path) -> bool {
+    let stored = stored_model(setup).and_then(|model| model.blake3.as_deref());
+    // The upload reports an unreadable file.
+    let hash = || hash_file(path).ok().map(|hash| hash.to_string());
+    stored.is_some() && stored == hash().as_deref()
 }
 
 fn temporary_folder() -> Result<tempfile::TempDir, Error> {
@@ -155,4 +175,38 @@ fn temporary_folder() -> Result<tempfile::TempDir, Error> {
         )
         .hint("set TMPDIR to a folder with 4 GB of free space")
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BlobHash;
+
+    use super::{SpeechModel, SpeechSetup, is_stored};
+
+    #[test]
+    fn the_current_model_is_not_stored_again() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), "model").unwrap();
+
+        for (content, is_lost, expected) in [
+            (Some("model"), false, true),
+            (Some("model"), true, false),
+            (Some("other"), false, false),
+            (None, false, false),
+        ] {
+            let setup = SpeechSetup {
+                model: Some(SpeechModel {
+                    name: "tiny".to_owned(),
+                    size_bytes: 5,
+                    blake3: content.map(|text| BlobHash::of(text.as_bytes()).to_string()),
+                    is_lost,
+                }),
+                nodes: Vec::new(),
+                has_gpu: false,
+                missing: Vec::new(),
+                rules: Vec::new(),
+            };
+            assert_eq!(is_stored(&setup, file.path()), expected, "{setup:?}");
+        }
+    }
 }
