@@ -241,52 +241,61 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     }
     let data_dir = node.data_dir.display();
     println!(
-        "Restored the catalogue to {data_dir}: {}. Start the node with `reelmesh serve`. Every other machine needs a new join token, for example from `sudo reelmesh setup --add HOST`. If the cluster issues its HTTPS certificates, users must import the new CA from `reelmesh cluster https-ca`.",
+        "Restored the catalogue to {data_dir}: {}.",
         in_words(restored.holds)
     );
+    for step in next_steps(restored) {
+        println!("{step}");
+    }
     println!(
         "API tokens that were revoked after this copy of the catalogue was made work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
     );
     println!(
         "Passwords, second factors and recovery codes are as in the backup, so repeat any later resets. Invitation, password reset and recovery links are revoked. For a new link, start the node and run `reelmesh users invite NAME` on this machine, which needs no sign-in."
     );
-    if restored.missing > 0 {
-        println!(
-            "{} of {} originals are missing from this node. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",
-            restored.missing, restored.originals
-        );
-    }
+}
 
-    if restored.are_deletions_held {
-        println!(
-            "Deletions are held. Review them with `reelmesh deletions` and `reelmesh trash ls`, and then run `reelmesh deletions resume`."
-        );
-    }
-    println!(
-        "Originals on the nodes that are newer than this catalogue are moved to `found`. List them with `reelmesh found`."
-    );
-    for name in &restored.archives {
-        println!(
-            "The archive {name} is read-only. Once the old cluster is permanently stopped, run `reelmesh originals take-over {name}`, which also adds the files that were archived later."
-        );
+/// What to do after a restore, in the order of the recovery guide.
+fn next_steps(restored: &Restored) -> Vec<String> {
+    let mut steps = Vec::new();
+    if restored.missing > 0 {
+        steps.push(format!(
+            "{} of {} originals are missing from this node. If you still have the data folders of the old nodes, copy their `blobs` to this or another machine before you start its node. After the steps below, `reelmesh ls --original lost` lists the videos to upload again.",
+            restored.missing, restored.originals
+        ));
     }
 
     let origin = &restored.origin;
+    let accept =
+        "`reelmesh origin accept` on this machine, with the same --config, --node and --data-dir";
     if restored.is_origin_shared {
-        println!(
-            "This is a new cluster, so it leaves the old cluster's files in the origin {origin} alone. Once the old cluster is permanently stopped, run `reelmesh origin accept` on this machine."
-        );
+        steps.push(format!(
+            "This is a new cluster, so it leaves the old cluster's files in the origin {origin} alone. Once the old cluster is permanently stopped, run {accept}."
+        ));
     }
     match &restored.gone {
         Ok(0) => {}
-        Ok(gone) => println!(
-            "The files for {} are missing from the origin {origin} and will be rendered again when the node starts. If the origin is empty, publishing is paused until you run `reelmesh origin accept`. If you still have the files, copy them there and restore again with --replace.",
+        Ok(gone) => steps.push(format!(
+            "The files for {} are missing from the origin {origin} and will be rendered again when the node starts. If the origin is empty, publishing is paused until you run {accept}. If you still have the files, copy them there and restore again with --replace.",
             count(*gone, "published render", "published renders")
-        ),
-        Err(error) => println!(
+        )),
+        Err(error) => steps.push(format!(
             "Could not check the origin {origin} for published renders ({error}). If they are lost, restore again with --replace once the origin is reachable, and they will be rendered again."
-        ),
+        )),
     }
+
+    steps.push("Start the node with `sudo systemctl enable --now reelmesh`, or with `reelmesh serve` if it isn't a service. If the cluster issues its HTTPS certificates, users must import the new CA from `reelmesh cluster https-ca`.".to_owned());
+    for name in &restored.archives {
+        steps.push(format!(
+            "The archive {name} is read-only. Once the old cluster is permanently stopped, run `reelmesh originals take-over {name}`, which also adds the files that were archived later."
+        ));
+    }
+    if restored.are_deletions_held {
+        steps.push("Deletions are held. Review them with `reelmesh deletions` and `reelmesh trash ls`, and then run `reelmesh deletions resume`.".to_owned());
+    }
+    steps.push("Every other machine needs a new join token, for example from `sudo reelmesh setup --add HOST`.".to_owned());
+    steps.push("If a node's disk has originals that are newer than this catalogue, they are moved to `found`. List them with `reelmesh found`.".to_owned());
+    steps
 }
 
 /// Formats the counts as text, for example "3 videos, 1 subclip, 12 other card files".
@@ -323,5 +332,41 @@ fn unreadable(file: &Path, error: &io::Error) -> Error {
             Kind::Failed,
             format!("cannot read {}: {error}", file.display()),
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ItemCounts, Restored, next_steps};
+
+    #[test]
+    fn the_steps_after_a_restore_follow_the_recovery_guide() {
+        let restored = Restored {
+            cluster: protocol::id::ClusterId::LEAST,
+            holds: ItemCounts {
+                videos: 1,
+                clips: 0,
+                kept: 0,
+            },
+            originals: 1,
+            missing: 1,
+            origin: "s3://videos".to_owned(),
+            gone: Ok(1),
+            is_origin_shared: false,
+            are_deletions_held: true,
+            archives: ["nas".to_owned()].into(),
+        };
+
+        let text = next_steps(&restored).join("\n");
+        let steps = [
+            "`blobs`",
+            "origin accept",
+            "systemctl",
+            "take-over nas",
+            "deletions resume",
+            "setup --add",
+        ];
+        let positions = steps.map(|step| text.find(step).unwrap());
+        assert!(positions.is_sorted(), "{text}");
     }
 }
