@@ -157,9 +157,14 @@ export function ArchiveField({ archives, value, onChange }: ArchiveFieldProps) {
 
 function Plan({ plan, direction }: { plan: OriginalsChange; direction: Direction }) {
   const { changed, unchanged, in_place, skipped, traffic, videos_to_render } = plan;
+  // Older nodes leave it out.
+  const kept = plan.still_on_nodes ?? { files: 0, bytes: 0 };
+  const moved = { files: changed.files - kept.files, bytes: changed.bytes - kept.bytes };
   return (
     <>
-      <p>{changed.files > 0 ? S.planned[direction](total(changed)) : S.nothing}</p>
+      {changed.files === 0 && <p>{S.nothing}</p>}
+      {moved.files > 0 && <p>{S.planned[direction](total(moved))}</p>}
+      {kept.files > 0 && <p>{S.stillOnNodes(total(kept))}</p>}
       <Notes
         tone="hint"
         notes={[

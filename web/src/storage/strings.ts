@@ -60,6 +60,7 @@ export const STORAGE = texts("STORAGE", {
     restore: (files: string) => `${files} will be restored.`,
   },
   nothing: "There is nothing to start.",
+  stillOnNodes: (files: string) => `Still on the nodes, and will be kept there: ${files}`,
   unchanged: (files: string) => `No change needed: ${files}`,
   inPlace: (files: string) => `In-place media stays on its own storage: ${files}`,
   skipped: (files: string) => `Skipped: ${files}`,

@@ -14,8 +14,8 @@ use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::http::problem::Problem;
 use protocol::http::storage::originals::{
-    ArchiveOriginals, ArchiveTraffic, CancelOriginals, OriginalsChange, RestoreOriginals,
-    SkippedOriginal,
+    ArchiveOriginals, ArchiveTraffic, CancelOriginals, FileTotal, OriginalsChange,
+    RestoreOriginals, SkippedOriginal,
 };
 use protocol::id::{CardId, ProjectId, VideoId};
 
@@ -175,7 +175,7 @@ impl Plan {
             let needed = act(catalog, file);
             if !selection::permits(catalog, access, needed, file.project) {
                 lacked = Some(needed);
-                plan.skip(file, || Error::lacks(needed).detail().to_owned());
+                plan.skip(file, || selection::refusal(needed).detail().to_owned());
                 return;
             }
             is_allowed = true;
@@ -201,7 +201,7 @@ impl Plan {
             }
         });
         match lacked {
-            Some(permission) if !is_allowed => Err(Error::lacks(permission)),
+            Some(permission) if !is_allowed => Err(selection::refusal(permission)),
             _ => Ok(plan),
         }
     }
@@ -303,16 +303,16 @@ fn plan_restore(api: &Api, access: &Access, request: &RestoreOriginals) -> Resul
     // Unlike archiving, a restore is the same for all cards of a sidecar file.
     let files: Selection = files.into_iter().map(|(id, _)| (id, None)).collect();
     let (mut cold_bytes, mut to_fetch) = (0_u64, BTreeMap::<ProjectId, u64>::new());
+    let mut still_on_nodes = FileTotal::default();
     let decide = |catalog: &Catalog, file: &Video, _: Option<CardId>| {
         if file.archival.is_some() && catalog.lacks_original(file) {
             return Step::Refuse(Refusal::Lost);
         }
         let is_cold = catalog.would_start_cold_restore(file);
         let is_needed = is_cold || file.needs_restoring();
-        if is_needed
-            && (is_cold || file.tier() != Tier::Restoring)
-            && file.intact_copies().next().is_none()
-        {
+        if is_needed && file.intact_copies().next().is_some() {
+            still_on_nodes.add_file(file.size_bytes);
+        } else if is_needed && (is_cold || file.tier() != Tier::Restoring) {
             *to_fetch.entry(file.project).or_default() += file.size_bytes;
             if is_cold {
                 cold_bytes += file.size_bytes;
@@ -336,6 +336,7 @@ fn plan_restore(api: &Api, access: &Access, request: &RestoreOriginals) -> Resul
         return Err(Error::conflict("cold_restore_unconfirmed", detail));
     }
     plan.change.cold_bytes = cold_bytes;
+    plan.change.still_on_nodes = still_on_nodes;
     let (traffic, has_room) = restore_needs(api, &to_fetch);
     plan.change.traffic = Some(traffic);
     plan.change.has_room = has_room;

@@ -45,6 +45,16 @@ pub(crate) fn permits(
     catalog.permits(&access.0, act, project) || catalog.manages(&access.0, project)
 }
 
+/// The error for an account that [`permits`] refuses.
+pub(crate) fn refusal(act: Permission) -> Error {
+    if act == Permission::Edit {
+        return Error::not_allowed(
+            "You don't have permission to restore or verify originals in this project. Ask a project manager for the editor role.",
+        );
+    }
+    Error::lacks(act)
+}
+
 /// Whether the account can select the originals of a project.
 pub(crate) fn sees(catalog: &Catalog, access: &Access, project: ProjectId) -> bool {
     permits(catalog, access, Permission::Watch, project)

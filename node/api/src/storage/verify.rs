@@ -165,7 +165,7 @@ fn prepare(
                 let lacks =
                     |act: &Permission| !selection::permits(catalog, &access, *act, file.project);
                 if let Some(act) = needed.filter(lacks) {
-                    return Err(Error::lacks(act));
+                    return Err(selection::refusal(act));
                 }
                 count(catalog, &target, file, &mut state);
             }

@@ -2,7 +2,7 @@
 
 use protocol::http::Page;
 use protocol::http::storage::originals::{
-    ArchivalSummary, ArchiveInfo, ArchiveOriginals, ArchivedCopyState, CancelOriginals,
+    ArchivalSummary, ArchiveInfo, ArchiveOriginals, ArchivedCopyState, CancelOriginals, FileTotal,
     OriginalSelection, OriginalsChange, OriginalsStatusQuery, RestoreOriginals,
 };
 
@@ -184,16 +184,13 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
         max_cold_bytes: 0,
         dry_run: true,
     };
-    let describe = |verb: &str, change: &OriginalsChange| {
-        let cold = match change.cold_bytes {
-            0 => String::new(),
-            bytes => format!(", including {} from cold storage", table::bytes(bytes)),
-        };
-        format!("{verb} {}{cold}.", total(change.changed))
-    };
     let planned = send(client, PATH, &request).await?;
     if args.dry_run {
-        print(shared, &planned, describe("Would restore", &planned));
+        print(
+            shared,
+            &planned,
+            describe_restore("Would restore", &planned),
+        );
         traffic::print(shared, planned.traffic, "the nodes");
         return Ok(());
     }
@@ -202,7 +199,7 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
     }
     (request.max_cold_bytes, request.dry_run) = (planned.cold_bytes, false);
     let change = send(client, PATH, &request).await?;
-    print(shared, &change, describe("Restoring", &change));
+    print(shared, &change, describe_restore("Restoring", &change));
     if args.wait {
         let query = OriginalsStatusQuery {
             selection: request.selection,
@@ -211,6 +208,19 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
         progress::wait(shared, client, &query, Goal::Restore).await?;
     }
     check_skipped(&change, false)
+}
+
+fn describe_restore(verb: &str, change: &OriginalsChange) -> String {
+    let kept = change.still_on_nodes;
+    let fetched = FileTotal {
+        files: change.changed.files.saturating_sub(kept.files),
+        bytes: change.changed.bytes.saturating_sub(kept.bytes),
+    };
+    let cold = match change.cold_bytes {
+        0 => String::new(),
+        bytes => format!(", including {} from cold storage", table::bytes(bytes)),
+    };
+    format!("{verb} {}{cold}.", total(fetched))
 }
 
 fn confirm_cold(shared: &Shared, planned: &OriginalsChange) -> Result<(), Error> {
@@ -260,6 +270,10 @@ fn print(shared: &Shared, change: &OriginalsChange, headline: String) {
         return;
     }
     let mut lines = vec![headline];
+    if change.still_on_nodes.files > 0 {
+        let files = total(change.still_on_nodes);
+        lines.push(format!("Still on the nodes, and kept there: {files}."));
+    }
     if change.unchanged.files > 0 {
         lines.push(format!("{} needed no change.", total(change.unchanged)));
     }
@@ -326,7 +340,20 @@ pub(crate) fn archive_facts(summary: &ArchivalSummary) -> Vec<(&'static str, Str
 
 #[cfg(test)]
 mod tests {
+    use super::{FileTotal, OriginalsChange, describe_restore, total};
     use crate::{ClientOnly, definition};
+
+    #[test]
+    fn files_on_the_nodes_are_not_counted_as_restored() {
+        let files = |files, bytes| FileTotal { files, bytes };
+        let change = OriginalsChange {
+            changed: files(3, 30),
+            still_on_nodes: files(1, 10),
+            ..OriginalsChange::default()
+        };
+        let expected = format!("Restoring {}.", total(files(2, 20)));
+        assert_eq!(describe_restore("Restoring", &change), expected);
+    }
 
     #[test]
     fn the_archive_is_not_mistaken_for_the_server() {

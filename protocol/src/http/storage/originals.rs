@@ -132,6 +132,10 @@ pub struct OriginalsChange {
     pub single_copy_files: u64,
     /// The part of `changed` and `remaining` that is restored from cold archives.
     pub cold_bytes: u64,
+    /// The part of `changed` and `remaining` that a restore only keeps on the nodes, because they
+    /// still have it.
+    #[serde(default)]
+    pub still_on_nodes: FileTotal,
     /// Whether the nodes have space for a restore; `null` if that is unknown or doesn't apply.
     pub has_room: Option<bool>,
     /// The traffic for `changed` and `remaining`; `null` for a cancellation.

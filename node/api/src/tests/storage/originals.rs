@@ -186,6 +186,35 @@ async fn the_status_follows_a_file_into_the_archive_and_back() {
 }
 
 #[tokio::test]
+async fn a_restore_reports_the_files_that_are_still_on_the_nodes() {
+    let studio = Studio::new(false).await;
+    studio.succeed("manager", "archive", json!({})).await;
+    let dry_run = json!({ "dry_run": true });
+    let change = studio.succeed("editor", "restore", dry_run).await;
+    assert_eq!(change["changed"], the_file());
+    assert_eq!(change["still_on_nodes"], the_file());
+
+    studio.archive_and_free().await;
+    let change = studio.succeed("editor", "restore", json!({})).await;
+    assert_eq!(change["changed"], the_file());
+    assert_eq!(change["still_on_nodes"]["files"], 0);
+}
+
+#[tokio::test]
+async fn a_reviewer_is_told_which_role_can_restore_and_verify() {
+    let studio = Studio::new(false).await;
+    for action in ["restore", "verify"] {
+        let body = json!({ "selection": { "videos": [studio.video] } });
+        let refused = studio.post("reviewer", action, body).await;
+        refused.check_problem(403, "forbidden");
+
+        let detail = refused.json::<Problem>().detail;
+        assert!(detail.contains(action), "{detail}");
+        assert!(detail.contains("editor role"), "{detail}");
+    }
+}
+
+#[tokio::test]
 async fn dry_runs_show_the_bytes_that_are_read_and_written() {
     let studio = Studio::new(false).await;
     let bytes = |read: u64, written: u64| json!({ "read_bytes": read, "written_bytes": written });
