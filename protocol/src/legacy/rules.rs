@@ -274,6 +274,8 @@ rules! {
     has_speech_demand = 5,
     /// A refused version or review link doesn't name a document in another project.
     hides_foreign_documents = 5,
+    /// A job that failed without an input is retried, however that input returns.
+    retries_returned_inputs = 5,
 }
 
 impl FormatLevel {
