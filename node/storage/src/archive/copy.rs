@@ -2,12 +2,15 @@
 //!
 //! Every step can be repeated after a crash. A file is reported as intact only after it was read
 //! back, is in the checksum files, and the archive's marker is still there.
+//!
+//! Two nodes can run the same batch. The slower one verifies the other's files, and drops the
+//! tasks that are finished or have changed.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use catalog::archive::{ArchiveCommand, CopyState, Finding, Report};
 use catalog::{Catalog, Command};
@@ -16,13 +19,14 @@ use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::{ClusterId, VideoId};
 use protocol::time::Timestamp;
+use tracing::info;
 
 use super::batch::{Batch, Task};
 use super::read_back::{Contents, Hashes, read_back};
 use super::rename::{Renamer, refresh};
-use super::{Target, chunk_hashes_key, manifest, marker};
+use super::{Progress, Target, chunk_hashes_key, manifest, marker};
 use crate::gate;
-use crate::origin::{self, Session};
+use crate::origin::{self, ObjectInfo, Session};
 
 /// A statement about the catalogue.
 pub(crate) type Condition = Box<dyn Fn(&Catalog) -> bool + Send + Sync>;
@@ -57,6 +61,8 @@ enum Outcome {
     Corrupted,
     /// It has another name now, and is due again.
     Renamed,
+    /// Another node has finished it, or its request has changed.
+    Superseded,
 }
 
 pub(super) async fn run(
@@ -115,7 +121,7 @@ pub(super) async fn run(
                 findings.push((task, finding));
             }
             Ok(Outcome::Found(finding)) => findings.push((task, finding)),
-            Ok(Outcome::Renamed) => {}
+            Ok(Outcome::Renamed | Outcome::Superseded) => {}
             Ok(Outcome::Corrupted) => {
                 failures.add(
                     task,
@@ -205,7 +211,26 @@ async fn report(cluster: &dyn Cluster, findings: &[(&Task, Finding)]) -> anyhow:
         .await
 }
 
+/// An error counts as a failure only while the catalogue still asks for `task`.
 async fn process(
+    cluster: &dyn Cluster,
+    target: &Arc<Target>,
+    batch: &Batch,
+    session: &Session<'_>,
+    task: &Task,
+) -> anyhow::Result<Outcome> {
+    let outcome = Box::pin(verify_or_write(cluster, target, batch, session, task)).await;
+
+    if let Err(error) = &outcome
+        && matches!(is_current(cluster, task).await, Ok(false))
+    {
+        info!(key = task.key, %error, "dropped a superseded archive task");
+        return Ok(Outcome::Superseded);
+    }
+    outcome
+}
+
+async fn verify_or_write(
     cluster: &dyn Cluster,
     target: &Arc<Target>,
     batch: &Batch,
@@ -256,9 +281,43 @@ async fn process(
         _ if is_repair => standing,
         _ => return Ok(Outcome::Found(Finding::Damaged)),
     };
+
+    let outcome = Box::pin(write(&renamer, target, task, replaces.clone(), &progress)).await;
+    // Stores report a lost race in many ways, so inspect the file instead of the error. If these
+    // checks fail too, the first error is the one to report.
+    if let Err(error) = &outcome
+        && let Ok(Some(version)) = store.head(&task.key).await
+        && Some(&version) != replaces.as_ref()
+        && check_writable(cluster, target, batch, task).await.is_ok()
+        && let Ok(Contents::Intact(hashes)) = read_back(store, &task.key, original, drop).await
+    {
+        info!(key = task.key, %error, "a write failed, but the archive has the file intact");
+        return accept(target, task, hashes).await;
+    }
+    outcome
+}
+
+/// Writes the file of `task` and reads it back. `replaces` is the damaged version, if any.
+async fn write(
+    renamer: &Renamer<'_>,
+    target: &Target,
+    task: &Task,
+    replaces: Option<ObjectInfo>,
+    progress: &Progress,
+) -> anyhow::Result<Outcome> {
+    let Renamer {
+        cluster,
+        store,
+        batch,
+        ..
+    } = *renamer;
+    let original = (task.blob, task.size_bytes);
+
     let replaces = if let Some(standing) = replaces {
         let vacated = Box::pin(gate::archive::vacate_damaged(store, batch, task, standing)).await?;
         if vacated.is_none() {
+            // The file may be another node's repair, which is unreadable once it is frozen.
+            check_writable(cluster, target, batch, task).await?;
             renamer.give_way(task).await?;
             return Ok(Outcome::Renamed);
         }
@@ -273,13 +332,8 @@ async fn process(
         progress.set(written / 2);
     });
     let last_check = async {
-        // Another node may have finished this copy, and the nodes may rely on it by now.
-        if !is_current(cluster, task).await.map_err(io::Error::other)? {
-            return Err(io::Error::other("the request has changed"));
-        }
-        // A file in an empty mount point would be read back intact, and then be hidden by the mount.
-        let marker = marker::check(store, batch, cluster.id()).await;
-        marker.map(|()| Bytes::new()).map_err(io::Error::other)
+        let checked = check_writable(cluster, target, batch, task).await;
+        checked.map(|()| Bytes::new()).map_err(io::Error::other)
     };
     let source = source.chain(stream::once(last_check)).boxed();
     gate::archive::write(store, &task.key, task.size_bytes, source, replaces).await?;
@@ -294,6 +348,20 @@ async fn process(
             bail!("the archive moved the file to cold storage before it was verified")
         }
     }
+}
+
+/// Checks that this node can still change the copy of `task`.
+async fn check_writable(
+    cluster: &dyn Cluster,
+    target: &Target,
+    batch: &Batch,
+    task: &Task,
+) -> anyhow::Result<()> {
+    // Another node may have finished this copy, and the nodes may rely on it by now.
+    ensure!(is_current(cluster, task).await?, "the request has changed");
+    // A file in an empty mount point would be read back intact, and then be hidden by the mount.
+    marker::check(&target.store, batch, cluster.id()).await?;
+    Ok(())
 }
 
 /// Whether the copy is still as `task` describes it.

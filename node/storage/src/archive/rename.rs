@@ -12,7 +12,7 @@ use catalog::archive::ArchiveCommand;
 use catalog::archive::rename::{Cause, Occupant, Outdated, Promotion, Rename};
 use futures::stream::{self, StreamExt as _};
 use protocol::chunk_hashes::ChunkHashes;
-use tracing::warn;
+use tracing::{info, warn};
 
 use super::manifest::{self, Indexes, Update};
 use super::read_back::{Contents, read_back};
@@ -42,12 +42,7 @@ pub(super) async fn refresh(
     let store = &target.store;
     let mut update = Update::begin(store, &batch.description, cluster.now()).await?;
     update.has_moves = outdated.has_moves;
-    if !cluster
-        .confirms(Box::new(move |all| {
-            all.outdated_folder(outdated.folder) == Some(outdated)
-        }))
-        .await?
-    {
+    if !is_current(cluster, outdated).await? {
         return Ok(());
     }
 
@@ -74,7 +69,14 @@ pub(super) async fn refresh(
                 {
                     warn!(key = batch.key(&promotion.rename.from), %error, "cannot rename a file in an archive");
                 }
-                result => result?,
+                Err(error) => {
+                    if !matches!(is_current(cluster, outdated).await, Ok(false)) {
+                        return Err(error);
+                    }
+                    info!(key = batch.key(&promotion.rename.from), %error, "dropped a superseded rename in an archive");
+                    return Ok(());
+                }
+                Ok(()) => {}
             }
         }
     }
@@ -83,6 +85,15 @@ pub(super) async fn refresh(
     session.commit(false).await?;
     cluster
         .propose(Command::Archive(ArchiveCommand::Refreshed(outdated)))
+        .await
+}
+
+/// Whether the folder has neither changed nor been refreshed since `outdated`.
+async fn is_current(cluster: &dyn Cluster, outdated: Outdated) -> anyhow::Result<bool> {
+    cluster
+        .confirms(Box::new(move |all| {
+            all.outdated_folder(outdated.folder) == Some(outdated)
+        }))
         .await
 }
 
@@ -250,7 +261,14 @@ impl Renamer<'_> {
             };
             let source = gate::open(store, &batch.key(from)).await?;
             let source = source.chain(stream::once(last_check)).boxed();
-            gate::write(store, &key, size_bytes, source, replaces).await?;
+            if let Err(error) = gate::write(store, &key, size_bytes, source, replaces).await {
+                // Another node may have made the same copy.
+                let found = self.read(&name, rename, size_bytes).await;
+                if !matches!(found, Ok(Contents::Intact(_))) || !self.is_allowed(rename).await? {
+                    return Err(error);
+                }
+                marker::check(store, batch, cluster.id()).await?;
+            }
             store.copy_modified(&batch.key(from), &key).await;
         }
 

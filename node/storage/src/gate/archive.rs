@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use bytes::Bytes;
 use catalog::archive::{ArchiveCommand, Deletion, DeletionStage};
 use catalog::deletion::{DeletionCommand, Doubt};
@@ -324,12 +324,13 @@ async fn set_aside(
         return Ok(());
     }
 
-    write(store, &kept, size_bytes, open(store, key).await?, attempt).await?;
+    // The write fails if another node sets the same bytes aside first.
+    let written = write(store, &kept, size_bytes, open(store, key).await?, attempt).await;
     let contents = read_back(store, &kept, original, drop).await?;
-    ensure!(
-        matches!(contents, Contents::Intact(_)),
-        "its previous contents could not be set aside"
-    );
+    if !matches!(contents, Contents::Intact(_)) {
+        written?;
+        bail!("its previous contents could not be set aside");
+    }
 
     warn!(
         key,

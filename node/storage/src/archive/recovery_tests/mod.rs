@@ -2,6 +2,7 @@
 
 mod deletions;
 mod names;
+mod races;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -86,7 +86,13 @@ impl Origin {
     /// # Errors
     /// The object does not exist, or the store fails.
     pub async fn freeze(&self, key: &str) -> Result<(), Error> {
-        self.change_class(key, COPY_BYTES_MAX).await
+        let changed = self.change_class(key, COPY_BYTES_MAX).await;
+
+        // S3 refuses the copy if another node has frozen the object meanwhile.
+        if changed.is_err() && self.inspect(key).await.is_ok_and(|found| found.is_cold()) {
+            return Ok(());
+        }
+        changed
     }
 
     /// [`Self::freeze`], in parts if the object is larger than `whole_bytes_max`.
