@@ -170,7 +170,13 @@ impl Catalog {
         }
 
         let until = indexed.locked_until?;
-        let is_lock_lost = until > self.at && self.locked_until(known) < Some(until);
+        // The import repeats a missed move, and locks the project unless it is older than the index.
+        let is_restored = self.has_missed_move(request, folder, file)
+            && self.project(indexed.project).is_none_or(|project| {
+                project.created_at >= request.recorded_at
+                    || self.end_of_lock(project) >= Some(until)
+            });
+        let is_lock_lost = !is_restored && until > self.at && self.locked_until(known) < Some(until);
         is_lock_lost.then(|| format!("it was locked in the project {} until {until}, and the catalogue has lost that; move it or set the lock again", indexed.project_name))
     }
 

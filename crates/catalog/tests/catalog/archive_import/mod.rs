@@ -386,6 +386,34 @@ fn a_restored_catalogue_repeats_a_move_to_a_restricted_project() {
 }
 
 #[test]
+fn a_lock_that_a_repeated_move_restores_is_not_reported_as_lost() {
+    for has_older_project in [false, true] {
+        let mut world = cluster();
+        add_user(&mut world);
+        let mut before = card();
+        before.folder.project = ProjectId::LIBRARY;
+        before.folder.is_sealed = false;
+        import(&mut world, &before);
+
+        let mut after = card();
+        after.folder.locked_until = Some(at_ms(9000));
+        if has_older_project {
+            let create = commands::create_project(project(), "Spring");
+            apply(&mut world, Command::Users(create));
+            after.recorded_at = at_ms(2000);
+        }
+        let all = &world.catalog;
+        let folder = all.folder_to_import(None, &after).unwrap();
+        let warning = all.import_warning(&after, folder, &after.files[0]);
+        import(&mut world, &after);
+
+        let video = world.catalog.video(video_id(1)).unwrap();
+        let is_lost = world.catalog.locked_until(video) < after.folder.locked_until;
+        assert_eq!([warning.is_some(), is_lost], [has_older_project; 2]);
+    }
+}
+
+#[test]
 fn no_project_gets_the_reserved_folder() {
     let mut world = cluster();
     let video = video_id(1);
