@@ -176,7 +176,8 @@ impl Catalog {
                 project.created_at >= request.recorded_at
                     || self.end_of_lock(project) >= Some(until)
             });
-        let is_lock_lost = !is_restored && until > self.at && self.locked_until(known) < Some(until);
+        let is_lock_lost =
+            !is_restored && until > self.at && self.locked_until(known) < Some(until);
         is_lock_lost.then(|| format!("it was locked in the project {} until {until}, and the catalogue has lost that; move it or set the lock again", indexed.project_name))
     }
 
