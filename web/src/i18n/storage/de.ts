@@ -63,6 +63,7 @@ export default {
     files: (number, size) => `${files(number)} (${size})`,
     planned: { archive: (all) => `Zu archivieren: ${all}`, restore: (all) => `Wiederherzustellen: ${all}` },
     nothing: "Es gibt nichts zu starten.",
+    stillOnNodes: (all) => `Noch auf den Knoten und dort zu behalten: ${all}`,
     unchanged: (all) => `Keine Änderung nötig: ${all}`,
     inPlace: (all) => `Medien auf externem Speicher bleiben dort: ${all}`,
     skipped: (all) => `Übersprungen: ${all}`,

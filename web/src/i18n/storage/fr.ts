@@ -63,6 +63,7 @@ export default {
     files: (number, size) => `${files(number)} (${size})`,
     planned: { archive: (all) => `À archiver : ${all}`, restore: (all) => `À restaurer : ${all}` },
     nothing: "Il n’y a rien à lancer.",
+    stillOnNodes: (all) => `Encore sur les nœuds, et à y conserver : ${all}`,
     unchanged: (all) => `Aucun changement nécessaire : ${all}`,
     inPlace: (all) => `Les médias sur stockage externe y restent : ${all}`,
     skipped: (all) => `Ignorés : ${all}`,
