@@ -21,7 +21,8 @@ import { downloadRendition } from "../../tests/support/ladder.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
 import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
-import { measureRound, printTable, releasedBinary } from "../support/comparison.mjs";
+import { pause } from "../../tests/support/wait.mjs";
+import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../support/comparison.mjs";
 import { SOURCES, sourceFile } from "../support/render-sources.mjs";
 import { floor, lazyFloor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
 
@@ -59,6 +60,9 @@ async function reelmesh(source, { keepTop = "never", isLazy = false, isReleased 
   const node = await TestNode.create(binary, "bench", { settings });
   await node.start();
   await node.encoders();
+  await pause(SETTLE_MS);
+  await prepareMachine();
+
   const start = performance.now();
   await run(binary, ["upload", "--json", "--wait", "--to", node.url, source]);
   const wall = (performance.now() - start) / 1000;
@@ -76,7 +80,7 @@ async function reelmesh(source, { keepTop = "never", isLazy = false, isReleased 
 async function measure(name, source) {
   const programs = [
     ["ours", () => reelmesh(source)],
-    ["ffmpeg", () => render(source, join(folder, name))],
+    ["ffmpeg", () => prepareMachine().then(() => render(source, join(folder, name)))],
   ];
   if (older) programs.push(["released", () => reelmesh(source, { isReleased: true })]);
   if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, { keepTop: "auto" })]);

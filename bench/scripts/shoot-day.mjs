@@ -20,10 +20,9 @@ import { TestNode } from "../../tests/support/node.mjs";
 import { freePort, removeFolder, run, start, stop, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
-import { measureRound, printTable, releasedBinary } from "../support/comparison.mjs";
+import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../support/comparison.mjs";
 import { watchMemory } from "../support/process-usage.mjs";
 import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
-import { warm } from "../support/warm-memory.mjs";
 
 const CLIPS = 40;
 const SMALL_FILES = 2000;
@@ -31,9 +30,6 @@ const SMALL_FILES = 2000;
 const CARD_FILES_MAX = 8000;
 const SMALL_FILE_BYTES = 64 << 10;
 const FFMPEG_PROCESSES = 2;
-const WARM_BYTES = 4 * 2 ** 30;
-/** A new node first tests its encoders and loads the plug-ins of its workers. */
-const SETTLE_MS = 4000;
 const SETTINGS = `[render]
 keep_top = "never"
 hardware = "never"
@@ -45,10 +41,7 @@ const older = releasedBinary(options);
 const scratch = temporaryFolder("shoot-day");
 
 const seconds = async (work) => {
-  // Otherwise the first fsync would also write what the run before has left in the page cache.
-  await run("sync", []);
-  // Otherwise only the peer would get the memory that the run before has just freed.
-  await warm(WARM_BYTES);
+  await prepareMachine();
   const began = performance.now();
   await work();
   return (performance.now() - began) / 1000;

@@ -1,6 +1,20 @@
 // Measures Reelmesh, its previous release and a peer in alternating rounds, and prints tables of the results.
 
 import { existsSync } from "node:fs";
+import { run } from "../../tests/support/process.mjs";
+import { warm } from "./warm-memory.mjs";
+
+/** A new node first tests its encoders and loads the plug-ins of its workers. */
+export const SETTLE_MS = 4000;
+const WARM_BYTES = 4 * 2 ** 30;
+
+/** Call this directly before each measurement, so that it doesn't depend on the previous one. */
+export async function prepareMachine() {
+  // Otherwise the first fsync would also write what the run before has left in the page cache.
+  await run("sync", []);
+  // Otherwise only the peer would get the memory that the run before has just freed.
+  await warm(WARM_BYTES);
+}
 
 /** The path of the released binary, or null if the options leave it out or the clone couldn't build it. */
 export function releasedBinary({ older, "no-older": isExcluded }) {
