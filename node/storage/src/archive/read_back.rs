@@ -16,6 +16,7 @@ pub(crate) enum Contents {
     Different,
     /// It has the right size, and can't be read without a restore.
     Frozen,
+    /// It matches, and is synced. On LTFS, the session must be committed too.
     Intact(Hashes),
 }
 
@@ -41,7 +42,12 @@ pub(crate) async fn read_back(
 
     Ok(match hash_stored(store, key, size_bytes, progress).await? {
         None => Contents::Frozen,
-        Some((found, hashes)) if found == blob => Contents::Intact(hashes),
+        Some((found, hashes)) if found == blob => {
+            // Its writer may have crashed or failed before the sync, or may still be running. This
+            // follows the read, because another node can replace the file until then.
+            Box::pin(store.sync_stored(key)).await?;
+            Contents::Intact(hashes)
+        }
         Some(_) => Contents::Different,
     })
 }

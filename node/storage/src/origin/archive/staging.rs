@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use object_store::PutPayload;
 use protocol::id::BlobHash;
-use rustix::fs::{Advice, fadvise};
+use rustix::fs::{Advice, StatVfsMountFlags, fadvise, statvfs};
 use tempfile::NamedTempFile;
 use tracing::debug;
 
@@ -40,6 +40,22 @@ impl Origin {
         let began = Instant::now();
         let written = write(mount, location, source, replaces).await;
         self.record("write", began, written)
+    }
+
+    /// Makes an existing file durable, with the folders that lead to it. Does nothing in a bucket,
+    /// where every visible object is durable.
+    pub(crate) async fn sync_stored(&self, key: &str) -> Result<(), Error> {
+        let Some(mount) = &self.inner.folder else {
+            return Ok(());
+        };
+
+        let location = self.path(key)?;
+        let root = mount.path().to_owned();
+        let sync = move || {
+            sync_with_folders(&root, &location)
+                .map_err(|error| io::Error::new(error.kind(), format!("fsync failed: {error}")))
+        };
+        run(mount, key, sync).await.map_err(Error::in_archive)
     }
 
     /// Drops the cached pages of a file in a folder, so that the next read comes from the storage.
@@ -179,4 +195,29 @@ fn commit(staged: NamedTempFile, target: &Path, replaces: bool) -> io::Result<bo
         failed.path.persist(target)?;
     }
     durable::sync_parent(target).map(|()| true)
+}
+
+/// Syncs the file at `location`, and each folder above it up to and including `root`. Blocks.
+fn sync_with_folders(root: &Path, location: &object_store::path::Path) -> io::Result<()> {
+    let file = folder::existing(root)?
+        .path_to_filesystem(location)
+        .map_err(io::Error::other)?;
+    let depth = location.parts().count();
+
+    for (height, path) in file.ancestors().take(depth + 1).enumerate() {
+        let Err(error) = durable::sync(path) else {
+            continue;
+        };
+        let is_harmless = match error.kind() {
+            // Read-only formats such as ISO 9660 have no fsync.
+            ErrorKind::InvalidInput => statvfs(root)?.f_flag.contains(StatVfsMountFlags::RDONLY),
+            // A write skips these folders too; see `durable::create_dir_all`.
+            ErrorKind::PermissionDenied => height > 1,
+            _ => false,
+        };
+        if !is_harmless {
+            return Err(error);
+        }
+    }
+    Ok(())
 }

@@ -2,10 +2,12 @@
 
 use futures::stream::{self, StreamExt as _};
 use node_base::runtime::now;
+use protocol::id::BlobHash;
 use protocol::time::Span;
 
 use super::*;
 use crate::archive::manifest::Indexes;
+use crate::archive::read_back::{Contents, read_back};
 use crate::origin::Headers;
 use crate::origin::fake_store::{Behaviour, FakeStore, keys};
 
@@ -121,6 +123,26 @@ async fn a_repair_in_a_folder_fences_a_stalled_one() {
     );
     Box::pin(stalled).await.unwrap_err();
     assert_eq!(origin.get(KEY, 99).await.unwrap(), "the faster");
+}
+
+#[tokio::test]
+async fn an_existing_file_is_intact_only_once_it_is_synced() {
+    let dir = tempfile::tempdir().unwrap();
+    let origin = in_folder(dir.path());
+    let path = dir.path().join(KEY);
+    let empty = (BlobHash::of(b""), 0);
+
+    std::fs::create_dir(path.parent().unwrap()).unwrap();
+    std::fs::write(&path, "").unwrap();
+    let found = Box::pin(read_back(&origin, KEY, empty, drop)).await;
+    assert!(matches!(found, Ok(Contents::Intact(_))), "{found:?}");
+
+    // The null device has the same contents, and refuses fsync.
+    std::fs::remove_file(&path).unwrap();
+    std::os::unix::fs::symlink("/dev/null", &path).unwrap();
+    let found = Box::pin(read_back(&origin, KEY, empty, drop)).await;
+    let error = found.unwrap_err();
+    assert!(error.to_string().contains("fsync failed"), "{error}");
 }
 
 #[tokio::test]
