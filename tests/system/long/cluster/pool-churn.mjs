@@ -30,10 +30,11 @@ chmodSync(scratch, 0o777);
 
 const videos = [];
 let started = 0;
+let stopped = 0;
 let interrupted = 0;
 
 async function keepQueueFilled() {
-  while (started < options.starts) {
+  while (stopped < options.starts) {
     if ((await cluster.api("pools/churn")).jobs_queued < 10) videos.push(await cluster.upload(20));
     await pause(500);
   }
@@ -43,14 +44,20 @@ async function churn() {
   while (started < options.starts) {
     started += 1;
     const prefix = `w${started}`;
+    // A busy machine can need longer than the random pause to start a worker's first job.
+    const waitsForJob = started % 3 === 1;
     const worker = PoolWorker.launch(cluster, token, "--scratch", scratch, "--slots", "1", "--name", prefix);
     const find = async () => {
       assert.ok(isRunning(worker.child), `a worker exited:\n${worker.output}`);
       return (await cluster.workers("churn")).find(({ name }) => name.startsWith(`${prefix}-`));
     };
     const { name } = await until(`${prefix} has joined`, find, 120);
+    const hasJob = async () => (await cluster.runningOn(name)).length > 0;
+
     await pause(between(0, 5000));
-    if ((await cluster.runningOn(name)).length > 0) interrupted += 1;
+    const isBusy = waitsForJob ? until(() => `${name} has a job:\n${worker.output}`, hasJob, 120) : hasJob();
+    if (await isBusy) interrupted += 1;
+    stopped += 1;
     await stop(worker.child, below(4) === 0 ? "SIGTERM" : "SIGKILL");
   }
 }
