@@ -77,7 +77,7 @@ pub(crate) enum Error {
     #[error("the archive is unavailable; check that its storage is mounted and reachable")]
     Unavailable,
     #[error(
-        "the archive belongs to another cluster; if that no longer exists, run `reelmesh originals take-over`"
+        "the archive belongs to another cluster; if that no longer exists, run `reelmesh originals take-over` with the archive's name"
     )]
     NotOwner,
     #[error("the archive did not store the backup correctly; check its storage")]

@@ -192,9 +192,9 @@ async fn read_from_archive(
 fn choose<'a>(all: &'a [Archived], name: &str, file: Option<&Path>) -> Result<&'a Archived, Error> {
     if all.is_empty() {
         let message = format!("the archive {name} has no backups");
-        return Err(Error::new(Kind::NotFound, message).hint(
-            "to recover only its originals, run `reelmesh cluster init`, start the node, and run `reelmesh originals take-over`",
-        ));
+        return Err(Error::new(Kind::NotFound, message).hint(format!(
+            "to recover only its originals, run `reelmesh cluster init`, start the node, and run `reelmesh originals take-over {name}`"
+        )));
     }
 
     if let Some(file) = file {
@@ -247,6 +247,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     for step in next_steps(restored) {
         println!("{step}");
     }
+    println!("All review links, upload links and webhooks are disabled.");
     println!(
         "API tokens that were revoked after this copy of the catalogue was made work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
     );

@@ -62,8 +62,12 @@ pub(crate) async fn make(
         let lut = preset.lut.and_then(|lut| catalog.lut(lut));
         worker::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(
             |error| {
+                let reason = match error {
+                    worker::elements::Error::Preset(reason) => reason,
+                    other => other.to_string(),
+                };
                 let detail = format!(
-                    "The preset {:?} cannot be used for this video: {error}.",
+                    "The preset {:?} cannot be used for this video: {reason}.",
                     preset.name
                 );
                 Error::bad_request("preset_not_offered", detail)

@@ -7,7 +7,8 @@ use std::path::Path;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
-use node_storage::origin::check::Outcome;
+use node_storage::archive::marker;
+use node_storage::origin::check::{Outcome, existing_cluster};
 use node_storage::origin::{Environment, Origin};
 use protocol::time::Timestamp;
 
@@ -52,7 +53,7 @@ pub(super) async fn check(
     if shares_disk {
         results.push(warning(
             "all backups are on the same disk as the data folder, and would be lost with it",
-            "set backup.archives, or move backup.folder to another disk; see docs/guides/recover-from-a-disaster.md",
+            "add an archive on other storage to backup.archives, or move backup.folder to another disk; see docs/guides/recover-from-a-disaster.md",
         ));
     }
     results
@@ -79,6 +80,20 @@ async fn in_archive(
 ) -> Result<CheckResult, backups::Error> {
     encryption::public_key(config)?;
     let store = Origin::for_archive(section, None, environment)?;
+    let destination = format!("the archive {}", section.name);
+
+    // The first start of the cluster writes the marker.
+    if existing_cluster(&node.data_dir).is_none() {
+        let found = tokio::time::timeout(MOUNT_TIMEOUT, marker::read(&store, &section.name))
+            .await
+            .map_err(|_| backups::Error::Unavailable)?;
+        if matches!(found, Ok(None)) {
+            return Ok(ok(format!(
+                "scheduled backups will be written to {destination}"
+            )));
+        }
+    }
+
     let all = tokio::time::timeout(MOUNT_TIMEOUT, archive::list(&store, &section.name))
         .await
         .map_err(|_| backups::Error::Unavailable)??;
@@ -90,7 +105,6 @@ async fn in_archive(
         .iter()
         .rfind(|backup| Some(backup.stored.cluster) == cluster);
 
-    let destination = format!("the archive {}", section.name);
     Ok(match newest {
         Some(newest) => check_age(config, &destination, newest.stored.at),
         None => warning(
@@ -134,5 +148,25 @@ mod tests {
         let (outcome, seen, _) = results.last().unwrap();
         assert_eq!(*outcome, Outcome::Warning);
         assert!(seen.contains("same disk"), "{seen}");
+    }
+
+    #[tokio::test]
+    async fn an_archive_needs_no_marker_before_the_first_start() {
+        let dir = tempfile::tempdir().unwrap();
+        let nas = dir.path().join("nas");
+        let file = dir.path().join("cluster.toml");
+        let text = format!("[[archive]]\nname = 'nas'\nurl = '{}'\n", nas.display());
+        fs::create_dir_all(&nas).unwrap();
+        fs::write(&file, text).unwrap();
+
+        let mut config = Config::load(Some(file.as_path())).unwrap();
+        config.nodes[0].data_dir = dir.path().join("data");
+        config.backup.archives = vec!["nas".to_owned()];
+        config.backup.public_key = age::x25519::Identity::generate().to_public().to_string();
+
+        let results = check(&config, &config.nodes[0], &|_| None).await;
+        let (outcome, seen, _) = &results[1];
+        assert_eq!(seen, "scheduled backups will be written to the archive nas");
+        assert_eq!(*outcome, Outcome::Ok);
     }
 }

@@ -40,7 +40,7 @@ pub enum Error {
     #[error("the storage at its URL is another archive with the same name")]
     OtherStorage,
     #[error(
-        "it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, run `reelmesh originals take-over`"
+        "it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, run `reelmesh originals take-over` with the archive's name"
     )]
     OtherCluster(String),
 }

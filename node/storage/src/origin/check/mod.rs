@@ -123,7 +123,7 @@ fn bucket_in_endpoint(section: &config::Origin) -> Option<Finding> {
 }
 
 /// The cluster of the node in `data_dir`, unless it has never been started and so has no marker.
-fn existing_cluster(data_dir: &Path) -> Option<ClusterId> {
+pub fn existing_cluster(data_dir: &Path) -> Option<ClusterId> {
     let identity = Identity::load(&data_dir.join("tls")).ok()??;
     let has_started = !identity.is_founder() || data_dir.join("raft").exists();
     has_started.then(|| identity.cluster())
