@@ -11,7 +11,7 @@ import { ProgressBar } from "../ui/ProgressBar";
 import { Select } from "../ui/Select";
 import { changeOriginals, UNCACHED, useRefetchOnClose } from "./api";
 import type { ArchiveInfo, Direction, OriginalsChange, OriginalSelection, OriginalsStatus } from "./api";
-import { progressPermille } from "./figures";
+import { isUnderWay, progressPermille } from "./figures";
 import { Failure, Notes } from "./Notes";
 import { STORAGE as S } from "./strings";
 
@@ -61,6 +61,7 @@ export default function TransferDialog(props: TransferDialogProps) {
     onSettled: () => refetch().then(() => start.reset()),
   });
   const isStarted = start.isSuccess;
+  const hasProgress = isStarted || (status.data !== undefined && isUnderWay(status.data, direction));
   const canStart =
     Boolean(plan.data?.changed.files) && !plan.isFetching && !start.isPending && !stop.isPending;
   // The error code is the same for every missing permission.
@@ -91,12 +92,10 @@ export default function TransferDialog(props: TransferDialogProps) {
         {!isStarted && plan.data && plan.data.cold_bytes > 0 && (
           <Choice key={plan.data.cold_bytes} label={S.confirmCold(bytes(plan.data.cold_bytes))} required />
         )}
-        {status.data && (isStarted || status.data.is_working) && (
-          <Progress status={status.data} direction={direction} />
-        )}
+        {status.data && hasProgress && <Progress status={status.data} direction={direction} />}
         <Failure error={start.error ?? stop.error ?? planError ?? status.error} />
         <div className="dialog-actions">
-          {props.isManager && status.data?.is_working && !start.isPending && (
+          {props.isManager && hasProgress && status.data?.is_working && !start.isPending && (
             <button className="button" type="button" onClick={() => stop.isPending || stop.mutate()}>
               {S.stop}
             </button>

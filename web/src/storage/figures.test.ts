@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { dayAndTime } from "../lib/format";
 import { parseView } from "../library/search/viewUrl";
 import type { ArchiveInfo, OriginalsStatus, Verification } from "./api";
-import { avoidsCold, linePoints, progressPermille, selectionOf, withLocalDates } from "./figures";
+import { avoidsCold, isUnderWay, linePoints, progressPermille, selectionOf, withLocalDates } from "./figures";
 
 test("a view selects its place, and searches only if it has other filters", () => {
   const of = (query: string) => selectionOf(parseView(query));
@@ -18,6 +18,13 @@ test("progress counts only the files that move in its direction", () => {
   const status = { ...Object.fromEntries(totals), transferred_bytes: 50 } as OriginalsStatus;
   expect(progressPermille(status, "archive")).toBe(550);
   expect(progressPermille(status, "restore")).toBe(1000);
+});
+
+test("unfinished archiving is not a restore", () => {
+  const status = (files: number) => ({ is_working: true, restoring: { files } }) as OriginalsStatus;
+  expect(isUnderWay(status(0), "archive")).toBe(true);
+  expect(isUnderWay(status(0), "restore")).toBe(false);
+  expect(isUnderWay(status(1), "restore")).toBe(true);
 });
 
 test("a verification reads archives by default only if none of its copies can be cold", () => {

@@ -14,6 +14,11 @@ export function selectionOf({ layout: _layout, ...filter }: View): OriginalSelec
   return search || project || card || bin ? { project, card, bin, search } : null;
 }
 
+/** `is_working` also covers archiving, which must not look like the progress of a restore. */
+export function isUnderWay(status: OriginalsStatus, direction: Direction): boolean {
+  return status.is_working && (direction !== "restore" || status.restoring.files > 0);
+}
+
 export function progressPermille(status: OriginalsStatus, direction: Direction): number {
   const { queued, copying, restoring, waiting, copied, archived, transferred_bytes } = status;
   const isRestore = direction === "restore";

@@ -9,6 +9,7 @@ import type { Editor } from "../playback/video-page/useEditor";
 import { Select } from "../ui/Select";
 import { downloadTranscript, TRANSCRIPT_FORMATS, useSubtitles, useTranscripts, videoPath } from "./api";
 import { exportLanguages } from "./subtitles/exportLanguages";
+import { languageName } from "./subtitles/languageName";
 import { omissionWarning } from "./subtitles/omissionWarning";
 import { TRANSCRIPT as T } from "./strings";
 
@@ -53,9 +54,10 @@ export function StringoutTranscriptRows({ stringout, ...rest }: Callbacks & { st
 
 function OmittedItems({ stringout, language }: { stringout: Stringout; language: string | null }) {
   const { data, isPlaceholderData } = useWords(stringout, language);
+  const name = language && language !== "mul" ? languageName(language) : null;
   return (
     <p className="warn export-warning" aria-live="polite">
-      {data && !isPlaceholderData && omissionWarning(stringout.items, data, language)}
+      {data && !isPlaceholderData && omissionWarning(stringout.items, data, name)}
     </p>
   );
 }

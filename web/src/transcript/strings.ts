@@ -46,8 +46,8 @@ export const TRANSCRIPT = texts("TRANSCRIPT", {
   skippedCues: (number: number) => `${count(number, "subtitle is", "subtitles are")} too long to correct.`,
   omitted: (number: number, files: string) =>
     `The transcript omits ${count(number, "item", "items")} without transcribed words: ${files}`,
-  omittedInLanguage: (number: number, files: string) =>
-    `The transcript omits ${count(number, "item", "items")} without transcribed words in this language: ${files}`,
+  omittedInLanguage: (number: number, files: string, language: string) =>
+    `The transcript omits ${count(number, "item", "items")} without transcribed words in ${language}: ${files}`,
   allLanguages: "All languages",
   languageIs: (name: string) => `Language: ${name}`,
   languageSaved: "The language was saved.",

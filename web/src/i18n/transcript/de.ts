@@ -47,8 +47,8 @@ export default {
     skippedCues: (number) => `${n(number, "Untertitel ist", "Untertitel sind")} zu lang für eine Korrektur.`,
     omitted: (number, files) =>
       `Das Transkript lässt ${n(number, "Element", "Elemente")} ohne transkribierten Text aus: ${files}`,
-    omittedInLanguage: (number, files) =>
-      `Das Transkript lässt ${n(number, "Element", "Elemente")} ohne Text in dieser Sprache aus: ${files}`,
+    omittedInLanguage: (number, files, language) =>
+      `Das Transkript lässt ${n(number, "Element", "Elemente")} ohne Text auf ${language} aus: ${files}`,
     allLanguages: "Alle Sprachen",
     languageIs: (name: string) => `Sprache: ${name}`,
     languageSaved: "Die Sprache wurde gespeichert.",

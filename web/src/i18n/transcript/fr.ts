@@ -48,8 +48,8 @@ export default {
       `${n(number, "sous-titre trop long", "sous-titres trop longs")} pour une correction.`,
     omitted: (number, files) =>
       `La transcription omet ${n(number, "élément", "éléments")} sans texte transcrit : ${files}`,
-    omittedInLanguage: (number, files) =>
-      `La transcription omet ${n(number, "élément", "éléments")} sans texte dans cette langue : ${files}`,
+    omittedInLanguage: (number, files, language) =>
+      `La transcription omet ${n(number, "élément", "éléments")} sans texte en ${language} : ${files}`,
     allLanguages: "Toutes les langues",
     languageIs: (name: string) => `Langue : ${name}`,
     languageSaved: "La langue a été enregistrée.",

@@ -12,7 +12,7 @@ const videos = (...names: string[]) => names.map((filename) => ({ filename }));
 
 it("counts the items without words, and names their first files", () => {
   expect(check(videos("a", "b", "b"))).toBe("The transcript omits 2 items without transcribed words: b");
-  expect(check(videos("a", "b", "c", "d", "e"), "fr")).toMatch(/4 items .* in this language: b, c, d, …$/);
+  expect(check(videos("a", "b", "c", "d", "e"), "French")).toMatch(/4 items .* in French: b, c, d, …$/);
 });
 
 it("ignores gaps and stills", () => {

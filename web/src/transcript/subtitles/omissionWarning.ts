@@ -9,7 +9,7 @@ const NAMED_FILES_MAX = 3;
 export function omissionWarning(
   items: readonly StringoutItem[],
   words: ReadonlyMap<number, unknown>,
-  language: string | null,
+  languageName: string | null,
 ): string | null {
   const omitted = items.flatMap(({ id, source }) =>
     source && !source.hold_frames && !words.has(id) ? [source.filename] : [],
@@ -18,5 +18,6 @@ export function omissionWarning(
 
   const files = [...new Set(omitted)];
   const named = files.length > NAMED_FILES_MAX ? [...files.slice(0, NAMED_FILES_MAX), "…"] : files;
-  return (language ? T.omittedInLanguage : T.omitted)(omitted.length, named.join(", "));
+  if (languageName) return T.omittedInLanguage(omitted.length, named.join(", "), languageName);
+  return T.omitted(omitted.length, named.join(", "));
 }
