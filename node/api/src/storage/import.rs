@@ -1,7 +1,7 @@
 //! Serves `POST /api/v1/originals/import`, which adds an archive's files to the library.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use axum::Extension;
@@ -23,6 +23,7 @@ use protocol::name::is_same;
 use protocol::time::Timestamp;
 use tokio::time::Instant;
 
+use super::import_unindexed::describe_folder;
 use super::take_over::check_owner;
 use crate::error::Error;
 use crate::server::extract::Json;
@@ -42,14 +43,19 @@ const COLD_WITHOUT_INDEX: &str = "it has no index, and is in cold storage; resto
 pub(super) const UNKNOWN_XXH64: &str = "0000000000000000";
 
 /// The state of one request.
-pub(super) struct Import<'a> {
+pub(crate) struct Import<'a> {
     pub(super) api: &'a Api,
-    caller: Caller,
+    pub(super) caller: Caller,
     pub(super) request: &'a ImportArchive,
     pub(super) store: &'a Origin,
     pub(super) announcements: Announcements,
     until: Instant,
-    result: ArchiveImport,
+    pub(super) result: ArchiveImport,
+    /// The result for the files at `hidden_keys`, which the caller can't see.
+    pub(super) hidden: ArchiveImport,
+    pub(super) hidden_keys: BTreeSet<String>,
+    /// Advice that isn't about a single file.
+    pub(super) notes: BTreeSet<String>,
 }
 
 /// The effect of importing a file.
@@ -93,19 +99,18 @@ pub(crate) async fn import_archive(
     );
     let (folders, announcements) = listings.map_err(|error| unreadable(&error))?;
     let report = archives.reports().into_iter().find(|it| it.name == name);
-    let mut import = Import {
-        api: &api,
+    let mut import = Import::new(
+        &api,
         caller,
-        request: &request,
-        store: &target.store,
+        &request,
+        &target.store,
         announcements,
-        until: Instant::now() + WORK_FOR.max(began.elapsed() * WORK_PER_LISTING),
-        result: ArchiveImport {
-            is_cold,
-            archive_problem: report.and_then(|it| it.problem),
-            ..Default::default()
-        },
-    };
+        is_cold,
+    );
+    import.until = import
+        .until
+        .max(Instant::now() + began.elapsed() * WORK_PER_LISTING);
+    import.result.archive_problem = report.and_then(|it| it.problem);
 
     // Files without an index come last, when their projects are known. A hash keeps the names of
     // restricted projects out of the cursor.
@@ -129,7 +134,7 @@ pub(crate) async fn import_archive(
             .map_err(|error| unreadable(&error))?;
         if is_indexed {
             if is_new {
-                import.report_unreadable(&indexes);
+                import.report_unreadable(path, &indexes);
             }
             Box::pin(import.indexed_files(&step, &indexes)).await?;
         } else {
@@ -139,10 +144,35 @@ pub(crate) async fn import_archive(
             }
         }
     }
-    Ok(Json(import.result))
+    Ok(Json(import.finish()))
 }
 
-impl Import<'_> {
+impl<'a> Import<'a> {
+    pub(crate) fn new(
+        api: &'a Api,
+        caller: Caller,
+        request: &'a ImportArchive,
+        store: &'a Origin,
+        announcements: Announcements,
+        is_cold: bool,
+    ) -> Self {
+        Self {
+            api,
+            caller,
+            request,
+            store,
+            announcements,
+            until: Instant::now() + WORK_FOR,
+            result: ArchiveImport {
+                is_cold,
+                ..Default::default()
+            },
+            hidden: ArchiveImport::default(),
+            hidden_keys: BTreeSet::new(),
+            notes: BTreeSet::new(),
+        }
+    }
+
     /// Whether this request does the step at `cursor`. Call it in the order of the cursors.
     pub(super) fn begins(&mut self, cursor: String) -> bool {
         let first = self.request.cursor.as_deref().unwrap_or_default();
@@ -162,7 +192,17 @@ impl Import<'_> {
         project.is_none_or(|name| is_same(name, &folder.project_name))
     }
 
-    fn report_unreadable(&mut self, indexes: &Indexes) {
+    fn report_unreadable(&mut self, path: &str, indexes: &Indexes) {
+        let folder = self
+            .api
+            .catalog
+            .read(|all| describe_folder(all, &self.request.archive, path, indexes, None));
+        let part = folder.map(|folder| self.empty_part(folder, Timestamp::default()));
+        if part.is_some_and(|part| self.hides_project(&part)) {
+            let keys = indexes.damaged.iter().chain(&indexes.cold);
+            self.hidden_keys.extend(keys.cloned());
+        }
+
         for key in &indexes.damaged {
             self.explain(
                 key,
@@ -224,7 +264,7 @@ impl Import<'_> {
             part.empty = self
                 .api
                 .catalog
-                .read(|all| all.empty_files_to_import(self.caller.by(), &part));
+                .read(|all| all.empty_files_to_import(None, &part));
             if !part.empty.is_empty() {
                 self.propose(part).await?;
             }
@@ -242,7 +282,8 @@ impl Import<'_> {
             return Ok(());
         };
 
-        for (file, check) in part.files.iter().zip(self.check(part)) {
+        self.hide_files(part);
+        for file in &part.files {
             let name = file.name();
             let key = format!("{}/{name}", part.folder_path());
 
@@ -265,10 +306,8 @@ impl Import<'_> {
                     continue;
                 }
 
-                if check != Err(Skip::Hidden) {
-                    self.result.relinked.add_file(file.size_bytes);
-                    self.list_change(&key, &format!("renamed from {}", rename.from));
-                }
+                self.result_for(&key).relinked.add_file(file.size_bytes);
+                self.list_change("", &key, &format!("renamed from {}", rename.from));
                 if !dry_run {
                     self.rename(rename).await?;
                 }
@@ -303,7 +342,7 @@ impl Import<'_> {
         None
     }
 
-    pub(super) async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
+    pub(crate) async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
         let reconciles = self.api.catalog.level().reconciles_archives();
         let has_folders = self.api.catalog.level().has_folders();
         for file in &mut part.files {
@@ -317,6 +356,7 @@ impl Import<'_> {
             }
         }
 
+        self.hide_files(&part);
         let (checks, folder) = (self.check(&part), part.folder_path());
         let folder_id = self.folder_id(&part).ok().flatten();
         let mut new = Vec::new();
@@ -328,7 +368,7 @@ impl Import<'_> {
                     .catalog
                     .read(|all| all.import_warning(&part, folder_id, &file));
                 if let Some(warning) = warning {
-                    self.list_change(&format!("Warning: {key}"), &warning);
+                    self.list_change("Warning: ", &key, &warning);
                 }
             }
 
@@ -340,8 +380,7 @@ impl Import<'_> {
                 // A real import corrects the names first.
                 Err(Skip::NameTaken) if self.request.dry_run => new.push((key, file)),
                 Err(Skip::Deleted) => self.count_deleted(&key, &Skip::Deleted),
-                Err(Skip::Known) => self.result.known += 1,
-                Err(Skip::Hidden) => {}
+                Err(Skip::Known) => self.result_for(&key).known += 1,
                 Err(reason) => self.fail(&key, &reason),
             }
         }
@@ -352,6 +391,10 @@ impl Import<'_> {
             match size_bytes {
                 None => self.count_missing(&key),
                 Some(size_bytes) if size_bytes == file.size_bytes => {
+                    if self.refuse_hidden(&part, &key, &file) {
+                        continue;
+                    }
+
                     let cancels = self.request.include_deleted && !self.request.dry_run;
                     if cancels && self.announcements.contains(&key, &file.blake3) {
                         Announcements::cancel(store, &key, &file.blake3)
@@ -364,6 +407,7 @@ impl Import<'_> {
             }
         }
 
+        self.note_lost_settings(&part);
         let changes = self.changes(&part);
         let is_applied = !self.request.dry_run && !part.files.is_empty();
         if is_applied {
@@ -398,18 +442,17 @@ impl Import<'_> {
     pub(super) fn folder_id(&self, part: &ImportFiles) -> Result<Option<FolderId>, Skip> {
         self.api
             .catalog
-            .read(|all| all.folder_to_import(self.caller.by(), part))
+            .read(|all| all.folder_to_import(None, part))
     }
 
     fn check(&self, part: &ImportFiles) -> Vec<Result<(), Skip>> {
-        self.api
-            .catalog
-            .read(|all| all.check_import(self.caller.by(), part))
+        self.api.catalog.read(|all| all.check_import(None, part))
     }
 
     async fn propose(&self, part: ImportFiles) -> Result<(), Error> {
+        let importer = self.prepare_importer(&part).await;
         let command = Command::Archive(ArchiveCommand::Import(Box::new(part)));
-        self.api.catalog.propose(self.caller, command).await?;
+        self.api.catalog.propose(importer, command).await?;
         Ok(())
     }
 
@@ -431,7 +474,7 @@ impl Import<'_> {
     }
 
     fn count(&mut self, key: &str, file: &FileInfo, change: Change, project: &str) {
-        let result = &mut self.result;
+        let result = self.result_for(key);
         if !result.projects.iter().any(|name| name == project) {
             result.projects.push(project.to_owned());
         }
@@ -449,40 +492,46 @@ impl Import<'_> {
             Change::Move => {
                 result.known += 1;
                 result.moved.add_file(file.size_bytes);
-                self.list_change(key, &format!("moved to the restricted project {project}"));
+                self.list_change(
+                    "",
+                    key,
+                    &format!("moved to the restricted project {project}"),
+                );
             }
         }
     }
 
-    fn list_change(&mut self, key: &str, change: &str) {
-        if self.result.changes.len() < ERRORS_LISTED {
-            self.result.changes.push(format!("{key:.2000}: {change}"));
+    fn list_change(&mut self, prefix: &str, key: &str, change: &str) {
+        let changes = &mut self.result_for(key).changes;
+        if changes.len() < ERRORS_LISTED {
+            changes.push(format!("{prefix}{key:.2000}: {change}"));
         }
     }
 
     pub(super) fn fail(&mut self, key: &str, reason: &dyn std::fmt::Display) {
-        self.result.failed += 1;
+        self.result_for(key).failed += 1;
         self.explain(key, reason);
     }
 
     fn count_missing(&mut self, key: &str) {
-        self.result.missing += 1;
-        if self.result.missing <= MISSING_LISTED {
+        self.result_for(key).missing += 1;
+        if self.result_for(key).missing <= MISSING_LISTED {
             let reason = "it is missing, which is expected only if it was deleted permanently";
             self.explain(key, &reason);
         }
     }
 
     fn count_deleted(&mut self, key: &str, reason: &dyn std::fmt::Display) {
-        self.result.deleted += 1;
-        if self.result.deleted <= MISSING_LISTED {
+        self.result_for(key).deleted += 1;
+        if self.result_for(key).deleted <= MISSING_LISTED {
             self.explain(key, reason);
         }
     }
 
     fn explain(&mut self, key: &str, reason: &dyn std::fmt::Display) {
-        if self.result.errors.len() < ERRORS_LISTED {
-            self.result.errors.push(format!("{key:.2000}: {reason}"));
+        let errors = &mut self.result_for(key).errors;
+        if errors.len() < ERRORS_LISTED {
+            errors.push(format!("{key:.2000}: {reason}"));
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Imports the files in an archive's folder that no index lists, because theirs is lost or damaged.
 
 use catalog::Catalog;
-use catalog::archive::import::Skip;
 use catalog::archive::{DeletionStage, FolderId, Owner};
 use futures::TryStreamExt as _;
 use node_base::listing::stable_files::is_unfinished;
@@ -108,11 +107,15 @@ impl Import<'_> {
     ) -> Result<(), Error> {
         let name = file.name();
         let mut part = self.empty_part(folder.clone(), file.uploaded_at);
-        let id = match self.folder_id(&part) {
-            Err(Skip::Hidden) => return Ok(()),
-            id => id.ok().flatten(),
-        };
+        let id = self.folder_id(&part).ok().flatten();
         if id.is_some_and(|id| self.api.catalog.read(|all| has_record(all, id, &name))) {
+            return Ok(());
+        }
+
+        if self.hides_project(&part) {
+            self.hidden_keys.insert(key.to_owned());
+        }
+        if self.refuse_hidden(&part, key, &file) {
             return Ok(());
         }
 
@@ -173,7 +176,7 @@ fn known_video(catalog: &Catalog, folder: &FolderInfo, file: &FileInfo) -> Optio
 }
 
 /// When in doubt, it chooses a restricted project.
-fn describe_folder(
+pub(super) fn describe_folder(
     catalog: &Catalog,
     archive: &str,
     path: &str,

@@ -3,6 +3,7 @@
 pub(crate) mod archives;
 pub(crate) mod deletions;
 pub(crate) mod import;
+mod import_access;
 mod import_attributes;
 mod import_unindexed;
 pub(crate) mod last_use;

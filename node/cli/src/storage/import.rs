@@ -8,7 +8,7 @@ use crate::{Error, Kind, Shared, prompt, table};
 
 /// Number of errors that are kept, and of changes.
 const ERRORS_LISTED: usize = 100;
-const NOT_IMPORTED: &str = "Warning: an archive has no members or roles, and its restrictions and locks can be outdated. Check them in each imported project.";
+const NOT_IMPORTED: &str = "Warning: an archive has no members, roles or storage policies, and its restrictions and locks can be outdated. Check them in each imported project.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -130,13 +130,11 @@ pub(super) async fn all_parts(
         total.relinked.bytes += part.relinked.bytes;
         total.moved.files += part.moved.files;
         total.moved.bytes += part.moved.bytes;
-        total.changes.extend(part.changes);
-        total.changes.truncate(ERRORS_LISTED);
+        add_lines(&mut total.changes, part.changes);
         total.missing += part.missing;
         total.deleted += part.deleted;
         total.failed += part.failed;
-        total.errors.extend(part.errors);
-        total.errors.truncate(ERRORS_LISTED);
+        add_lines(&mut total.errors, part.errors);
         total.projects.extend(part.projects);
         total.projects.sort_unstable();
         total.projects.dedup();
@@ -147,5 +145,27 @@ pub(super) async fn all_parts(
         }
         let verb = if request.dry_run { "Found" } else { "Imported" };
         crate::progress::confirm(shared, &format!("{verb} {} so far.", amount(&total)));
+    }
+}
+
+/// Notes are about the whole import, so each is kept once, even beyond the limit.
+fn add_lines(lines: &mut Vec<String>, new: Vec<String>) {
+    for line in new {
+        if (lines.len() < ERRORS_LISTED || line.starts_with("Note: ")) && !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ERRORS_LISTED, add_lines};
+
+    #[test]
+    fn a_note_is_kept_once_in_a_full_list() {
+        let mut lines = vec![String::new(); ERRORS_LISTED];
+        let new = ["a.mov: missing", "Note: left out", "Note: left out"];
+        add_lines(&mut lines, new.map(str::to_owned).into());
+        assert_eq!(lines[ERRORS_LISTED..], ["Note: left out"]);
     }
 }

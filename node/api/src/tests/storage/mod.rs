@@ -2,6 +2,7 @@
 
 mod alerts;
 mod deletions;
+mod import;
 mod originals;
 pub(super) mod policies;
 mod usage;

@@ -1,0 +1,193 @@
+//! Imports the files of projects that the caller can't see, without revealing them or giving the
+//! caller access.
+
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::{CreateProject, UserCommand};
+use catalog::archive::import::{ImportFiles, Skip};
+use catalog::{Catalog, Command};
+use protocol::archive_index::FileInfo;
+use protocol::http::storage::import::ArchiveImport;
+use protocol::id::ProjectId;
+use tracing::warn;
+
+use super::import::Import;
+
+/// Unlike [`Caller::Node`], it appears in the audit log.
+const CLUSTER: Caller = Caller::Client(Actor {
+    who: Principal::CLUSTER,
+    project: ProjectId::LIBRARY,
+});
+const HIDDEN: &str = "restricted or archived projects that you can't see";
+const LOCALLY: &str = "as root on a node's machine, without signing in";
+
+impl Import<'_> {
+    /// Whether the caller can't see the project of `part`, now or after its import.
+    pub(super) fn hides_project(&self, part: &ImportFiles) -> bool {
+        self.api.catalog.read(|all| {
+            all.folder_to_import(self.caller.by(), part) == Err(Skip::Hidden)
+                || (self.is_user(all) && restricts_project(all, part))
+        })
+    }
+
+    fn is_user(&self, catalog: &Catalog) -> bool {
+        let who = self.caller.by().map(|by| by.who);
+        catalog.has_users() && matches!(who, Some(Principal::Account(_)))
+    }
+
+    /// Call it before reporting any file of `part`.
+    pub(super) fn hide_files(&mut self, part: &ImportFiles) {
+        let keys = self.keys_to_hide(part);
+        self.hidden_keys.extend(keys);
+    }
+
+    /// The keys of the files of `part` that the caller can't see. A file can have moved to another
+    /// project since it was archived.
+    fn keys_to_hide(&self, part: &ImportFiles) -> Vec<String> {
+        let hides_all = self.hides_project(part);
+        let folder = part.folder_path();
+
+        self.api.catalog.read(|all| {
+            let as_caller = all.check_import(self.caller.by(), part);
+            let checks = as_caller.into_iter().zip(all.check_import(None, part));
+            part.files
+                .iter()
+                .zip(checks)
+                .filter(|(_, (own, full))| hides_all || own != full)
+                .map(|(file, _)| format!("{folder}/{}", file.name()))
+                .collect()
+        })
+    }
+
+    /// The result that counts and names the file at `key`.
+    pub(super) fn result_for(&mut self, key: &str) -> &mut ArchiveImport {
+        if self.hidden_keys.contains(key) {
+            &mut self.hidden
+        } else {
+            &mut self.result
+        }
+    }
+
+    /// Reports a file as failed, and returns true, if only the CLI on a node's machine can import it.
+    pub(super) fn refuse_hidden(&mut self, part: &ImportFiles, key: &str, file: &FileInfo) -> bool {
+        if !self.hidden_keys.contains(key) {
+            return false;
+        }
+
+        let reason = self.api.catalog.read(|all| {
+            let is_hidden = all.folder_to_import(self.caller.by(), part) == Err(Skip::Hidden);
+            if is_hidden && all.project(part.folder.project).is_none() {
+                // An older index would create the project again without its restriction.
+                Some("its restricted project was removed")
+            } else if self.result.is_cold && all.original(file.video).is_none() {
+                Some("the caller can't confirm the cost of restoring it")
+            } else {
+                None
+            }
+        });
+        if let Some(reason) = reason {
+            self.fail(key, &reason);
+        }
+        reason.is_some()
+    }
+
+    /// Returns the caller that imports `part`. The cluster creates its project, because a user would
+    /// become the manager, and keep that role when a later index restricts the project.
+    pub(super) async fn prepare_importer(&self, part: &ImportFiles) -> Caller {
+        if self.hides_project(part) || !self.keys_to_hide(part).is_empty() {
+            return CLUSTER;
+        }
+
+        let catalog = &self.api.catalog;
+        let project = part.folder.project;
+        let is_new = catalog.read(|all| self.is_user(all) && all.project(project).is_none());
+        if is_new && !part.files.is_empty() {
+            let name = part.folder.project_name.clone();
+            let create =
+                Command::Users(UserCommand::CreateProject(CreateProject { project, name }));
+            // If the name is taken, the import chooses another. It reports any other error itself.
+            if catalog.propose(CLUSTER, create).await.is_err() {
+                return CLUSTER;
+            }
+        }
+        self.caller
+    }
+
+    /// Says which settings a restricted project lacks. Call it before importing `part`.
+    pub(super) fn note_lost_settings(&mut self, part: &ImportFiles) {
+        let catalog = &self.api.catalog;
+        if part.files.is_empty() || !part.folder.is_sealed || !catalog.read(Catalog::has_users) {
+            return;
+        }
+
+        let is_open = catalog.read(|all| {
+            all.project(part.folder.project)
+                .is_some_and(|project| !project.is_sealed)
+        });
+        if catalog.read(|all| restricts_project(all, part)) {
+            self.notes.insert(format!(
+                "restricted projects that the catalogue has lost come back without members or storage policies, so their new uploads aren't backed up. Run `reelmesh projects ls`, `reelmesh projects member PROJECT USER manager` and `reelmesh storage policies create` {LOCALLY}."
+            ));
+        } else if is_open && !self.hides_project(part) {
+            self.notes.insert(format!(
+                "the project {} is restricted in the archive, but not in the catalogue. To restrict it again, run `reelmesh projects restrict`.",
+                part.folder.project_name
+            ));
+        }
+    }
+
+    /// The response. Of the hidden files, it has only notes and the number of failures.
+    pub(crate) fn finish(self) -> ArchiveImport {
+        let Self {
+            request,
+            mut result,
+            hidden,
+            mut notes,
+            ..
+        } = self;
+        let archive = request.archive.as_str();
+
+        for detail in hidden.changes.iter().chain(&hidden.errors) {
+            warn!(
+                archive,
+                dry_run = request.dry_run,
+                ?detail,
+                "import result for a hidden project"
+            );
+        }
+
+        if hidden.files + hidden.relinked.files + hidden.moved.files > 0 {
+            notes.insert(format!(
+                "the import includes files of {HIDDEN}. They aren't counted here."
+            ));
+        }
+        if !hidden.changes.is_empty() || !hidden.errors.is_empty() {
+            notes.insert(format!(
+                "the node's log has changes or warnings for {HIDDEN}."
+            ));
+        }
+        if hidden.missing + hidden.deleted > 0 {
+            notes.insert(format!(
+                "missing or permanently deleted files of {HIDDEN} are skipped. To list them, run `reelmesh originals import {archive} --dry-run` {LOCALLY}."
+            ));
+        }
+        if hidden.failed > 0 {
+            result.failed += hidden.failed;
+            result.errors.push(format!(
+                "Note: files of {HIDDEN} are left out. To import them, run `reelmesh originals import {archive}` {LOCALLY}."
+            ));
+        }
+
+        // The CLI never truncates lines with this prefix.
+        let notes = notes.iter().map(|note| format!("Note: {note}"));
+        result.changes.extend(notes);
+        result
+    }
+}
+
+/// Whether importing `part` creates a restricted project, or restricts an imported one.
+fn restricts_project(catalog: &Catalog, part: &ImportFiles) -> bool {
+    part.folder.is_sealed
+        && catalog
+            .project(part.folder.project)
+            .is_none_or(|project| !project.is_sealed && project.created_at >= part.recorded_at)
+}

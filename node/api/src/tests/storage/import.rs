@@ -1,0 +1,157 @@
+//! Tests of an import by an administrator who isn't a member of the archive's restricted projects.
+
+use catalog::Command;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::archive::import::ImportFiles;
+use catalog::archive::{ArchiveCommand, Details, Mount};
+use node_storage::archive::Announcements;
+use protocol::archive_index::{FileInfo, FolderInfo, OwnerInfo};
+use protocol::http::storage::import::{ArchiveImport, ImportArchive};
+use protocol::id::{BlobHash, NodeId, ProjectId};
+use protocol::time::Timestamp;
+use testkit::commands;
+
+use crate::storage::import::Import;
+use crate::tests::access::users::secret;
+use crate::tests::*;
+
+fn project() -> ProjectId {
+    ProjectId::derived(Timestamp::from_millis(1), 70, 2)
+}
+
+fn upload(number: u64) -> VideoId {
+    VideoId::derived(Timestamp::from_millis(1), number, 70)
+}
+
+async fn studio() -> (Node, VideoId) {
+    let (node, video) = Node::studio().await;
+    let mount = Command::Archive(ArchiveCommand::Mount(Mount {
+        archive: "nas".to_owned(),
+        node: NodeId(1),
+        details: Some(Details {
+            id: "marker".to_owned(),
+            ..Details::default()
+        }),
+    }));
+    node.catalog.propose(Caller::Node, mount).await.unwrap();
+    (node, video)
+}
+
+async fn create_restricted(node: &Node) {
+    node.users(commands::create_project(project(), "Secret"))
+        .await;
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: project(),
+        is_sealed: Some(true),
+        ..Default::default()
+    }))
+    .await;
+}
+
+/// An index of the project Secret that lists `video`.
+fn index(video: VideoId, is_sealed: bool) -> ImportFiles {
+    ImportFiles {
+        archive: "nas".to_owned(),
+        folder: FolderInfo {
+            base: "Secret/1970-01-01".to_owned(),
+            number: 1,
+            project: project(),
+            project_name: "Secret".to_owned(),
+            is_sealed,
+            locked_until: None,
+            owner: OwnerInfo::Day("1970-01-01".to_owned()),
+        },
+        recorded_at: Timestamp::default(),
+        files: vec![FileInfo {
+            path: format!("Secret-{video}.mov"),
+            number: 1,
+            size_bytes: ORIGINAL.len() as u64,
+            blake3: BlobHash::of(ORIGINAL),
+            video,
+            filename: "Secret.mov".to_owned(),
+            is_media: true,
+            ..Default::default()
+        }],
+        empty: Vec::new(),
+    }
+}
+
+async fn import(node: &Node, part: ImportFiles, is_cold: bool) -> ArchiveImport {
+    let store = Origin::in_memory();
+    let key = format!("{}/{}", part.folder_path(), part.files[0].name());
+    store.put(&key, Bytes::from_static(ORIGINAL)).await.unwrap();
+
+    let admin = Caller::Client(Actor {
+        who: Principal::Account(secret("admin").hash()),
+        project: ProjectId::LIBRARY,
+    });
+    let request = ImportArchive {
+        archive: "nas".to_owned(),
+        ..Default::default()
+    };
+    let announcements = Announcements::read(&store).await.unwrap();
+    let mut import = Import::new(&node.api, admin, &request, &store, announcements, is_cold);
+    Box::pin(import.files(part)).await.unwrap();
+    import.finish()
+}
+
+#[track_caller]
+fn check(result: &ArchiveImport, failed: u64, note: &str) {
+    let text = format!("{result:?}");
+    assert_eq!(result.failed, failed, "{text}");
+    assert_eq!(result.files + result.known, 0, "{text}");
+    assert!(text.contains(note) && !text.contains("Secret"), "{text}");
+}
+
+fn project_of(node: &Node, video: VideoId) -> Option<ProjectId> {
+    node.catalog
+        .read(|all| all.original(video).map(|file| file.project))
+}
+
+#[tokio::test]
+async fn uploads_and_moves_of_a_restricted_project_are_imported_without_their_names() {
+    let (node, moved) = Box::pin(studio()).await;
+    create_restricted(&node).await;
+
+    for video in [upload(1), moved] {
+        let result = Box::pin(import(&node, index(video, true), false)).await;
+        check(&result, 0, "the import includes files");
+        assert_eq!(project_of(&node, video), Some(project()));
+    }
+}
+
+#[tokio::test]
+async fn the_importer_does_not_become_a_member_of_a_restricted_project() {
+    for was_open in [false, true] {
+        let (node, _) = Box::pin(studio()).await;
+        if was_open {
+            let result = Box::pin(import(&node, index(upload(1), false), false)).await;
+            assert_eq!(result.files, 1, "{result:?}");
+        }
+
+        let result = Box::pin(import(&node, index(upload(2), true), false)).await;
+        check(&result, 0, "without members or storage policies");
+        assert_eq!(project_of(&node, upload(2)), Some(project()));
+        let permissions = node
+            .catalog
+            .read(|all| all.permissions(&secret("admin").hash()));
+        assert!(!permissions.sees(project()));
+    }
+}
+
+#[tokio::test]
+async fn hidden_files_of_a_cold_archive_or_a_removed_project_are_reported_as_left_out() {
+    let (node, _) = Box::pin(studio()).await;
+    create_restricted(&node).await;
+    let cold = Box::pin(import(&node, index(upload(1), true), true)).await;
+
+    node.users(UserCommand::RemoveProject { project: project() })
+        .await;
+    let removed = Box::pin(import(&node, index(upload(1), false), false)).await;
+
+    for result in [cold, removed] {
+        check(&result, 1, "`reelmesh originals import nas` as root");
+    }
+    assert_eq!(project_of(&node, upload(1)), None);
+}
