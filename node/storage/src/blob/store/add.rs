@@ -5,7 +5,6 @@ use std::fs::{self, File, Permissions};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::thread;
 
 use protocol::id::BlobHash;
 use rustix::fs::Advice;
@@ -16,11 +15,6 @@ use super::{Error, Store, rename_new, sync_dir};
 use crate::blob::file_hash::hash_file;
 use crate::blob::frame_lists::is_frame_list;
 use crate::blob::partial;
-
-/// Up to this many syncs aren't worth another thread.
-const SYNCS_PER_THREAD: usize = 16;
-/// The most threads that sync one batch.
-const SYNC_THREADS_MAX: usize = 8;
 
 impl Store {
     /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
@@ -74,27 +68,22 @@ impl Store {
             file.set_permissions(Permissions::from_mode(0o444))
                 .map_err(Error::io("cannot set the permissions of", from))?;
         }
-        sync_concurrently(files, |(file, from, _)| {
-            file.sync_all().map_err(Error::io("cannot sync", from))
-        })?;
+        for (file, from, _) in files {
+            file.sync_all().map_err(Error::io("cannot sync", from))?;
+        }
 
         // The root is always synced, because another thread may have just created a subfolder.
         let mut targets = BTreeSet::from([self.root.clone()]);
-        let mut sources: BTreeSet<&Path> = BTreeSet::new();
+        let mut sources = BTreeSet::new();
         durable::create_dir_all(&self.root, 0o777)
             .map_err(Error::io("cannot create", &self.root))?;
         for (file, from, hash) in files {
             targets.insert(self.move_in(file, from, hash)?);
             sources.extend(from.parent());
         }
-
-        // The new names must be durable before the removal of the old ones is.
-        let targets: Vec<PathBuf> = targets.into_iter().collect();
-        sync_concurrently(&targets, |folder| sync_dir(folder))?;
-        for folder in sources {
+        for folder in targets.iter().map(PathBuf::as_path).chain(sources) {
             sync_dir(folder)?;
         }
-
         for (_, _, hash) in files {
             self.damage.record(hash, false);
             self.record_verified(hash);
@@ -153,34 +142,6 @@ impl Store {
         drop(entrance);
         Ok(folder)
     }
-}
-
-/// Calls `sync` for each item, and returns when all calls have ended. Each sync waits for a flush of
-/// the disk's cache, and the kernel merges the flushes that are waiting at the same time.
-pub(super) fn sync_concurrently<T: Sync>(
-    items: &[T],
-    sync: impl Fn(&T) -> Result<(), Error> + Sync,
-) -> Result<(), Error> {
-    let sync_part = |part: &[T]| part.iter().try_for_each(&sync);
-    let part_size = items.len().div_ceil(SYNC_THREADS_MAX).max(SYNCS_PER_THREAD);
-    let mut parts = items.chunks(part_size);
-    let first = parts.next().unwrap_or_default();
-
-    thread::scope(|scope| {
-        let mut threads = Vec::new();
-        for part in parts {
-            match thread::Builder::new().spawn_scoped(scope, move || sync_part(part)) {
-                Ok(thread) => threads.push(thread),
-                // The process has reached its thread limit.
-                Err(_) => sync_part(part)?,
-            }
-        }
-
-        sync_part(first)?;
-        threads
-            .into_iter()
-            .try_for_each(|thread| thread.join().expect("a sync doesn't panic"))
-    })
 }
 
 fn hash_of(path: &Path) -> Result<BlobHash, Error> {

@@ -43,32 +43,6 @@ fn an_adopted_file_is_read_only_and_found_by_its_hash() {
 }
 
 #[test]
-fn concurrent_syncs_cover_every_item_and_report_any_error() {
-    for count in [0, 1, 16, 17, 129] {
-        let items: Vec<u8> = (0..count).collect();
-        let synced = Mutex::new(Vec::new());
-        add::sync_concurrently(&items, |item| {
-            synced.lock().unwrap().push(*item);
-            Ok(())
-        })
-        .unwrap();
-        let mut synced = synced.into_inner().unwrap();
-        synced.sort_unstable();
-        assert_eq!(synced, items);
-
-        for failing in items.iter().step_by(16) {
-            let result = add::sync_concurrently(&items, |item| {
-                if item == failing {
-                    return Err(Error::NotFound(BlobHash::of(b"")));
-                }
-                Ok(())
-            });
-            assert!(result.is_err(), "item {failing} of {count}");
-        }
-    }
-}
-
-#[test]
 fn adopting_twice_is_adopting_once() {
     let f = Fixture::new();
     let (one, hash) = f.file("one", b"same");
