@@ -129,7 +129,7 @@ impl Import<'_> {
             ));
         } else if is_open && !self.hides_project(part) {
             self.notes.insert(format!(
-                "the project {} is restricted in the archive, but not in the catalogue. To restrict it again, run `reelmesh projects restrict`.",
+                "the project {} is restricted in the archive, but not in the catalogue. To restrict it again, check that it has a manager, and run `reelmesh projects restrict`.",
                 part.folder.project_name
             ));
         }
