@@ -450,7 +450,7 @@ impl<'a> Import<'a> {
     }
 
     async fn propose(&self, part: ImportFiles) -> Result<(), Error> {
-        let importer = self.prepare_importer(&part).await;
+        let importer = self.prepare_importer(&part).await?;
         let command = Command::Archive(ArchiveCommand::Import(Box::new(part)));
         self.api.catalog.propose(importer, command).await?;
         Ok(())

@@ -2,7 +2,7 @@
 //! caller access.
 
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{CreateProject, UserCommand};
+use catalog::access::users::{Member, SetMember, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::{Catalog, Command};
 use protocol::archive_index::FileInfo;
@@ -11,6 +11,7 @@ use protocol::id::ProjectId;
 use tracing::warn;
 
 use super::import::Import;
+use crate::error::Error;
 
 /// Unlike [`Caller::Node`], it appears in the audit log.
 const CLUSTER: Caller = Caller::Client(Actor {
@@ -90,26 +91,32 @@ impl Import<'_> {
         reason.is_some()
     }
 
-    /// Returns the caller that imports `part`. The cluster creates its project, because a user would
-    /// become the manager, and keep that role when a later index restricts the project.
-    pub(super) async fn prepare_importer(&self, part: &ImportFiles) -> Caller {
-        if self.hides_project(part) || !self.keys_to_hide(part).is_empty() {
-            return CLUSTER;
+    /// Returns the caller that imports `part`. A user would become the manager of a new project, so
+    /// the cluster imports restricted ones.
+    pub(super) async fn prepare_importer(&self, part: &ImportFiles) -> Result<Caller, Error> {
+        let catalog = &self.api.catalog;
+        if let Some(member) = catalog.read(|all| self.member_to_remove(all, part)) {
+            let remove = UserCommand::SetMember(SetMember {
+                project: part.folder.project,
+                member,
+                level: None,
+            });
+            catalog.propose(CLUSTER, Command::Users(remove)).await?;
         }
 
-        let catalog = &self.api.catalog;
-        let project = part.folder.project;
-        let is_new = catalog.read(|all| self.is_user(all) && all.project(project).is_none());
-        if is_new && !part.files.is_empty() {
-            let name = part.folder.project_name.clone();
-            let create =
-                Command::Users(UserCommand::CreateProject(CreateProject { project, name }));
-            // If the name is taken, the import chooses another. It reports any other error itself.
-            if catalog.propose(CLUSTER, create).await.is_err() {
-                return CLUSTER;
-            }
-        }
-        self.caller
+        let is_hidden = self.hides_project(part) || !self.keys_to_hide(part).is_empty();
+        Ok(if is_hidden { CLUSTER } else { self.caller })
+    }
+
+    /// The caller, if an earlier index made them the only member of a project that `part` restricts.
+    fn member_to_remove(&self, catalog: &Catalog, part: &ImportFiles) -> Option<Member> {
+        let Principal::Account(account) = self.caller.by()?.who else {
+            return None;
+        };
+        let member = Member::User(catalog.permissions(&account).user?);
+        let members = catalog.project(part.folder.project)?.members.keys();
+
+        (restricts_project(catalog, part) && members.eq([&member])).then_some(member)
     }
 
     /// Says which settings a restricted project lacks. Call it before importing `part`.

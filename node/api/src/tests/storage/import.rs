@@ -128,6 +128,10 @@ async fn the_importer_does_not_become_a_member_of_a_restricted_project() {
         if was_open {
             let result = Box::pin(import(&node, index(upload(1), false), false)).await;
             assert_eq!(result.files, 1, "{result:?}");
+            let members = node
+                .catalog
+                .read(|all| all.project(project()).unwrap().members.len());
+            assert_eq!(members, 1, "the importer manages an unrestricted project");
         }
 
         let result = Box::pin(import(&node, index(upload(2), true), false)).await;
