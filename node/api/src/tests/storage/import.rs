@@ -13,7 +13,6 @@ use protocol::time::Timestamp;
 use testkit::commands;
 
 use crate::storage::import::Import;
-use crate::tests::access::users::secret;
 use crate::tests::*;
 
 fn project() -> ProjectId {
@@ -36,6 +35,11 @@ async fn studio() -> (Node, VideoId) {
     }));
     node.catalog.propose(Caller::Node, mount).await.unwrap();
     (node, video)
+}
+
+fn admin_account(node: &Node) -> BlobHash {
+    node.catalog
+        .read(|all| all.user_by_name("admin").unwrap().account())
 }
 
 async fn create_restricted(node: &Node) {
@@ -83,7 +87,7 @@ async fn import(node: &Node, part: ImportFiles, is_cold: bool) -> ArchiveImport 
     store.put(&key, Bytes::from_static(ORIGINAL)).await.unwrap();
 
     let admin = Caller::Client(Actor {
-        who: Principal::Account(secret("admin").hash()),
+        who: Principal::Account(admin_account(node)),
         project: ProjectId::LIBRARY,
     });
     let request = ImportArchive {
@@ -137,9 +141,8 @@ async fn the_importer_does_not_become_a_member_of_a_restricted_project() {
         let result = Box::pin(import(&node, index(upload(2), true), false)).await;
         check(&result, 0, "without members or storage policies");
         assert_eq!(project_of(&node, upload(2)), Some(project()));
-        let permissions = node
-            .catalog
-            .read(|all| all.permissions(&secret("admin").hash()));
+        let admin = admin_account(&node);
+        let permissions = node.catalog.read(|all| all.permissions(&admin));
         assert!(!permissions.sees(project()));
     }
 }
