@@ -7,6 +7,12 @@
 write_ffmpeg_launchers() {
   local folder=$1 PATH=${PATH//$1:/} name libraries
   [ "$folder/ffprobe" -nt /etc/ld.so.cache ] && return
+  # PATH can also reach the folder through a symbolic link, and a launcher must not start itself.
+  if [ "$(type -P ffmpeg)" -ef "$folder/ffmpeg" ]; then
+    rm "$folder"/{ffmpeg,ffprobe}
+    hash -r
+  fi
+
   libraries=$(LD_DEBUG=bindings ffmpeg -version 2>&1 |
     awk '$2 == "binding" && $7 ~ /\/lib[^\/]*$/ { uses[$7]++ } END { for (path in uses) print uses[path], path }' |
     sort --numeric-sort --reverse | cut -d' ' -f2 | xargs)
