@@ -1,6 +1,6 @@
 // Runs every long test at its short size with one binary, and records the results for scripts/release.sh.
 //
-//   node tests/run-release-check.mjs [--only NAME,NAME]
+//   node tests/run-release-check.mjs [--only NAME,NAME] [--jobs N]
 //   node tests/run-release-check.mjs --status
 //
 // The binary is REELMESH, or else a release build. A second run resumes with the tests that haven't passed.
@@ -20,6 +20,7 @@ import { findTests, headCommit, isClean } from "./support/runner/repository.mjs"
 import { selectByName } from "./support/runner/selection.mjs";
 
 /** @typedef {import("./support/runner/declaration.mjs").Test} Test */
+/** @typedef {import("./support/runner/execution.mjs").Options} Options */
 /** @typedef {import("./support/runner/release-status.mjs").Attempt} Attempt */
 /** @typedef {{ path: string, hash: string, commit: string, isOptimised: boolean }} Binary */
 
@@ -43,8 +44,8 @@ const OVERRIDES = [
   "SIMULATION_SEEDS",
 ];
 
-/** @type {(only: string) => Promise<boolean>} */
-async function check(only) {
+/** @type {(only: string, jobs: number) => Promise<boolean>} */
+async function check(only, jobs) {
   for (const name of OVERRIDES) delete process.env[name];
 
   const tests = selectByName(findTests(FOLDER, true), only).map(shortened);
@@ -69,7 +70,7 @@ async function check(only) {
   /** @type {Attempt[]} */
   const attempts = [];
   mkdirSync(LOGS, { recursive: true });
-  await runWith(binary, pending, ({ name }, result, output) => {
+  await runWith(binary, pending, jobs, ({ name }, result, output) => {
     const attempt = { ...result, name, binaryHash: binary.hash, endedMs: Date.now(), isTrial: only !== "" };
     attempts.push(attempt);
     writeFileSync(join(LOGS, `${name}.log`), output);
@@ -118,9 +119,9 @@ function copyBinary() {
   return { path, hash: sha256(readFileSync(path)), commit, isOptimised: isOptimised(original) };
 }
 
-/** @type {(binary: Binary, tests: Test[], onResult: import("./support/runner/execution.mjs").Options["onResult"]) => Promise<void>} */
-async function runWith(binary, tests, onResult) {
-  console.log(`Tests to run: ${tests.length}, in about ${Math.ceil(declaredSeconds(tests) / 60)} min.`);
+/** @type {(binary: Binary, tests: Test[], jobs: number, onResult: Options["onResult"]) => Promise<void>} */
+async function runWith(binary, tests, jobs, onResult) {
+  console.log(`Tests to run: ${tests.length}, which add up to about ${Math.ceil(declaredSeconds(tests) / 60)} min.`);
 
   // Otherwise, compiling would count towards the time of the first Rust tests.
   const needsRustTests = tests.some((test) => test.setup.includes("nextest"));
@@ -128,12 +129,13 @@ async function runWith(binary, tests, onResult) {
     throw new UsageError("The Rust tests don't build; see the error above.");
 
   process.env.REELMESH = binary.path;
-  const environment = () => ({
-    REELMESH_TEST_SHARED_MACHINE: binary.isOptimised ? "0" : "1",
+  /** @type {Options["environment"]} */
+  const environment = (_, isAlone) => ({
+    REELMESH_TEST_SHARED_MACHINE: binary.isOptimised && isAlone ? "0" : "1",
     TEST_HAS_RELEASE_BUILD: binary.isOptimised ? "1" : "0",
   });
   const requiredFirst = tests.toSorted((first, second) => Number(second.isRequired) - Number(first.isRequired));
-  await runTests(requiredFirst, { jobs: 1, showsOutput: false, environment, onResult });
+  await runTests(requiredFirst, { jobs, showsOutput: false, environment, onResult });
 }
 
 /** @type {() => boolean} */
@@ -152,5 +154,9 @@ function printStatus() {
   return passed !== undefined;
 }
 
-const [options] = readArguments("run-release-check.mjs [--only NAME,NAME] [--status]", { only: "", status: false });
-await runCommand(() => (options.status ? printStatus() : check(options.only)));
+const [options] = readArguments("run-release-check.mjs [--only NAME,NAME] [--jobs N] [--status]", {
+  only: "",
+  jobs: 1,
+  status: false,
+});
+await runCommand(() => (options.status ? printStatus() : check(options.only, options.jobs)));

@@ -31,6 +31,7 @@
 //                        the line can be repeated
 //   @records             a changed Rust file with a record selects it too
 //   @required            the release check fails if any part of it is skipped
+//   @alone               no other test runs beside it, because it checks speed or memory, or makes its own load
 //   @root                skip the test unless it runs as root
 
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -43,9 +44,6 @@ import { clock, failsRun, junitReport, summary, table } from "./support/runner/r
 import { changesAffecting, selectByName } from "./support/runner/selection.mjs";
 
 /** @typedef {import("./support/runner/declaration.mjs").Test & { reason?: string }} Test */
-
-/** The number of port ranges in support/process.mjs. */
-const SLOTS = 10;
 
 const [options, folder] = readArguments("run.mjs FOLDER [OPTIONS]", {
   recursive: false,
@@ -64,7 +62,6 @@ const [options, folder] = readArguments("run.mjs FOLDER [OPTIONS]", {
 async function main() {
   const size = options.size || (options.changed ? "short" : "full");
   if (size !== "short" && size !== "full") throw new UsageError(`There is no size "${size}". Use short or full.`);
-  if (options.jobs > SLOTS) throw new UsageError(`--jobs is at most ${SLOTS}, because each job needs its own ports.`);
 
   const tests = selectTests();
   if (tests.length === 0) {
@@ -124,10 +121,10 @@ async function run(tests) {
   return !results.some(failsRun);
 }
 
-/** @type {(binary: string | undefined) => NodeJS.ProcessEnv} */
-function environment(binary) {
+/** @type {(binary: string | undefined, isAlone: boolean) => NodeJS.ProcessEnv} */
+function environment(binary, isAlone) {
   if (!options["speed-limits"] || !binary || process.env.REELMESH_TEST_SHARED_MACHINE) return {};
-  return { REELMESH_TEST_SHARED_MACHINE: isOptimised(binary) ? "0" : "1" };
+  return { REELMESH_TEST_SHARED_MACHINE: isOptimised(binary) && isAlone ? "0" : "1" };
 }
 
 await runCommand(main);

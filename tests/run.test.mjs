@@ -234,6 +234,21 @@ test("the release check resumes, shows earlier failures, and allows the release 
   assert.equal(check("--status").status, 1);
 });
 
+test("with several jobs, a test with speed limits still runs alone and checks them", () => {
+  const meet = (own, other) =>
+    `touch target/${own}; until [ -e target/${other} ]; do sleep 0.01; done; [ $REELMESH_TEST_SHARED_MACHINE = 1 ]`;
+  const { check } = repository({
+    "a.sh": "# @alone\n[ $REELMESH_TEST_SHARED_MACHINE = 0 ]",
+    "b.sh": meet("b", "c"),
+    "c.sh": meet("c", "b"),
+  });
+
+  const { status, output } = check("--jobs 3");
+  assert.equal(status, 0);
+  assert.match(output, /(== [bc]: passed.*\n){2}== a: started/);
+  assert.equal(check("--jobs 0").status, 2);
+});
+
 test("an interrupted or killed release check keeps its results", () => {
   const signalOnce = (name) => `[ -e target/${name} ] || { touch target/${name}; kill -${name} $PPID; sleep 2; }`;
   const { shell } = repository({ "a.sh": "", "b.sh": signalOnce("TERM"), "c.sh": signalOnce("KILL") });

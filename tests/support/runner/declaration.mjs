@@ -17,9 +17,22 @@ import { basename, dirname, parse } from "node:path";
  * @property {boolean} coversRecords
  * @property {boolean} needsRoot
  * @property {boolean} isRequired
+ * @property {boolean} runsAlone
  */
 
-const DIRECTIVES = ["setup", "build", "args", "short", "minutes", "seconds", "covers", "records", "root", "required"];
+const DIRECTIVES = [
+  "setup",
+  "build",
+  "args",
+  "short",
+  "minutes",
+  "seconds",
+  "covers",
+  "records",
+  "root",
+  "required",
+  "alone",
+];
 
 /** A mistake in the command line or in a test's directives. */
 export class UsageError extends Error {}
@@ -59,6 +72,7 @@ export function parseTest(file, source) {
     coversRecords: values.has("records"),
     needsRoot: values.has("root"),
     isRequired: values.has("required"),
+    runsAlone: values.has("alone"),
   };
 }
 

@@ -14,13 +14,15 @@ import { failsRun, resultOf } from "./results.mjs";
  * @typedef {object} Options
  * @property {number} jobs
  * @property {boolean} showsOutput Whether to print all output at once, instead of only that of failed tests.
- * @property {(binary: string | undefined) => NodeJS.ProcessEnv} environment Further variables for a test.
+ * @property {(binary: string | undefined, isAlone: boolean) => NodeJS.ProcessEnv} environment Further variables for a test.
  * @property {(test: Test, result: Result, output: string) => void} onResult
  */
 
 /** Time for a test to remove its nodes and mounts after SIGTERM. */
 const GRACE_MS = 20_000;
 const DEFAULT_MINUTES = 15;
+/** The number of port ranges in support/process.mjs. */
+const SLOTS = 10;
 
 /** @type {Map<string, string | undefined>} */
 const prepared = new Map();
@@ -48,10 +50,15 @@ export async function runCommand(main) {
 }
 
 /**
- * Runs the tests in order. After a signal, the remaining ones get no result.
+ * Runs the tests in order, except that with several jobs, those that must run alone come last.
+ * After a signal, the remaining ones get no result.
  * @type {(tests: Test[], options: Options) => Promise<void>}
  */
 export async function runTests(tests, options) {
+  if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > SLOTS) {
+    throw new UsageError(`--jobs is at least 1 and at most ${SLOTS}, because each job needs its own ports.`);
+  }
+
   // Prepare everything first, so that no compiler or package manager competes with a running test.
   const queue = tests.filter((test) => {
     const result = prepare(test);
@@ -66,7 +73,10 @@ export async function runTests(tests, options) {
     });
   }
 
-  await Promise.all(Array.from({ length: options.jobs }, (_, slot) => runQueue(queue, slot, options)));
+  const alone = queue.filter((test) => test.runsAlone || options.jobs === 1);
+  const together = queue.filter((test) => !alone.includes(test));
+  await Promise.all(Array.from({ length: options.jobs }, (_, slot) => runQueue(together, slot, options)));
+  await runQueue(alone, 0, { ...options, jobs: 1 });
 }
 
 /**
@@ -137,7 +147,12 @@ async function execute(test, slot, options) {
     detached: true,
     stdio: ["ignore", "pipe", "pipe"],
     // TEST_SLOT gives each concurrent test its own range of ports.
-    env: { ...process.env, REELMESH: binary, TEST_SLOT: String(slot), ...options.environment(binary) },
+    env: {
+      ...process.env,
+      REELMESH: binary,
+      TEST_SLOT: String(slot),
+      ...options.environment(binary, options.jobs === 1),
+    },
   });
   running.add(child);
 

@@ -4,6 +4,7 @@
 # @setup test browsers
 # @build release
 # @short --short
+# @alone
 # @seconds 540
 # @covers web/src web/e2e web/package.json web/package-lock.json web/playwright.config.ts
 set -euo pipefail

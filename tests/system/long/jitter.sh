@@ -6,6 +6,7 @@
 # @setup test gpu python nextest
 # @build none
 # @short rust 1 --partition count:1/4
+# @alone
 # @seconds 60
 # @covers crates/durable/src crates/transport/src node/base/src/runtime.rs crates/testkit crates/testkit-base
 set -euo pipefail

@@ -5,6 +5,7 @@
 # @build release
 # @required
 # @short --short
+# @alone
 # @seconds 250
 # @covers coordinator/src node/cluster/src crates/transport/src crates/durable/src node/ingest/src/upload
 # @covers node/render/src/runner node/publish/src/origin_marker.rs tests/support/footage.sh

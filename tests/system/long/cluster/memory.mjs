@@ -6,6 +6,7 @@
 // @build release
 // @required
 // @short --minutes 1 --growth 15
+// @alone
 // @seconds 70
 // @covers node/src/main.rs node/base/src/runtime.rs node/storage/src/edge node/render/src/runner
 // @covers coordinator/src/raft/storage

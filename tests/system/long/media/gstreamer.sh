@@ -10,6 +10,7 @@
 # @build none
 # @required
 # @short --short
+# @alone
 # @seconds 960
 # @covers crates/worker/src crates/worker/tests/media protocol/src/media/elements.rs
 set -euo pipefail

@@ -3,6 +3,7 @@
 //
 // @setup test
 // @required
+// @alone
 // @seconds 120
 // @covers node/render/src/cpu_policy.rs node/render/src/process crates/worker/src/cpu_wait.rs
 // @covers node/api/src/render/stalled.rs
