@@ -71,7 +71,7 @@ impl Service {
         let before = self.catalog.read(|catalog| catalog.node(known).cloned());
         let abilities = abilities.unwrap_or_else(|| Capabilities {
             encoders: Vec::new(),
-            sandbox: "not known yet".to_owned(),
+            sandbox: Node::SANDBOX_UNTESTED.to_owned(),
         });
         // `apply` may have changed the site since this node started.
         let placed = before.as_ref().filter(|_| !is_first);

@@ -40,12 +40,8 @@ struct Scanner {
     has_lagged: bool,
 }
 
-fn enabled(catalog: &Catalog) -> impl Iterator<Item = &Policy> {
-    catalog.storage_policies().filter(|it| !it.is_disabled)
-}
-
 fn has_work(catalog: &Catalog) -> bool {
-    enabled(catalog).next().is_some()
+    catalog.active_storage_policies().next().is_some()
 }
 
 impl LeaderTask for Scanner {
@@ -62,7 +58,8 @@ impl LeaderTask for Scanner {
     }
 
     async fn step(&mut self, catalog: &Handle) -> Result<(), raft::Error> {
-        let policies: Vec<Policy> = catalog.read(|all| enabled(all).cloned().collect());
+        let policies: Vec<Policy> =
+            catalog.read(|all| all.active_storage_policies().cloned().collect());
         if policies != self.policies {
             *self = Self {
                 policies,

@@ -95,6 +95,18 @@ impl ArchiveTables {
 }
 
 impl Catalog {
+    /// The name of a project in new folders and indexes.
+    pub fn project_name_in_archives(&self, id: ProjectId) -> String {
+        match self.project(id) {
+            Some(project) => project.name.clone(),
+            // Without an index, an import adds the files in `Library` to the default project.
+            None if self.was_sealed(id) && self.level().backs_up_held_uploads() => {
+                format!("Removed project {id}")
+            }
+            None => "Library".to_owned(),
+        }
+    }
+
     pub fn archive_folder(&self, id: FolderId) -> Option<&Folder> {
         self.archive.folders.get(&id).map(AsRef::as_ref)
     }
@@ -185,12 +197,12 @@ impl Catalog {
             Owner::Sequence(id) => self.original(*id).map_or("Frames", |it| &it.filename),
             Owner::Day(date) => date,
         };
-        let project_name = self.project(project).map_or("Library", |it| &it.name);
+        let project_name = self.project_name_in_archives(project);
         // A leading dot would hide the folder, and `.reelmesh` is reserved.
         let trims_spaces = self.level().reconciles_archives();
         let is_trimmed = |first: char| first == '.' || (trims_spaces && first.is_whitespace());
         let visible = |name: &str| portable_name(name.trim().trim_start_matches(is_trimmed));
-        let base = format!("{}/{}", visible(project_name), visible(name));
+        let base = format!("{}/{}", visible(&project_name), visible(name));
         let id = self.archive.next_number();
         self.archive.number_folder(Folder {
             id,

@@ -170,6 +170,14 @@ impl Catalog {
                 .values()
                 .any(|folder| folder.archive == name);
 
+        if archive.is_removed || !is_needed {
+            // Only removed projects can still have policies for it. They must not write to another
+            // archive that gets its name.
+            self.archive
+                .policies
+                .retain(|_, policy| policy.archive != name);
+        }
+
         if is_needed {
             self.archive.archives.insert(name, archive);
         } else {

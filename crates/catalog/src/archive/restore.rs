@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use protocol::id::{JobId, VideoId};
+use protocol::id::{JobId, NodeId, ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::{Archive, ArchiveCopy, CopyState, FolderId, Local, Tier};
@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::legacy::wording;
 use crate::library::video::Video;
 use crate::limits::count;
+use crate::placement::Holding;
 use crate::render::job::{Job, Phase, State};
 
 /// The period of the limit for automatic restores.
@@ -115,6 +116,30 @@ impl Catalog {
         self.over_limit(&self.bytes_to_recall(job), now)
     }
 
+    /// Says why no node can store the restored originals of `project`, regardless of disk space.
+    pub fn restore_obstacle(
+        &self,
+        project: ProjectId,
+        is_online: impl Fn(NodeId) -> bool,
+    ) -> Option<&'static str> {
+        let policy = self.policy(&Holding {
+            project,
+            ..Holding::default()
+        });
+
+        if policy.nodes.keys().copied().any(is_online) {
+            None
+        } else if policy.nodes.is_empty() && !policy.draining.is_empty() {
+            Some(
+                "The restore is waiting because all nodes that could store the originals are drained. Run `reelmesh nodes drain NAME --undo`, or add a node.",
+            )
+        } else {
+            Some(
+                "The restore is waiting for an online node at an allowed site that isn't drained. Start or add one.",
+            )
+        }
+    }
+
     /// Says what a parked job is waiting for.
     pub(crate) fn parked_because(&self, job: &Job, now: Timestamp) -> Option<String> {
         let file = self.unreadable_inputs(job).next()?;
@@ -129,7 +154,10 @@ impl Catalog {
             None if self.archive_nodes(name, file.project).next().is_none() => {
                 format!("Waiting for a node that can read the archive {name}.")
             }
-            None => format!("Restoring the original from the archive {name}."),
+            None => self.restore_obstacle(file.project, |_| true).map_or_else(
+                || format!("Restoring the original from the archive {name}."),
+                str::to_owned,
+            ),
         })
     }
 

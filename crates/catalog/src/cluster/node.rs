@@ -67,6 +67,10 @@ pub struct Instance {
 }
 
 impl Node {
+    /// The `sandbox` that a node announces until it has tested its encoders. Released nodes send
+    /// this value, so it can't change.
+    pub const SANDBOX_UNTESTED: &str = "not known yet";
+
     /// The record of an admitted machine that has not announced itself yet.
     pub(crate) fn admitted(id: NodeId, role: Role, at: Timestamp) -> Self {
         Self {
@@ -87,6 +91,12 @@ impl Node {
     /// Whether the scheduler can assign work to it, as far as the catalogue knows.
     pub fn renders(&self) -> bool {
         self.removed_at.is_none() && !self.draining && self.slots > 0 && !self.encoders.is_empty()
+    }
+
+    /// Whether it has yet to announce the result of its encoder test.
+    pub(crate) fn is_starting(&self) -> bool {
+        self.encoders.is_empty()
+            && (self.sandbox.is_empty() || self.sandbox == Self::SANDBOX_UNTESTED)
     }
 
     /// Truncates texts and lists to their limits.

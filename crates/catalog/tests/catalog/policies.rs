@@ -1,7 +1,8 @@
 //! Tests which files storage policies archive, and when.
 
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::archive::policy::{Policy, PolicyCommand, SCAN_AT_ONCE, Skip};
-use catalog::archive::{ArchiveCommand, Details, Mount, Refusal, Scope};
+use catalog::archive::{ArchiveCommand, Details, Mount, Refusal, Removal, Scope};
 use catalog::library::trash::TrashCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::offline::Item;
@@ -173,6 +174,49 @@ fn a_held_upload_is_backed_up_but_not_moved() {
 }
 
 #[test]
+fn only_its_own_policy_backs_up_a_held_upload_of_a_removed_restricted_project() {
+    let mut library = Library::new(copies(), 0);
+    let project = ProjectId::derived(at_ms(0), 1, 50);
+    for command in [
+        commands::create_user(UserId::derived(at_ms(0), 1, 51), "ada", true),
+        commands::create_project(project, "Secret"),
+        UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(true),
+            ..Default::default()
+        }),
+    ] {
+        library.apply(Command::Users(command));
+    }
+    library.put(Policy {
+        project: Some(project),
+        ..copies()
+    });
+    library.apply(Command::Users(UserCommand::RemoveProject { project }));
+    assert_eq!(library.world.catalog.active_storage_policies().count(), 0);
+
+    let mut file = offline_file(2);
+    file.by = Some(commands::actor(blob(50), project));
+    for command in Item::File(file).commands(NODE, true, true) {
+        library.apply(command);
+    }
+    let (catalog, held) = (&library.world.catalog, video_id(2));
+    assert_eq!(catalog.storage_policies().count(), 0);
+    assert!(catalog.active_storage_policies().eq([&library.policy]));
+    assert_eq!(catalog.policy_commands(&copies(), &[held], library.now), []);
+
+    library.run();
+    let file = library.world.catalog.original(held).unwrap();
+    assert_eq!(file.archive_copies().count(), 1);
+
+    library.apply(Command::Archive(ArchiveCommand::Remove(Removal {
+        archive: "nas".to_owned(),
+        is_lost: true,
+    })));
+    assert_eq!(library.world.catalog.active_storage_policies().count(), 0);
+}
+
+#[test]
 fn use_counts_from_the_first_archive_and_wakes_nothing() {
     let unused_for = Some(days(10));
     let mut library = Library::new(
@@ -275,7 +319,7 @@ fn a_policy_is_deleted_with_its_project() {
     });
     assert_eq!(library.plan(1), None);
     assert_eq!(library.apply(late).reply, Ok(Reply::Already));
-    let remove = catalog::access::users::UserCommand::RemoveProject { project };
+    let remove = UserCommand::RemoveProject { project };
     library.apply(Command::Users(remove));
     assert_eq!(library.world.catalog.storage_policies().count(), 0);
 }

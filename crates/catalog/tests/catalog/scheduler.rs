@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use testkit::commands;
 
 use catalog::Catalog;
-use catalog::cluster::node::Role;
+use catalog::cluster::node::{Node, Role};
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
 use catalog::render::job::{Class, State, Work};
@@ -46,6 +46,7 @@ pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
         has_replica: true,
         slots,
         draining: false,
+        is_starting: false,
         can_encode: true,
         encoders: vec!["x264enc".to_owned()],
         seen_at: Some(at_ms(0)),
@@ -563,6 +564,33 @@ fn an_upload_of_a_lost_node_expires() {
     view.uploads = vec![upload(1, 1), upload(2, 2)];
     let upload = upload(2, 2).id;
     assert_eq!(plan(&view, at_ms(0)), [Decision::ExpireUpload { upload }]);
+}
+
+#[test]
+fn a_node_that_has_not_reported_its_encoders_is_starting() {
+    let starting = "is starting and is testing its encoders.";
+    for (sandbox, expected) in [
+        ("", starting),
+        ("not known yet", starting),
+        ("full", "No node has a working encoder."),
+    ] {
+        let mut world = World::at_level(FormatLevel::NEWEST);
+        let now = at_ms(0);
+        let announce = commands::announce(Node {
+            encoders: Vec::new(),
+            sandbox: sandbox.to_owned(),
+            ..node(1)
+        });
+        world.apply(now, announce).reply.unwrap();
+
+        let mut view = View::of(&world.catalog, &fresh_reports(&world.catalog, now), now);
+        let job = waiting(1, 1, Class::Bulk);
+        let id = job.id;
+        view.waiting.insert(id, job);
+
+        let reason = waiting_because(&view, id, now).join(" ");
+        assert!(reason.ends_with(expected), "{reason}");
+    }
 }
 
 #[test]

@@ -91,7 +91,7 @@ pub fn task(
     threads: u16,
 ) -> Result<ProxyTask, Error> {
     if probe.is_audio() {
-        let reason = "the file has only sound, which edit software reads as it is";
+        let reason = "the file has only audio, which editing software can read without a proxy";
         return Err(Error::Preset(reason.to_owned()));
     }
     let size = preset

@@ -216,6 +216,10 @@ impl<'a> Tally<'a> {
             problems.insert(text.to_owned());
         }
         for (project, size_bytes) in &self.largest {
+            let obstacle =
+                catalog.restore_obstacle(*project, |node| self.live.reachable.contains(&node));
+            problems.extend(obstacle.map(str::to_owned));
+
             let (free, _) = room(catalog, self.live, *project);
             if free.values().max().is_some_and(|most| most < size_bytes) {
                 let text = "The restore is waiting for space on the nodes. Archive other originals, or add a node.";

@@ -116,7 +116,9 @@ fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
             format!("Stored in {place}. {reason}")
         }
         ArchiveState::Archiving => format!("Being copied to {place} and verified."),
-        ArchiveState::Restoring => format!("Being restored from {place}."),
+        ArchiveState::Restoring => catalog
+            .restore_obstacle(worst.project, |_| true)
+            .map_or_else(|| format!("Being restored from {place}."), str::to_owned),
         ArchiveState::Damaged if is_never_written(worst) => {
             format!("It can't be copied to {place}, because no node has an intact copy.")
         }

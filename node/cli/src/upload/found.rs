@@ -123,6 +123,10 @@ async fn project_of(
     }
 
     let message = match name {
+        None if upload.is_restricted => {
+            "its restricted project was removed; choose another restricted one with --project"
+                .to_owned()
+        }
         None => "its project is unknown; choose one with --project".to_owned(),
         Some(name) if upload.is_restricted => format!(
             "there is no restricted project {name:?}; create or restrict it, or choose another restricted one with --project"

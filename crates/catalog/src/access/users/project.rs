@@ -328,6 +328,12 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
+    /// Whether a project is restricted, or was when it was removed.
+    pub fn is_restricted(&self, id: ProjectId) -> bool {
+        self.project(id)
+            .map_or_else(|| self.was_sealed(id), |project| project.is_sealed)
+    }
+
     /// Whether a project was sealed when it was removed. Its audit log then stays hidden.
     pub(crate) fn was_sealed(&self, id: ProjectId) -> bool {
         self.users.were_sealed.contains(&id)

@@ -6,7 +6,8 @@
 mod last_use;
 mod plan;
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
 use protocol::id::{CardId, PolicyId, ProjectId, VideoId};
@@ -88,8 +89,29 @@ impl Policy {
 }
 
 impl Catalog {
+    /// The policies that users manage, which excludes those of removed projects.
     pub fn storage_policies(&self) -> impl Iterator<Item = &Policy> {
-        self.archive.policies.values()
+        self.archive
+            .policies
+            .values()
+            .filter(|policy| self.removed_project_of(policy).is_none())
+    }
+
+    /// The enabled policies, including those of removed projects that have held uploads.
+    pub fn active_storage_policies(&self) -> impl Iterator<Item = &Policy> {
+        let with_held_uploads = LazyCell::new(move || {
+            self.held_uploads()
+                .map(|held| held.video.project)
+                .collect::<BTreeSet<ProjectId>>()
+        });
+        let retained = self.archive.policies.values().filter(move |policy| {
+            self.removed_project_of(policy)
+                .is_some_and(|project| with_held_uploads.contains(&project))
+        });
+
+        self.storage_policies()
+            .filter(|policy| !policy.is_disabled)
+            .chain(retained)
     }
 
     pub fn storage_policy(&self, id: PolicyId) -> Option<&Policy> {
@@ -112,11 +134,31 @@ impl Catalog {
         }
     }
 
-    /// Deletes the policies of a project that is being removed.
+    /// Deletes the policies of a project that is being removed, except its working backup policies.
+    /// A disconnected site may still have uploads for it, which will arrive as held uploads.
     pub(crate) fn forget_policies_of(&mut self, project: ProjectId) {
-        self.archive
-            .policies
-            .retain(|_, policy| policy.project != Some(project));
+        let is_retained = |policy: &Policy| {
+            let site = self
+                .archive(&policy.archive)
+                .and_then(|archive| archive.details.site.as_deref());
+            self.level().backs_up_held_uploads()
+                && policy.keep_local
+                && !policy.is_disabled
+                && site.is_none_or(|site| self.allows_original_at(project, site))
+        };
+        let deleted: Vec<PolicyId> = self
+            .storage_policies()
+            .filter(|policy| policy.project == Some(project) && !is_retained(policy))
+            .map(|policy| policy.id)
+            .collect();
+
+        self.archive.policies.retain(|id, _| !deleted.contains(id));
+    }
+
+    fn removed_project_of(&self, policy: &Policy) -> Option<ProjectId> {
+        policy
+            .project
+            .filter(|id| self.existing_project(*id) != *id)
     }
 
     /// Finds a file in the library, or a held upload if `policy` only copies it.
@@ -127,9 +169,9 @@ impl Catalog {
 
         let file = self.original(id).filter(|_| self.is_held_upload(id))?;
         // A restricted project's files stay out of shared archives even after it is removed.
-        let is_restricted = self.project(file.project).is_none() && self.was_sealed(file.project);
+        let is_excluded = policy.project.is_none() && self.is_restricted(file.project);
         let backs_up = policy.keep_local && self.level().backs_up_held_uploads();
-        (backs_up && !is_restricted).then_some(file)
+        (backs_up && !is_excluded).then_some(file)
     }
 
     fn policy_covers(&self, policy: &Policy, project: ProjectId) -> bool {
@@ -150,8 +192,10 @@ impl Catalog {
         if old == Some(&policy) {
             return Ok(Reply::Already);
         }
-        let all = self.archive.policies.len() + usize::from(old.is_none());
-        limits::at_most("the number of policies", count(all), count(POLICIES_MAX))?;
+        if old.is_none() {
+            let all = self.storage_policies().count() + 1;
+            limits::at_most("the number of policies", count(all), count(POLICIES_MAX))?;
+        }
         self.archive.policies.insert(policy.id, policy);
         Ok(Reply::Done)
     }

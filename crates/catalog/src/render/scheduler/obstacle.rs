@@ -55,6 +55,8 @@ pub(super) enum Obstacle {
         busy: u32,
         slots: u32,
     },
+    /// It has yet to report its encoders.
+    Starting,
 }
 
 /// Why no worker of a pool can take a job.
@@ -308,6 +310,9 @@ pub(super) fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obsta
         return Some(Obstacle::Offline {
             seen_at: node.seen_at,
         });
+    }
+    if node.is_starting {
+        return Some(Obstacle::Starting);
     }
     if !node.can_encode {
         return Some(Obstacle::CannotEncode);

@@ -261,6 +261,8 @@ pub fn on_demand_obstacle(
         "No node that can read the original is online."
     } else if obstacles().any(|obstacle| obstacle.is_none()) {
         return None;
+    } else if obstacles().any(|obstacle| obstacle == Some(Obstacle::Starting)) {
+        "A node is starting and is testing its encoders."
     } else if obstacles().any(|it| matches!(it, Some(Obstacle::Paused(_) | Obstacle::Held(_)))) {
         "All nodes that can render are paused."
     } else if let Some(Obstacle::MissingElement(element)) = obstacles()

@@ -65,7 +65,12 @@ pub fn waiting_because(
     if view.nodes.is_empty() {
         return vec!["No node has registered with the cluster yet.".to_owned()];
     }
-    if view.pools.is_empty() && view.nodes.values().all(|node| !node.can_encode) {
+    if view.pools.is_empty()
+        && view
+            .nodes
+            .values()
+            .all(|node| !node.can_encode && !node.is_starting)
+    {
         return vec!["No node has a working encoder.".to_owned()];
     }
     if view.nodes.values().all(|node| node.lacks_engine_for(job)) {
@@ -220,7 +225,7 @@ fn worker_state(obstacle: &Obstacle) -> String {
         Obstacle::SlotsBusy { .. } => "busy",
         Obstacle::Paused(_) | Obstacle::Held(Hold::Paused) => "paused",
         Obstacle::Draining | Obstacle::Held(Hold::ShuttingDown) => "shutting down",
-        Obstacle::Offline { seen_at: None } => "starting",
+        Obstacle::Offline { seen_at: None } | Obstacle::Starting => "starting",
         Obstacle::Offline { .. } => "not responding",
         Obstacle::CannotEncode => "without a working encoder",
         Obstacle::CannotEncodeAv1 => "without an AV1 encoder",
@@ -327,6 +332,7 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             let time = time_of_day(*seen_at);
             format!("Node {name} is offline; it was last seen at {time} UTC.")
         }
+        Obstacle::Starting => format!("Node {name} is starting and is testing its encoders."),
         Obstacle::CannotEncode => format!("Node {name} has no working encoder."),
         Obstacle::CannotEncodeAv1 => {
             format!("Node {name} has no AV1 encoder; install GStreamer's svtav1enc on it.")

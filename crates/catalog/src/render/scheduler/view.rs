@@ -208,6 +208,8 @@ pub struct NodeView {
     pub has_replica: bool,
     pub slots: u16,
     pub draining: bool,
+    /// Whether it has yet to report its encoders.
+    pub is_starting: bool,
     /// Whether it has a working encoder.
     pub can_encode: bool,
     /// Names of its working encoders.
@@ -393,6 +395,7 @@ impl NodeView {
             has_replica: !node.no_replica,
             slots: node.slots,
             draining: node.draining,
+            is_starting: node.is_starting(),
             can_encode: !node.encoders.is_empty(),
             encoders: node.encoders.clone(),
             unmet: report.map_or_else(Vec::new, |report| {

@@ -1,5 +1,6 @@
 //! Restores, and the jobs and rules that need an archived original.
 
+use catalog::cluster::membership::DrainNode;
 use catalog::command::ReleaseJob;
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::placement::MarkDamaged;
@@ -46,6 +47,24 @@ fn a_job_reads_an_online_archive_and_is_parked_while_no_node_can() {
         (cluster.unpark(), cluster.video(1).tier()),
         (0, Tier::Archived)
     );
+}
+
+#[test]
+fn a_restore_says_that_the_nodes_are_drained_or_offline() {
+    let mut cluster = Cluster::archived("nas");
+    cluster.send(ArchiveCommand::Restore(vec![video_id(1)]));
+    let project = cluster.video(1).project;
+    assert_eq!(cluster.catalog().restore_obstacle(project, |_| true), None);
+
+    let offline = cluster.catalog().restore_obstacle(project, |_| false);
+    assert!(offline.unwrap().contains("waiting for an online node"));
+
+    cluster.must(Command::Cluster(ClusterCommand::DrainNode(DrainNode {
+        node: NODE,
+        draining: true,
+    })));
+    let drained = cluster.catalog().restore_obstacle(project, |_| true);
+    assert!(drained.unwrap().contains("nodes drain NAME --undo"));
 }
 
 #[test]

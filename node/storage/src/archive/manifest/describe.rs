@@ -101,7 +101,7 @@ impl Folder {
             project_name: project
                 .map_or(project_name, |it| it.name.as_str())
                 .to_owned(),
-            is_sealed: project.is_some_and(|it| it.is_sealed),
+            is_sealed: catalog.is_restricted(folder.project),
             locked_until: project.and_then(|it| it.locked_until),
             owner,
         };
@@ -194,10 +194,8 @@ impl File {
         let project = catalog.project(video.project);
         let project = Project {
             id: video.project,
-            name: project
-                .map_or("Library", |project| project.name.as_str())
-                .to_owned(),
-            is_sealed: project.is_some_and(|project| project.is_sealed),
+            name: catalog.project_name_in_archives(video.project),
+            is_sealed: catalog.is_restricted(video.project),
             locked_until: project.and_then(|project| project.locked_until),
         };
         Self {

@@ -2,8 +2,10 @@
 
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::library::folder::FolderCommand;
+use catalog::upload::offline::Item;
 use media::checksum::{Algorithm, Hasher, mhl};
 use protocol::id::{FolderId, ProjectId, UserId};
+use testkit::world::{blob, offline_file};
 
 use super::*;
 use crate::archive::manifest::Indexes;
@@ -180,6 +182,54 @@ async fn names_that_would_collide_or_be_too_long_get_other_ones() {
         ["ascmhl-2", "Logs-2", decomposed]
     );
     assert!(!studio.keys(&format!("{CARD}/ascmhl")).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_held_upload_of_a_removed_restricted_project_is_indexed_as_restricted() {
+    let studio = Studio::with_file(CLIP).await;
+    let project = ProjectId::derived(at_ms(0), 1, 50);
+    for command in [
+        commands::create_user(UserId::derived(at_ms(0), 1, 51), "ada", true),
+        commands::create_project(project, "Secret"),
+        UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(true),
+            ..Default::default()
+        }),
+    ] {
+        studio.apply(Command::Users(command));
+    }
+    studio.apply(Command::Users(UserCommand::RemoveProject { project }));
+
+    let (mut file, video) = (offline_file(2), video_id(2));
+    let bytes = contents(video);
+    file.by = Some(commands::actor(blob(50), project));
+    file.blob = Some(BlobHash::of(&bytes));
+    file.size_bytes = bytes.len() as u64;
+    for command in Item::File(file).commands(NODE, true, true) {
+        studio.apply(command);
+    }
+    studio.apply(Command::Archive(ArchiveCommand::Archive(ArchiveFiles {
+        archive: NAS.to_owned(),
+        files: vec![(video, None)],
+        frees: false,
+    })));
+    studio.work().await.unwrap();
+
+    let catalog = studio.catalog();
+    let copy = catalog
+        .original(video)
+        .unwrap()
+        .archive_copies()
+        .next()
+        .unwrap();
+    let path = catalog.archive_folder(copy.folder).unwrap().path();
+    assert!(path.starts_with(&format!("Removed project {project}/")));
+
+    let indexes = Indexes::read(studio.store(), &path).await.unwrap();
+    let listed = indexes.get("2.mov").unwrap();
+    assert_eq!(listed.index.folder.project, project);
+    assert!(listed.index.folder.is_sealed && listed.file.is_held);
 }
 
 #[tokio::test]

@@ -189,9 +189,7 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             cluster,
             sequence: sequence_part(catalog, video),
             is_in_trash: catalog.trashed(video.id).is_some(),
-            is_restricted: catalog
-                .project(video.project)
-                .is_some_and(|project| project.is_sealed),
+            is_restricted: catalog.is_restricted(video.project),
             locked_until: catalog.locked_until(video),
             attached_to: catalog
                 .attachments_of_file(video.id)
