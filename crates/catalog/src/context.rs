@@ -6,7 +6,7 @@ use protocol::id::{GenerationId, JobId, MessageId, ProjectId, ProxyId, VideoId};
 use protocol::time::Timestamp;
 
 use super::outcome::{Effect, Stamp};
-use crate::access::caller::Actor;
+use crate::access::caller::{Actor, Principal};
 
 /// The state for applying one command.
 #[derive(Debug)]
@@ -15,6 +15,10 @@ pub(super) struct Context {
     pub(super) at: Timestamp,
     /// The client that issued the command; `None` if a node issued it itself.
     pub(super) by: Option<Actor>,
+    /// The client that the audit log names instead of the cluster.
+    pub(super) requested_by: Option<Principal>,
+    /// While an import repeats a move, the time of the index that records it.
+    pub(super) moved_at: Option<Timestamp>,
     stamp: Stamp,
     /// Number of ids derived so far.
     derived: u16,
@@ -38,6 +42,8 @@ impl Context {
         Self {
             at,
             by,
+            requested_by: None,
+            moved_at: None,
             stamp,
             derived: 0,
             part: 0,
@@ -78,6 +84,7 @@ impl Context {
     pub(super) const fn begin_part(&mut self, number: u16) {
         self.part = number;
         self.derived = 0;
+        self.requested_by = None;
     }
 
     /// Whether the command can derive this many more ids.

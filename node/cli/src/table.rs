@@ -18,6 +18,9 @@ const COLUMN_MAX: usize = 64;
 /// Width at which [`print_released`] truncates piped values.
 const RELEASED_COLUMN_MAX: usize = 48;
 
+/// Minimum width of the labels in [`details`].
+const LABEL_WIDTH: usize = 12;
+
 /// Released headings, and their replacements on a terminal.
 const HEADINGS: [(&str, &str); 15] = [
     ("BEGINS AT", "OFFSET"),
@@ -79,11 +82,36 @@ pub(crate) fn details(shared: &Shared, value: &impl serde::Serialize, fields: &[
         print_lines(&[crate::json!(value).to_string()]);
         return;
     }
+    print_lines(&detail_lines(fields, is_terminal()));
+}
+
+/// Like [`details`], but also aligns long labels when piped, which released output can't do.
+pub(crate) fn wide_details(
+    shared: &Shared,
+    value: &impl serde::Serialize,
+    fields: &[(&str, String)],
+) {
+    if shared.json {
+        details(shared, value, fields);
+    } else {
+        print_lines(&detail_lines(fields, true));
+    }
+}
+
+fn detail_lines(fields: &[(&str, String)], fits_labels: bool) -> Vec<String> {
     let fields = fields.iter().filter(|(_, text)| !text.is_empty());
-    let lines: Vec<String> = fields
-        .map(|(label, text)| format!("{:<12} {text}", label.to_lowercase()))
-        .collect();
-    print_lines(&lines);
+    let width = if fits_labels {
+        fields
+            .clone()
+            .map(|(label, _)| label.len())
+            .fold(LABEL_WIDTH, usize::max)
+    } else {
+        LABEL_WIDTH
+    };
+
+    fields
+        .map(|(label, text)| format!("{:<width$} {text}", label.to_lowercase()))
+        .collect()
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -222,6 +250,19 @@ pub(crate) fn percent(permille: u16) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn details_line_up_after_a_long_label() {
+        let fields = [
+            ("Previous owner", "a".to_owned()),
+            ("Known", "b".to_owned()),
+        ];
+        assert_eq!(
+            detail_lines(&fields, true),
+            ["previous owner a", "known          b"]
+        );
+        assert_eq!(detail_lines(&fields, false)[1], "known        b");
+    }
 
     #[test]
     fn columns_line_up_with_wide_characters() {

@@ -162,6 +162,9 @@ impl Catalog {
         else {
             return;
         };
+        let requested_by = context.requested_by.filter(|_| who == Principal::CLUSTER);
+        let who = requested_by.unwrap_or(who);
+
         crate::limits::cut(&mut authorization.subject, SUBJECT_MAX_BYTES);
         self.write_entry(context, who, &authorization, authorization.project, action);
         if self.level.has_detailed_audit_log() {

@@ -21,7 +21,7 @@ use super::restore::KEPT_FOR;
 use super::{Archival, ArchiveCopy, CopyState, Folder, FolderId, Local, Owner};
 use crate::Catalog;
 use crate::access::caller::{Actor, Principal};
-use crate::access::users::{ChangeProject, CreateProject, UserCommand};
+use crate::access::users::{ChangeProject, CreateProject, Project, UserCommand};
 use crate::context::Context;
 use crate::editing::grade::SetGrade;
 use crate::library::trash::TrashCommand;
@@ -53,6 +53,9 @@ pub struct ImportFiles {
     pub files: Vec<FileInfo>,
     /// Empty files to add to the folder's card, if the card exists.
     pub empty: Vec<String>,
+    /// The administrator that the audit log names if the cluster imports the files for them.
+    #[since(5)]
+    pub requested_by: Option<Principal>,
 }
 
 /// Why a file isn't imported.
@@ -122,6 +125,17 @@ impl ImportFiles {
             && !base.starts_with('.')
     }
 
+    /// Whether `project` gets the index's restriction and lock. One that is older than the index has
+    /// its own settings.
+    pub(super) fn configures(&self, project: &Project) -> bool {
+        project.id != ProjectId::LIBRARY && project.created_at >= self.recorded_at
+    }
+
+    /// Whether the index has a restriction that `project` lacks, and that wasn't removed later.
+    pub(super) fn restricts(&self, project: &Project) -> bool {
+        self.folder.is_sealed && !project.is_sealed && project.unsealed_at < Some(self.recorded_at)
+    }
+
     fn card(&self) -> Option<&CardInfo> {
         match &self.folder.owner {
             OwnerInfo::Card(card) => Some(card),
@@ -161,6 +175,15 @@ impl Catalog {
         request.files.iter().map(check).collect()
     }
 
+    /// Whether importing `request` creates a restricted project, or restricts an imported one.
+    pub fn imports_as_restricted(&self, request: &ImportFiles) -> bool {
+        self.has_users()
+            && request.folder.is_sealed
+            && self
+                .project(request.folder.project)
+                .is_none_or(|project| request.restricts(project) && request.configures(project))
+    }
+
     /// The empty files of `request` that its card lacks.
     pub fn empty_files_to_import(&self, by: Option<Actor>, request: &ImportFiles) -> Vec<String> {
         let card = request.card().and_then(|card| self.card(card.id));
@@ -179,6 +202,8 @@ impl Catalog {
         let is_cold = self.archive_or_refuse(&request.archive)?.details.is_cold;
         let given = count(request.files.len() + request.empty.len());
         limits::at_most("the number of files", given, count(IMPORTED_MAX))?;
+        context.requested_by = request.requested_by;
+
         let mut reply = Reply::Already;
         if self.check_import(context.by, request).contains(&Ok(())) {
             let project = self.import_project(context, request)?;
@@ -196,7 +221,7 @@ impl Catalog {
                     continue;
                 }
                 if self.has_missed_move(request, Some(folder), file) {
-                    self.repeat_move(context, file.video, project);
+                    self.repeat_move(context, file.video, project, request.recorded_at);
                     if self.recorded_copy(folder, file).is_some() {
                         continue;
                     }
@@ -381,14 +406,11 @@ impl Catalog {
                 .or_else(|_| create(format!("{start} (imported)")))
                 .or_else(|_| create(project.to_string()))?;
         }
-        // A project that is older than the index has its own, current settings.
-        let imported = self
-            .project(project)
-            .filter(|it| it.created_at >= request.recorded_at);
+        let imported = self.project(project).filter(|it| request.configures(it));
         if let Some(imported) = imported {
             let change = ChangeProject {
                 project,
-                is_sealed: info.is_sealed.then_some(true),
+                is_sealed: request.restricts(imported).then_some(true),
                 locked_until: info.locked_until.max(imported.locked_until),
                 ..Default::default()
             };
@@ -497,7 +519,9 @@ impl Catalog {
         }
         let created_at = file.uploaded_at.min(context.at);
         let mut video = Video::new(id, file.filename.clone(), project, created_at);
+        let reconciles = self.level().reconciles_archives();
         let mut archival = Archival {
+            project_as_of: copy.verified_at.filter(|_| reconciles),
             copies: vec![copy],
             local: Local::Free,
             ..Default::default()

@@ -104,6 +104,10 @@ pub struct Archival {
     /// Whether the restore can read a cold copy even if an online one is recorded.
     #[since(5)]
     pub reads_cold: bool,
+    /// The time of the move or the index that gave it its project. An older index can't move it out
+    /// of a restricted project.
+    #[since(5)]
+    pub project_as_of: Option<Timestamp>,
 }
 
 /// Whether the nodes store an original that is in an archive. Append only.

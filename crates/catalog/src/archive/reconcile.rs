@@ -115,6 +115,34 @@ impl Catalog {
         }
     }
 
+    /// Whether the entry of `file` shows that its project was restricted, and this catalogue has
+    /// missed that. Restrict the project before importing the file.
+    pub fn has_missed_restriction(
+        &self,
+        request: &ImportFiles,
+        folder: Option<FolderId>,
+        file: &FileInfo,
+    ) -> bool {
+        let is_missed = self
+            .project(request.folder.project)
+            .is_some_and(|project| request.restricts(project) && !request.configures(project));
+
+        // Older releases didn't record when a restriction was removed.
+        is_missed && !self.has_seen_entry(request, folder, file)
+    }
+
+    /// Whether this catalogue has verified the copy of `file` since its index was written.
+    fn has_seen_entry(
+        &self,
+        request: &ImportFiles,
+        folder: Option<FolderId>,
+        file: &FileInfo,
+    ) -> bool {
+        folder
+            .and_then(|folder| self.recorded_copy(folder, file))
+            .is_some_and(|copy| copy.verified_at >= Some(request.recorded_at))
+    }
+
     /// Whether `file` has moved to a restricted project, and this catalogue has missed that.
     pub fn has_missed_move(
         &self,
@@ -123,29 +151,39 @@ impl Catalog {
         file: &FileInfo,
     ) -> bool {
         let indexed = &request.folder;
-        let is_open = |known: &Video| {
+        let can_move = |known: &Video| {
+            let is_open = self
+                .project(known.project)
+                .is_none_or(|project| !project.is_sealed);
+            let as_of = known
+                .archival
+                .as_deref()
+                .and_then(|archival| archival.project_as_of);
+            // An entry that stands in for a lost index has the time of its upload.
+            let is_newer = request.recorded_at > as_of.unwrap_or_default().max(file.uploaded_at);
+
             known.project != indexed.project
                 && known.blob == Some(file.blake3)
-                && self
-                    .project(known.project)
-                    .is_none_or(|project| !project.is_sealed)
+                && (is_open || is_newer)
         };
         // The indexes lack the moves of older releases, and those that are still queued.
-        let can_be_behind = folder.is_some_and(|folder| {
-            self.recorded_copy(folder, file).is_some()
-                && (self
-                    .archive_folder(folder)
-                    .is_some_and(|folder| folder.project == indexed.project)
-                    || self
-                        .outdated_folder(folder)
-                        .is_some_and(|folder| folder.has_moves))
+        let is_first_entry = self.has_seen_entry(request, folder, file)
+            && folder
+                .and_then(|id| self.archive_folder(id))
+                .is_some_and(|folder| folder.project == indexed.project);
+        let is_queued = folder.is_some_and(|id| {
+            self.recorded_copy(id, file).is_some()
+                && self
+                    .outdated_folder(id)
+                    .is_some_and(|folder| folder.has_moves)
         });
+        let can_be_behind = is_first_entry || is_queued;
 
         self.level().reconciles_archives()
             && self.has_users()
             && indexed.is_sealed
             && !can_be_behind
-            && self.video(file.video).is_some_and(|known| is_open(known))
+            && self.video(file.video).is_some_and(|known| can_move(known))
     }
 
     /// A warning if the archive shows that a known file was better protected than it is now.
@@ -173,20 +211,26 @@ impl Catalog {
         // The import repeats a missed move, and locks the project unless it is older than the index.
         let is_restored = self.has_missed_move(request, folder, file)
             && self.project(indexed.project).is_none_or(|project| {
-                project.created_at >= request.recorded_at
-                    || self.end_of_lock(project) >= Some(until)
+                request.configures(project) || self.end_of_lock(project) >= Some(until)
             });
         let is_lock_lost =
             !is_restored && until > self.at && self.locked_until(known) < Some(until);
         is_lock_lost.then(|| format!("it was locked in the project {} until {until}, and the catalogue has lost that; move it or set the lock again", indexed.project_name))
     }
 
-    pub(super) fn repeat_move(&mut self, context: &mut Context, id: VideoId, to: ProjectId) {
+    pub(super) fn repeat_move(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        to: ProjectId,
+        recorded_at: Timestamp,
+    ) {
         let pack = self.original(id).and_then(Video::pack);
         let videos = vec![pack.map_or(id, |pack| pack.sequence)];
 
         // The indexes have this move already. Updating them would undo the ones that follow.
         let outdated = self.archive.outdated.clone();
+        context.moved_at = Some(recorded_at.min(context.at));
         // If it is refused, the import reports the file.
         drop(self.change_users(
             context,
@@ -196,6 +240,7 @@ impl Catalog {
                 into: None,
             }),
         ));
+        context.moved_at = None;
         self.archive.outdated = outdated;
     }
 

@@ -23,6 +23,7 @@ use protocol::name::is_same;
 use protocol::time::Timestamp;
 use tokio::time::Instant;
 
+use super::import_access::names_unseen_project;
 use super::import_unindexed::describe_folder;
 use super::take_over::check_owner;
 use crate::error::Error;
@@ -54,6 +55,8 @@ pub(crate) struct Import<'a> {
     /// The result for the files at `hidden_keys`, which the caller can't see.
     pub(super) hidden: ArchiveImport,
     pub(super) hidden_keys: BTreeSet<String>,
+    /// Whether the response must not depend on `hidden`, which would confirm a project's name.
+    pub(super) omits_hidden: bool,
     /// Advice that isn't about a single file.
     pub(super) notes: BTreeSet<String>,
 }
@@ -169,6 +172,9 @@ impl<'a> Import<'a> {
             },
             hidden: ArchiveImport::default(),
             hidden_keys: BTreeSet::new(),
+            omits_hidden: api
+                .catalog
+                .read(|all| names_unseen_project(all, caller, request)),
             notes: BTreeSet::new(),
         }
     }
@@ -187,7 +193,7 @@ impl<'a> Import<'a> {
         self.result.next_cursor.is_none()
     }
 
-    pub(super) fn selects(&self, folder: &FolderInfo) -> bool {
+    pub(crate) fn selects(&self, folder: &FolderInfo) -> bool {
         let project = self.request.project.as_deref();
         project.is_none_or(|name| is_same(name, &folder.project_name))
     }
@@ -217,8 +223,9 @@ impl<'a> Import<'a> {
     /// The newest index comes first, so that the newest file gets a card's path.
     async fn indexed_files(&mut self, step: &str, indexes: &Indexes) -> Result<(), Error> {
         for (&number, index) in indexes.valid.iter().rev() {
-            if !self.selects(&index.folder)
-                || !self.begins(format!("{step}.{:010}", u32::MAX - number))
+            // In this order, the cursor doesn't show whether a project is selected.
+            if !self.begins(format!("{step}.{:010}", u32::MAX - number))
+                || !self.selects(&index.folder)
             {
                 continue;
             }
@@ -241,6 +248,7 @@ impl<'a> Import<'a> {
             recorded_at,
             files: Vec::new(),
             empty: Vec::new(),
+            requested_by: None,
         }
     }
 
@@ -360,6 +368,7 @@ impl<'a> Import<'a> {
         let (checks, folder) = (self.check(&part), part.folder_path());
         let folder_id = self.folder_id(&part).ok().flatten();
         let mut new = Vec::new();
+        let mut must_restrict = false;
         for (file, check) in std::mem::take(&mut part.files).into_iter().zip(checks) {
             let key = format!("{folder}/{}", file.name());
             if matches!(check, Ok(()) | Err(Skip::Known)) {
@@ -380,7 +389,10 @@ impl<'a> Import<'a> {
                 // A real import corrects the names first.
                 Err(Skip::NameTaken) if self.request.dry_run => new.push((key, file)),
                 Err(Skip::Deleted) => self.count_deleted(&key, &Skip::Deleted),
-                Err(Skip::Known) => self.result_for(&key).known += 1,
+                Err(Skip::Known) => {
+                    must_restrict |= self.has_missed_restriction(&part, folder_id, &file);
+                    self.result_for(&key).known += 1;
+                }
                 Err(reason) => self.fail(&key, &reason),
             }
         }
@@ -391,6 +403,7 @@ impl<'a> Import<'a> {
             match size_bytes {
                 None => self.count_missing(&key),
                 Some(size_bytes) if size_bytes == file.size_bytes => {
+                    must_restrict |= self.has_missed_restriction(&part, folder_id, &file);
                     if self.refuse_hidden(&part, &key, &file) {
                         continue;
                     }
@@ -407,7 +420,12 @@ impl<'a> Import<'a> {
             }
         }
 
-        self.note_lost_settings(&part);
+        if must_restrict {
+            Box::pin(self.restrict_again(part.folder.project)).await?;
+        } else {
+            self.note_lost_settings(&part);
+        }
+
         let changes = self.changes(&part);
         let is_applied = !self.request.dry_run && !part.files.is_empty();
         if is_applied {
@@ -423,6 +441,17 @@ impl<'a> Import<'a> {
             }
         }
         Ok(())
+    }
+
+    fn has_missed_restriction(
+        &self,
+        part: &ImportFiles,
+        folder: Option<FolderId>,
+        file: &FileInfo,
+    ) -> bool {
+        self.api
+            .catalog
+            .read(|all| all.has_missed_restriction(part, folder, file))
     }
 
     /// Whether importing `file` would bring back a video that another catalogue has deleted.
@@ -449,8 +478,12 @@ impl<'a> Import<'a> {
         self.api.catalog.read(|all| all.check_import(None, part))
     }
 
-    async fn propose(&self, part: ImportFiles) -> Result<(), Error> {
+    async fn propose(&self, mut part: ImportFiles) -> Result<(), Error> {
         let importer = self.prepare_importer(&part).await?;
+        if importer != self.caller && self.api.catalog.level().reconciles_archives() {
+            part.requested_by = self.caller.by().map(|by| by.who);
+        }
+
         let command = Command::Archive(ArchiveCommand::Import(Box::new(part)));
         self.api.catalog.propose(importer, command).await?;
         Ok(())

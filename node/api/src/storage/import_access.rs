@@ -2,18 +2,18 @@
 //! caller access.
 
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{Member, SetMember, UserCommand};
+use catalog::access::users::{ChangeProject, Member, Permissions, SetMember, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::{Catalog, Command};
 use protocol::archive_index::FileInfo;
-use protocol::http::storage::import::ArchiveImport;
+use protocol::http::storage::import::{ArchiveImport, ImportArchive};
 use protocol::id::ProjectId;
 use tracing::warn;
 
 use super::import::Import;
 use crate::error::Error;
 
-/// Unlike [`Caller::Node`], it appears in the audit log.
+/// Unlike [`Caller::Node`], its changes appear in the audit log.
 const CLUSTER: Caller = Caller::Client(Actor {
     who: Principal::CLUSTER,
     project: ProjectId::LIBRARY,
@@ -26,13 +26,8 @@ impl Import<'_> {
     pub(super) fn hides_project(&self, part: &ImportFiles) -> bool {
         self.api.catalog.read(|all| {
             all.folder_to_import(self.caller.by(), part) == Err(Skip::Hidden)
-                || (self.is_user(all) && restricts_project(all, part))
+                || (user_permissions(all, self.caller).is_some() && all.imports_as_restricted(part))
         })
-    }
-
-    fn is_user(&self, catalog: &Catalog) -> bool {
-        let who = self.caller.by().map(|by| by.who);
-        catalog.has_users() && matches!(who, Some(Principal::Account(_)))
     }
 
     /// Call it before reporting any file of `part`.
@@ -46,14 +41,22 @@ impl Import<'_> {
     fn keys_to_hide(&self, part: &ImportFiles) -> Vec<String> {
         let hides_all = self.hides_project(part);
         let folder = part.folder_path();
+        let folder_id = self.folder_id(part).ok().flatten();
 
         self.api.catalog.read(|all| {
+            let is_outsider = user_permissions(all, self.caller)
+                .and_then(|permissions| permissions.user)
+                .is_some_and(|user| !all.is_member(user, part.folder.project));
             let as_caller = all.check_import(self.caller.by(), part);
             let checks = as_caller.into_iter().zip(all.check_import(None, part));
             part.files
                 .iter()
                 .zip(checks)
-                .filter(|(_, (own, full))| hides_all || own != full)
+                .filter(|(file, (own, full))| {
+                    hides_all
+                        || own != full
+                        || (is_outsider && all.has_missed_restriction(part, folder_id, file))
+                })
                 .map(|(file, _)| format!("{folder}/{}", file.name()))
                 .collect()
         })
@@ -101,7 +104,7 @@ impl Import<'_> {
                 member,
                 level: None,
             });
-            catalog.propose(CLUSTER, Command::Users(remove)).await?;
+            catalog.propose(self.caller, Command::Users(remove)).await?;
         }
 
         let is_hidden = self.hides_project(part) || !self.keys_to_hide(part).is_empty();
@@ -110,13 +113,36 @@ impl Import<'_> {
 
     /// The caller, if an earlier index made them the only member of a project that `part` restricts.
     fn member_to_remove(&self, catalog: &Catalog, part: &ImportFiles) -> Option<Member> {
-        let Principal::Account(account) = self.caller.by()?.who else {
-            return None;
-        };
-        let member = Member::User(catalog.permissions(&account).user?);
+        let member = Member::User(user_permissions(catalog, self.caller)?.user?);
         let members = catalog.project(part.folder.project)?.members.keys();
 
-        (restricts_project(catalog, part) && members.eq([&member])).then_some(member)
+        (catalog.imports_as_restricted(part) && members.eq([&member])).then_some(member)
+    }
+
+    /// Restores a restriction that the catalogue has missed. The note can name the project, because
+    /// the caller has managed it until now.
+    pub(super) async fn restrict_again(&mut self, project: ProjectId) -> Result<(), Error> {
+        let catalog = &self.api.catalog;
+        let Some(name) = catalog.read(|all| all.project(project).map(|found| found.name.clone()))
+        else {
+            return Ok(());
+        };
+
+        if !self.request.dry_run {
+            let restrict = UserCommand::ChangeProject(ChangeProject {
+                project,
+                is_sealed: Some(true),
+                ..Default::default()
+            });
+            catalog
+                .propose(self.caller, Command::Users(restrict))
+                .await?;
+        }
+
+        self.notes.insert(format!(
+            "the import restricts the project {name}, because the archive records it as restricted. Only its members can then see it, and it needs its own storage policy. To give access, run `reelmesh projects member PROJECT USER manager` or `reelmesh projects unrestrict PROJECT` as its manager, or {LOCALLY}."
+        ));
+        Ok(())
     }
 
     /// Says which settings a restricted project lacks. Call it before importing `part`.
@@ -130,13 +156,13 @@ impl Import<'_> {
             all.project(part.folder.project)
                 .is_some_and(|project| !project.is_sealed)
         });
-        if catalog.read(|all| restricts_project(all, part)) {
+        if !self.omits_hidden && catalog.read(|all| all.imports_as_restricted(part)) {
             self.notes.insert(format!(
                 "restricted projects that the catalogue has lost come back without members or storage policies, so their new uploads aren't backed up. Run `reelmesh projects ls`, `reelmesh projects member PROJECT USER manager` and `reelmesh storage policies create` {LOCALLY}."
             ));
         } else if is_open && !self.hides_project(part) {
             self.notes.insert(format!(
-                "the project {} is restricted in the archive, but not in the catalogue. To restrict it again, check that it has a manager, and run `reelmesh projects restrict`.",
+                "the project {} is restricted in the archive, but stays open, because its restriction was removed later. To restrict it again, check that it has a manager, and run `reelmesh projects restrict`.",
                 part.folder.project_name
             ));
         }
@@ -147,7 +173,8 @@ impl Import<'_> {
         let Self {
             request,
             mut result,
-            hidden,
+            mut hidden,
+            omits_hidden,
             mut notes,
             ..
         } = self;
@@ -162,6 +189,12 @@ impl Import<'_> {
             );
         }
 
+        if omits_hidden {
+            hidden = ArchiveImport::default();
+            notes.insert(format!(
+                "if the name belongs to one of the {HIDDEN}, its files and failures aren't reported. To check them, run the same command {LOCALLY}."
+            ));
+        }
         if hidden.files + hidden.relinked.files + hidden.moved.files > 0 {
             notes.insert(format!(
                 "the import includes files of {HIDDEN}. They aren't counted here."
@@ -184,17 +217,31 @@ impl Import<'_> {
             ));
         }
 
-        // The CLI never truncates lines with this prefix.
         let notes = notes.iter().map(|note| format!("Note: {note}"));
         result.changes.extend(notes);
         result
     }
 }
 
-/// Whether importing `part` creates a restricted project, or restricts an imported one.
-fn restricts_project(catalog: &Catalog, part: &ImportFiles) -> bool {
-    part.folder.is_sealed
-        && catalog
-            .project(part.folder.project)
-            .is_none_or(|project| !project.is_sealed && project.created_at >= part.recorded_at)
+/// Whether a user selects a project by a name that none of their projects has.
+pub(super) fn names_unseen_project(
+    catalog: &Catalog,
+    caller: Caller,
+    request: &ImportArchive,
+) -> bool {
+    let name = request.project.as_deref();
+    name.zip(user_permissions(catalog, caller))
+        .is_some_and(|(name, permissions)| {
+            catalog
+                .project_called(name)
+                .is_none_or(|project| !permissions.sees(project.id))
+        })
+}
+
+/// `None` for a caller without an account, and in a cluster without users.
+fn user_permissions(catalog: &Catalog, caller: Caller) -> Option<Permissions> {
+    let Principal::Account(account) = caller.by()?.who else {
+        return None;
+    };
+    catalog.has_users().then(|| catalog.permissions(&account))
 }

@@ -131,6 +131,14 @@ impl Import<'_> {
             if let Some(listed) = earlier {
                 // A rename has left it behind, so the catalogue usually has it under its new name.
                 file = listed.file.clone();
+                if self
+                    .api
+                    .catalog
+                    .read(|all| all.original(file.video).is_some())
+                {
+                    // Its project is a guess, which must not count as a later move.
+                    file.uploaded_at = part.recorded_at;
+                }
                 if self.announcements.lists(&file.blake3) {
                     return Ok(());
                 }

@@ -6,8 +6,6 @@ use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, prompt, table};
 
-/// Number of errors that are kept, and of changes.
-const ERRORS_LISTED: usize = 100;
 const NOT_IMPORTED: &str = "Warning: an archive has no members, roles or storage policies, and its restrictions and locks can be outdated. Check them in each imported project.";
 
 #[derive(Debug, clap::Args)]
@@ -148,10 +146,10 @@ pub(super) async fn all_parts(
     }
 }
 
-/// Notes are about the whole import, so each is kept once, even beyond the limit.
+/// The node limits the lines of each part, and several parts can have the same note.
 fn add_lines(lines: &mut Vec<String>, new: Vec<String>) {
     for line in new {
-        if (lines.len() < ERRORS_LISTED || line.starts_with("Note: ")) && !lines.contains(&line) {
+        if !lines.contains(&line) {
             lines.push(line);
         }
     }
@@ -159,13 +157,12 @@ fn add_lines(lines: &mut Vec<String>, new: Vec<String>) {
 
 #[cfg(test)]
 mod tests {
-    use super::{ERRORS_LISTED, add_lines};
+    use super::add_lines;
 
     #[test]
-    fn a_note_is_kept_once_in_a_full_list() {
-        let mut lines = vec![String::new(); ERRORS_LISTED];
-        let new = ["a.mov: missing", "Note: left out", "Note: left out"];
-        add_lines(&mut lines, new.map(str::to_owned).into());
-        assert_eq!(lines[ERRORS_LISTED..], ["Note: left out"]);
+    fn a_note_is_kept_once_in_a_long_list() {
+        let mut lines = vec![String::new(); 1000];
+        add_lines(&mut lines, vec!["left out".to_owned(); 2]);
+        assert_eq!(lines[1000..], ["left out"]);
     }
 }

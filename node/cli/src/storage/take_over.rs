@@ -122,7 +122,7 @@ fn print(shared: &Shared, report: &Report) {
         fields.push(("To verify", format!("up to {}", table::bytes(bytes))));
     }
 
-    table::details(shared, report, &fields);
+    table::wide_details(shared, report, &fields);
     if shared.json {
         return;
     }

@@ -159,6 +159,11 @@ impl Catalog {
         self.log_move(context, &video, to);
         self.queue_index_updates(&video);
         video.project = to;
+        if self.level().reconciles_archives()
+            && let Some(archival) = video.archival.as_deref_mut()
+        {
+            archival.project_as_of = Some(context.moved_at.unwrap_or(context.at));
+        }
         if video.belongs_in_folder() || video.folder.is_some() {
             video.folder = into.or(video.folder);
         }

@@ -71,6 +71,9 @@ pub struct Project {
     /// When the lock was last set. Unconfirmed time since then extends it.
     #[since(5)]
     pub locked_at: Timestamp,
+    /// When its restriction was last removed. An older index in an archive doesn't restore it.
+    #[since(5)]
+    pub unsealed_at: Option<Timestamp>,
 }
 
 /// A member of a project.
@@ -178,6 +181,9 @@ impl Catalog {
         );
         set(&mut project.editors_share, command.editors_share);
         set(&mut project.is_sealed, command.is_sealed);
+        if old.is_sealed && !project.is_sealed && self.level().reconciles_archives() {
+            project.unsealed_at = Some(context.at);
+        }
         set(&mut project.is_closed, command.is_closed);
         if let Some(until) = command.locked_until
             && project.locked_until != Some(until)
@@ -340,7 +346,7 @@ impl Catalog {
     }
 
     /// Whether a user is a member of a project, directly or through a group.
-    pub(crate) fn is_member(&self, user: UserId, project: ProjectId) -> bool {
+    pub fn is_member(&self, user: UserId, project: ProjectId) -> bool {
         let roles = self.users.levels.get(&user);
         roles.is_some_and(|roles| roles.contains_key(&project))
     }

@@ -1,6 +1,6 @@
 //! Importing the files of an archive into a new catalogue.
 
-use catalog::access::users::{MoveVideos, UserCommand};
+use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::archive::{ArchiveCommand, Details, Mount, Tier};
 use catalog::deletion::{DeletionCommand, Resume};
@@ -51,6 +51,7 @@ pub(crate) fn card() -> ImportFiles {
         recorded_at: at_ms(2),
         files: vec![file(1, "a.mov"), file(2, "a.txt")],
         empty: vec!["empty".to_owned()],
+        requested_by: None,
     }
 }
 
@@ -383,6 +384,69 @@ fn a_restored_catalogue_repeats_a_move_to_a_restricted_project() {
         (video.project, video.archive_copies().count()),
         (project(), 1)
     );
+}
+
+#[test]
+fn only_a_newer_index_moves_a_file_between_restricted_projects() {
+    let mut world = cluster();
+    add_user(&mut world);
+    let first = project();
+    let second = ProjectId::from_uuid(*video_id(78).as_uuid());
+    let check = |world: &mut World, indexed, time, expected| {
+        let mut request = card();
+        request.folder.project = indexed;
+        request.recorded_at = at_ms(time);
+        import(world, &request);
+
+        let video = world.catalog.video(video_id(1)).unwrap();
+        assert_eq!(video.project, expected, "{time}");
+    };
+
+    check(&mut world, first, 10, first);
+    check(&mut world, second, 5, first);
+    check(&mut world, second, 30, second);
+    check(&mut world, first, 20, second);
+    check(&mut world, first, 40, first);
+
+    apply(
+        &mut world,
+        Command::Users(commands::move_video(video_id(1), second)),
+    );
+    check(&mut world, first, 50, second);
+}
+
+#[test]
+fn an_index_from_before_a_restriction_was_removed_does_not_restore_it() {
+    for level in [FormatLevel::FOURTH, FormatLevel::NEWEST] {
+        let mut world = cluster_at(level);
+        add_user(&mut world);
+        apply(
+            &mut world,
+            Command::Users(commands::create_project(project(), "Spring")),
+        );
+        let restrict = |is_sealed| {
+            Command::Users(UserCommand::ChangeProject(ChangeProject {
+                project: project(),
+                is_sealed: Some(is_sealed),
+                ..Default::default()
+            }))
+        };
+        let mut request = card();
+        request.recorded_at = at_ms(2000);
+        let archive = Command::Archive(ArchiveCommand::Import(Box::new(request.clone())));
+        for command in [restrict(true), archive, restrict(false)] {
+            world.apply(at_ms(3000), command).reply.unwrap();
+        }
+
+        let all = &world.catalog;
+        let folder = all.folder_to_import(None, &request).unwrap();
+        let lacks_time = level == FormatLevel::FOURTH;
+        for (time, expected) in [(2000, false), (2500, lacks_time), (4000, true)] {
+            request.recorded_at = at_ms(time);
+            let is_missed = all.has_missed_restriction(&request, folder, &request.files[0]);
+            assert_eq!(is_missed, expected, "{time}");
+        }
+    }
 }
 
 #[test]

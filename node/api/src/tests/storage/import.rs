@@ -78,10 +78,35 @@ fn index(video: VideoId, is_sealed: bool) -> ImportFiles {
             ..Default::default()
         }],
         empty: Vec::new(),
+        requested_by: None,
     }
 }
 
 async fn import(node: &Node, part: ImportFiles, is_cold: bool) -> ArchiveImport {
+    Box::pin(import_with(
+        node,
+        part,
+        is_cold,
+        &import_request(None, false),
+    ))
+    .await
+}
+
+fn import_request(project: Option<&str>, dry_run: bool) -> ImportArchive {
+    ImportArchive {
+        archive: "nas".to_owned(),
+        project: project.map(str::to_owned),
+        dry_run,
+        ..Default::default()
+    }
+}
+
+async fn import_with(
+    node: &Node,
+    part: ImportFiles,
+    is_cold: bool,
+    request: &ImportArchive,
+) -> ArchiveImport {
     let store = Origin::in_memory();
     let key = format!("{}/{}", part.folder_path(), part.files[0].name());
     store.put(&key, Bytes::from_static(ORIGINAL)).await.unwrap();
@@ -90,13 +115,11 @@ async fn import(node: &Node, part: ImportFiles, is_cold: bool) -> ArchiveImport 
         who: Principal::Account(admin_account(node)),
         project: ProjectId::LIBRARY,
     });
-    let request = ImportArchive {
-        archive: "nas".to_owned(),
-        ..Default::default()
-    };
     let announcements = Announcements::read(&store).await.unwrap();
-    let mut import = Import::new(&node.api, admin, &request, &store, announcements, is_cold);
-    Box::pin(import.files(part)).await.unwrap();
+    let mut import = Import::new(&node.api, admin, request, &store, announcements, is_cold);
+    if import.selects(&part.folder) {
+        Box::pin(import.files(part)).await.unwrap();
+    }
     import.finish()
 }
 
@@ -161,4 +184,67 @@ async fn hidden_files_of_a_cold_archive_or_a_removed_project_are_reported_as_lef
         check(&result, 1, "`reelmesh originals import nas` as root");
     }
     assert_eq!(project_of(&node, upload(1)), None);
+}
+
+#[tokio::test]
+async fn a_project_that_was_restricted_after_the_backup_is_restricted_again() {
+    for is_known in [false, true] {
+        let (node, _) = Box::pin(studio()).await;
+        node.users(commands::create_project(project(), "Secret"))
+            .await;
+        if is_known {
+            Box::pin(import(&node, index(upload(1), false), false)).await;
+        }
+        let mut part = index(upload(1), true);
+        part.recorded_at = Timestamp::from_millis(4_000_000_000_000);
+        let admin = admin_account(&node);
+
+        for dry_run in [true, false] {
+            let request = import_request(None, dry_run);
+            let result = Box::pin(import_with(&node, part.clone(), false, &request)).await;
+
+            let text = format!("{result:?}");
+            assert!(text.contains("restricts the project Secret"), "{text}");
+            assert!(text.contains("projects unrestrict"), "{text}");
+            assert_eq!(result.files + result.known + result.failed, 0, "{text}");
+            let permissions = node.catalog.read(|all| all.permissions(&admin));
+            assert_eq!(permissions.sees(project()), dry_run);
+        }
+        assert_eq!(project_of(&node, upload(1)), Some(project()));
+    }
+}
+
+#[tokio::test]
+async fn the_audit_log_names_the_importer_of_hidden_files() {
+    let (node, moved) = Box::pin(studio()).await;
+    create_restricted(&node).await;
+    Box::pin(import(&node, index(moved, true), false)).await;
+
+    // The import, and the move in each of its projects.
+    let named: Vec<Principal> = node.catalog.read(|all| {
+        all.audit_entries_before(None)
+            .take(3)
+            .map(|entry| entry.who)
+            .collect()
+    });
+    assert_eq!(named, [Principal::Account(admin_account(&node)); 3]);
+}
+
+#[tokio::test]
+async fn selecting_a_hidden_project_does_not_confirm_its_name() {
+    for (exists, is_cold) in [(false, false), (true, false), (true, true)] {
+        let (node, _) = Box::pin(studio()).await;
+        if exists {
+            create_restricted(&node).await;
+        }
+
+        let mut results = Vec::new();
+        for name in ["Other", "Secret"] {
+            let request = import_request(Some(name), false);
+            let part = index(upload(1), true);
+            results.push(Box::pin(import_with(&node, part, is_cold, &request)).await);
+        }
+        assert_eq!(results[0], results[1]);
+        assert_eq!(project_of(&node, upload(1)).is_none(), is_cold);
+    }
 }
