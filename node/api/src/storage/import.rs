@@ -23,7 +23,6 @@ use protocol::name::is_same;
 use protocol::time::Timestamp;
 use tokio::time::Instant;
 
-use super::import_access::names_unseen_project;
 use super::import_unindexed::describe_folder;
 use super::take_over::check_owner;
 use crate::error::Error;
@@ -55,8 +54,6 @@ pub(crate) struct Import<'a> {
     /// The result for the files at `hidden_keys`, which the caller can't see.
     pub(super) hidden: ArchiveImport,
     pub(super) hidden_keys: BTreeSet<String>,
-    /// Whether the response must not depend on `hidden`, which would confirm a project's name.
-    pub(super) omits_hidden: bool,
     /// Advice that isn't about a single file.
     pub(super) notes: BTreeSet<String>,
 }
@@ -172,9 +169,6 @@ impl<'a> Import<'a> {
             },
             hidden: ArchiveImport::default(),
             hidden_keys: BTreeSet::new(),
-            omits_hidden: api
-                .catalog
-                .read(|all| names_unseen_project(all, caller, request)),
             notes: BTreeSet::new(),
         }
     }
@@ -193,7 +187,7 @@ impl<'a> Import<'a> {
         self.result.next_cursor.is_none()
     }
 
-    pub(crate) fn selects(&self, folder: &FolderInfo) -> bool {
+    pub(super) fn selects(&self, folder: &FolderInfo) -> bool {
         let project = self.request.project.as_deref();
         project.is_none_or(|name| is_same(name, &folder.project_name))
     }
@@ -223,9 +217,8 @@ impl<'a> Import<'a> {
     /// The newest index comes first, so that the newest file gets a card's path.
     async fn indexed_files(&mut self, step: &str, indexes: &Indexes) -> Result<(), Error> {
         for (&number, index) in indexes.valid.iter().rev() {
-            // In this order, the cursor doesn't show whether a project is selected.
-            if !self.begins(format!("{step}.{:010}", u32::MAX - number))
-                || !self.selects(&index.folder)
+            if !self.selects(&index.folder)
+                || !self.begins(format!("{step}.{:010}", u32::MAX - number))
             {
                 continue;
             }

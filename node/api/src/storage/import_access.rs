@@ -6,7 +6,7 @@ use catalog::access::users::{ChangeProject, Member, Permissions, SetMember, User
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::{Catalog, Command};
 use protocol::archive_index::FileInfo;
-use protocol::http::storage::import::{ArchiveImport, ImportArchive};
+use protocol::http::storage::import::ArchiveImport;
 use protocol::id::ProjectId;
 use tracing::warn;
 
@@ -156,7 +156,7 @@ impl Import<'_> {
             all.project(part.folder.project)
                 .is_some_and(|project| !project.is_sealed)
         });
-        if !self.omits_hidden && catalog.read(|all| all.imports_as_restricted(part)) {
+        if catalog.read(|all| all.imports_as_restricted(part)) {
             self.notes.insert(format!(
                 "restricted projects that the catalogue has lost come back without members or storage policies, so their new uploads aren't backed up. Run `reelmesh projects ls`, `reelmesh projects member PROJECT USER manager` and `reelmesh storage policies create` {LOCALLY}."
             ));
@@ -173,8 +173,7 @@ impl Import<'_> {
         let Self {
             request,
             mut result,
-            mut hidden,
-            omits_hidden,
+            hidden,
             mut notes,
             ..
         } = self;
@@ -189,12 +188,6 @@ impl Import<'_> {
             );
         }
 
-        if omits_hidden {
-            hidden = ArchiveImport::default();
-            notes.insert(format!(
-                "if the name belongs to one of the {HIDDEN}, its files and failures aren't reported. To check them, run the same command {LOCALLY}."
-            ));
-        }
         if hidden.files + hidden.relinked.files + hidden.moved.files > 0 {
             notes.insert(format!(
                 "the import includes files of {HIDDEN}. They aren't counted here."
@@ -221,21 +214,6 @@ impl Import<'_> {
         result.changes.extend(notes);
         result
     }
-}
-
-/// Whether a user selects a project by a name that none of their projects has.
-pub(super) fn names_unseen_project(
-    catalog: &Catalog,
-    caller: Caller,
-    request: &ImportArchive,
-) -> bool {
-    let name = request.project.as_deref();
-    name.zip(user_permissions(catalog, caller))
-        .is_some_and(|(name, permissions)| {
-            catalog
-                .project_called(name)
-                .is_none_or(|project| !permissions.sees(project.id))
-        })
 }
 
 /// `None` for a caller without an account, and in a cluster without users.

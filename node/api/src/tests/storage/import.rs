@@ -83,29 +83,14 @@ fn index(video: VideoId, is_sealed: bool) -> ImportFiles {
 }
 
 async fn import(node: &Node, part: ImportFiles, is_cold: bool) -> ArchiveImport {
-    Box::pin(import_with(
-        node,
-        part,
-        is_cold,
-        &import_request(None, false),
-    ))
-    .await
-}
-
-fn import_request(project: Option<&str>, dry_run: bool) -> ImportArchive {
-    ImportArchive {
-        archive: "nas".to_owned(),
-        project: project.map(str::to_owned),
-        dry_run,
-        ..Default::default()
-    }
+    Box::pin(import_with(node, part, is_cold, false)).await
 }
 
 async fn import_with(
     node: &Node,
     part: ImportFiles,
     is_cold: bool,
-    request: &ImportArchive,
+    dry_run: bool,
 ) -> ArchiveImport {
     let store = Origin::in_memory();
     let key = format!("{}/{}", part.folder_path(), part.files[0].name());
@@ -115,11 +100,14 @@ async fn import_with(
         who: Principal::Account(admin_account(node)),
         project: ProjectId::LIBRARY,
     });
+    let request = ImportArchive {
+        archive: "nas".to_owned(),
+        dry_run,
+        ..Default::default()
+    };
     let announcements = Announcements::read(&store).await.unwrap();
-    let mut import = Import::new(&node.api, admin, request, &store, announcements, is_cold);
-    if import.selects(&part.folder) {
-        Box::pin(import.files(part)).await.unwrap();
-    }
+    let mut import = Import::new(&node.api, admin, &request, &store, announcements, is_cold);
+    Box::pin(import.files(part)).await.unwrap();
     import.finish()
 }
 
@@ -200,8 +188,7 @@ async fn a_project_that_was_restricted_after_the_backup_is_restricted_again() {
         let admin = admin_account(&node);
 
         for dry_run in [true, false] {
-            let request = import_request(None, dry_run);
-            let result = Box::pin(import_with(&node, part.clone(), false, &request)).await;
+            let result = Box::pin(import_with(&node, part.clone(), false, dry_run)).await;
 
             let text = format!("{result:?}");
             assert!(text.contains("restricts the project Secret"), "{text}");
@@ -228,23 +215,4 @@ async fn the_audit_log_names_the_importer_of_hidden_files() {
             .collect()
     });
     assert_eq!(named, [Principal::Account(admin_account(&node)); 3]);
-}
-
-#[tokio::test]
-async fn selecting_a_hidden_project_does_not_confirm_its_name() {
-    for (exists, is_cold) in [(false, false), (true, false), (true, true)] {
-        let (node, _) = Box::pin(studio()).await;
-        if exists {
-            create_restricted(&node).await;
-        }
-
-        let mut results = Vec::new();
-        for name in ["Other", "Secret"] {
-            let request = import_request(Some(name), false);
-            let part = index(upload(1), true);
-            results.push(Box::pin(import_with(&node, part, is_cold, &request)).await);
-        }
-        assert_eq!(results[0], results[1]);
-        assert_eq!(project_of(&node, upload(1)).is_none(), is_cold);
-    }
 }
