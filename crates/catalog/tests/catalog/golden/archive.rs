@@ -196,6 +196,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 ..Default::default()
             }],
             reads_cold: true,
+            project_as_of: Some(at_ms(4)),
             ..Default::default()
         })),
         ..video()

@@ -1,5 +1,6 @@
 //! Samples of the commands and records for names and indexes in archives.
 
+use catalog::access::caller::Principal;
 use catalog::archive::rename::{Cause, Outdated, Rename};
 use catalog::archive::{ArchiveCommand, ArchiveRecord};
 use catalog::upload::offline::HoldReason;
@@ -36,6 +37,7 @@ pub(super) fn check(golden: &mut Golden) {
     let mut import = crate::archive_import::card();
     import.files[0].is_replaced = true;
     import.files[1].is_held = true;
+    import.requested_by = Some(Principal::CLUSTER);
     import.files[0].library_folder = Some(LibraryFolder {
         path: "Day 1/名".to_owned(),
         card_depth: Some(2),
