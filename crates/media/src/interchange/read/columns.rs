@@ -233,7 +233,7 @@ pub(super) fn column(head: &str) -> Option<Column> {
 
 /// Splits a heading into words, so that `SourceIn`, `source_in` and `Source In (TC)` are
 /// equivalent.
-fn tokens(head: &str) -> Vec<String> {
+pub(super) fn tokens(head: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut was_lower = false;
     for letter in head.chars() {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use protocol::media::{FrameRange, FrameRate};
 
-use super::super::columns::{Role, column};
+use super::super::columns::{Role, column, tokens};
 use super::super::range::fields;
 use super::super::rows::{
     Row, TITLES_MAX, can_be_header, cell, filled, heading, is_total, position,
@@ -24,6 +24,9 @@ const DESCRIPTIONS: &str =
     "descri beschreibung comment kommentar note text описание 説明 描述 说明 설명";
 const AUTHORS: &str = "author autor auteur commenter user";
 const COLOURS: &str = "colo farbe couleur";
+
+/// Last words of headings such as `Comment ID` and `Commented At`.
+const DETAILS: &str = "id no nr number count date time timestamp at on by type status url link";
 
 /// Reads a table with a header; `None` if it has no header that is understood.
 pub(super) fn read(rows: &[Row]) -> Option<Result<Vec<Marker>, Error>> {
@@ -109,15 +112,17 @@ impl Columns {
     fn of(header: &[String]) -> Option<Self> {
         let start = start(header)?;
         let with_word = |words: &str, taken: &[Option<usize>]| {
-            let mut free = (0..header.len()).filter(|index| !taken.contains(&Some(*index)));
-            free.find(|index| {
+            let free = (0..header.len()).filter(|index| !taken.contains(&Some(*index)));
+            let found = free.filter(|index| {
                 // `Clip Name` and `Reel Name` are not the name of the marker.
                 let is_free = column(&header[*index]).is_none_or(|found| found.role == Role::Name);
                 let name = heading(&header[*index]);
                 is_free && words.split(' ').any(|word| name.contains(word))
-            })
+            });
+            found.min_by_key(|index| is_detail(&header[*index]))
         };
-        let author = with_word(AUTHORS, &[]);
+        let comment = header.iter().position(|head| is_user_comment(head));
+        let author = with_word(AUTHORS, &[comment]);
         let description = with_word(DESCRIPTIONS, &[author]);
         let name = with_word(NAMES, &[author, description]).or_else(|| position(header, "marker"));
         name.or(description)?;
@@ -167,6 +172,21 @@ impl Columns {
         });
         markers.collect()
     }
+}
+
+/// Whether a heading names a detail of a comment or a user, as `Note #` and `User ID` do.
+fn is_detail(head: &str) -> bool {
+    let last = tokens(head).pop().unwrap_or_default();
+    head.contains('#') || DETAILS.split(' ').any(|word| word == last)
+}
+
+/// Whether a heading names the text although it mentions the author, as `User Comment` does.
+fn is_user_comment(head: &str) -> bool {
+    let name = heading(head);
+    let mut endings = AUTHORS
+        .split(' ')
+        .filter_map(|word| name.strip_prefix(word));
+    endings.any(|ending| matches!(ending, "comment" | "comments" | "note" | "notes"))
 }
 
 /// Reads our own CSV export, which gives each marker's video and frame numbers.

@@ -66,6 +66,24 @@ fn markers_of_resolve_have_a_name_and_a_note() {
 }
 
 #[test]
+fn ids_and_dates_are_not_read_as_the_text_or_the_author() {
+    let video = video(PAL, "01:00:00:00", 250);
+    for (header, cells) in [
+        (
+            "Comment ID,Commenter ID,Commenter,Comment",
+            "17,u9,Ana,Loud",
+        ),
+        ("Commenter,Commented At,Comment", "Ana,2024-03-01,Loud"),
+        ("Note #,Note Type,Note,Author", "1,Audio,Loud,Ana"),
+        ("User Comment,User", "Loud,Ana"),
+        ("User ID,Notes", "Ana,Loud"),
+    ] {
+        let list = format!("{header},Timecode\n{cells},01:00:02:00\n");
+        check(&list, &video, &[(50, 1, "Loud", "Ana")]);
+    }
+}
+
+#[test]
 fn markers_of_avid_have_an_author() {
     let list = "Isabel\t01:00:01:00\tV1\tgreen\tRespeed 200% to 100%\t1\n\
         Isabel\t01:00:02:00\tTC1\tblack\t5\" screen,\nsecond line\t25\t\tBlack\n";
