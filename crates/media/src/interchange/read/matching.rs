@@ -7,12 +7,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::media::FrameRange;
-use protocol::name::folded;
 use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::conflict::common_folders;
-use super::names::{self, Names, ReelName, is_file, key, key_of_reel, stem};
+use super::names::{self, Names, ReelName, is_file, key, key_of_reel, normalised, stem};
 use super::{Conflict, Cut, Doubt, Origin, Placed, Range};
 use crate::interchange::Reel;
 
@@ -426,7 +425,7 @@ impl Candidate {
     /// Whether it is a still that the event names. The extension must match, because cameras
     /// write thumbnails with the names of their videos.
     pub fn is_still_of(&self, cut: &Cut) -> bool {
-        let is_own = |file: &String| folded(file) == folded(&self.filename);
+        let is_own = |file: &String| normalised(file) == normalised(&self.filename);
         cut.can_hold_still && self.origin.kind == ItemKind::Still && cut.files.iter().any(is_own)
     }
 
@@ -456,7 +455,7 @@ impl Candidate {
     }
 
     fn evidence(&self, cut: &Cut, names: &Names) -> Evidence {
-        let (full, own_stem) = (folded(&self.filename), stem(&self.filename));
+        let (full, own_stem) = (normalised(&self.filename), stem(&self.filename));
         let named = names.files.iter().map(|name| {
             let is_sequence = names::is_same_sequence(&name.full, &self.filename);
             if name.full == full || name.full == own_stem || is_sequence {
@@ -474,7 +473,7 @@ impl Candidate {
         let name = named.max().unwrap_or(NameMatch::No);
         let reels = names.reels.iter().map(|reel| self.on_reel(reel));
         let reel = reels.max().unwrap_or(ReelMatch::Unknown);
-        let card = self.card.as_deref().map(folded);
+        let card = self.card.as_deref().map(normalised);
         let is_on_path = card.is_some_and(|card| names.folders.contains(&card));
         let of_name = match name {
             NameMatch::No => 0,

@@ -53,7 +53,7 @@ impl NameFilter {
             names: BTreeSet::new(),
             shots: cuts
                 .iter()
-                .filter_map(|it| it.shot.as_deref().map(folded))
+                .filter_map(|it| it.shot.as_deref().map(normalised))
                 .collect(),
             reels: BTreeSet::new(),
             lengths: BTreeSet::new(),
@@ -146,7 +146,7 @@ pub(super) struct ReelName {
 impl Names {
     pub(super) fn of(cut: &Cut) -> Self {
         let files = cut.files.iter().map(|name| Name {
-            full: folded(name),
+            full: normalised(name),
             stem: stem(name),
             key: key(name),
         });
@@ -164,7 +164,11 @@ impl Names {
                 .filter_map(|name| Some(key(&sequence::referred_to(name)?.to_string())))
                 .collect(),
             reels: reels.filter(|reel| !reel.key.is_empty()).collect(),
-            folders: cut.folders.iter().map(|folder| folded(folder)).collect(),
+            folders: cut
+                .folders
+                .iter()
+                .map(|folder| normalised(folder))
+                .collect(),
         }
     }
 
@@ -174,12 +178,22 @@ impl Names {
     }
 }
 
+/// Case-folds a name, and makes all kinds of spaces equal. Text from a web page has no-break
+/// spaces, and so do the names of macOS screen recordings.
+pub(super) fn normalised(name: &str) -> String {
+    let name = folded(name);
+    if name.is_ascii() {
+        return name;
+    }
+    name.replace(|c: char| c.is_whitespace() && !c.is_ascii(), " ")
+}
+
 /// Normalises a file name for comparison: no folder, no extension, no frame range, lower case.
 pub fn stem(path: &str) -> String {
     let name = without_folder(path);
     match sequence::pattern(name).filter(|it| !it.shot("").is_empty()) {
-        Some(it) => folded(without_extension(&format!("{}{}", it.shot(""), it.suffix))),
-        None => folded(without_extension(name)),
+        Some(it) => normalised(without_extension(&format!("{}{}", it.shot(""), it.suffix))),
+        None => normalised(without_extension(name)),
     }
 }
 
@@ -191,7 +205,8 @@ fn without_folder(path: &str) -> &str {
 pub(super) fn is_same_sequence(path: &str, filename: &str) -> bool {
     sequence::pattern(filename).is_some_and(|own| {
         sequence::referred_to(without_folder(path)).is_some_and(|it| {
-            folded(&it.prefix) == folded(&own.prefix) && it.suffix.eq_ignore_ascii_case(&own.suffix)
+            normalised(&it.prefix) == normalised(&own.prefix)
+                && it.suffix.eq_ignore_ascii_case(&own.suffix)
         })
     })
 }
@@ -256,8 +271,12 @@ pub(super) fn key(name: &str) -> String {
 
 /// A key for a reel name that ignores case, punctuation and spaces.
 pub(super) fn key_of_reel(reel: &str) -> String {
-    let key = letters(&folded(reel));
-    if key.is_empty() { folded(reel) } else { key }
+    let key = letters(&normalised(reel));
+    if key.is_empty() {
+        normalised(reel)
+    } else {
+        key
+    }
 }
 
 /// Whether two names belong to one series of cards or folders, such as `A001` and `B002`, or
@@ -288,7 +307,7 @@ pub fn shot_names(stem: &str) -> impl Iterator<Item = &str> {
 
 /// Whether the video `filename` is named after the shot of `cut`.
 pub(super) fn is_of_shot(cut: &Cut, filename: &str) -> bool {
-    let shot = cut.shot.as_deref().map(folded);
+    let shot = cut.shot.as_deref().map(normalised);
     shot.is_some_and(|shot| shot_names(&stem(filename)).any(|name| name == shot))
 }
 

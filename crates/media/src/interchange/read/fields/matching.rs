@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::fields::Fields;
 use protocol::fields::label::FieldLabels;
 use protocol::id::VideoId;
-use protocol::name::folded;
 use protocol::name::mentions::Mentions;
 
 use super::super::columns::{Role, column};
-use super::super::names::{shot_names, stem};
+use super::super::names::{normalised, shot_names, stem};
 use super::super::place::{self, Place};
 use super::super::rows::{HEADING_MAX_BYTES, heading};
 use super::super::table::SHOTS;
@@ -191,7 +190,7 @@ impl Matcher {
             return ("", Err("the row has no video ID, name, reel or folder"));
         };
         if first == Key::Id {
-            let found: Vec<usize> = self.with(Key::Id, folded(name)).collect();
+            let found: Vec<usize> = self.with(Key::Id, normalised(name)).collect();
             let found = Some(found).filter(|found| !found.is_empty());
             return (name, found.ok_or("no video that you can edit has this ID"));
         }
@@ -203,7 +202,7 @@ impl Matcher {
             match key {
                 Key::Id => {}
                 Key::Name | Key::Shot => {
-                    lookups.push((key, folded(text)));
+                    lookups.push((key, normalised(text)));
                     lookups.extend(sequence_key(text, &[]).map(|name| (Key::Name, name)));
                 }
                 Key::File => {
@@ -253,11 +252,11 @@ impl Matcher {
 /// The normalised forms of a file name, the most exact first.
 fn names_of(name: &str, folders: &[String]) -> Vec<String> {
     let Some(pattern) = sequence::pattern(name) else {
-        return vec![folded(name), stem(name)];
+        return vec![normalised(name), stem(name)];
     };
     // Frames with bare numbers are named after their folder.
     let shot = pattern.shot(folders.last().map_or("", String::as_str));
-    let shot = (!shot.is_empty()).then(|| folded(shot));
+    let shot = (!shot.is_empty()).then(|| normalised(shot));
     sequence_key(name, folders)
         .into_iter()
         .chain(shot)
@@ -268,7 +267,7 @@ fn names_of(name: &str, folders: &[String]) -> Vec<String> {
 fn sequence_key(name: &str, folders: &[String]) -> Option<String> {
     let pattern = sequence::referred_to(name)?;
     let shot = pattern.shot(folders.last().map_or("", String::as_str));
-    (!shot.is_empty()).then(|| folded(&format!("{shot}#{}", pattern.suffix)))
+    (!shot.is_empty()).then(|| normalised(&format!("{shot}#{}", pattern.suffix)))
 }
 
 /// Whether a video from `own` can be the one that a row with the place `listed` means.

@@ -85,6 +85,22 @@ fn a_row_changes_only_the_one_video_that_it_identifies() {
 }
 
 #[test]
+fn a_no_break_space_in_a_name_matches_a_space() {
+    for (filename, listed) in [
+        ("Take 1.mov", "Take\u{a0}1"),
+        ("9\u{202f}AM.mov", "9 AM.mov"),
+    ] {
+        let mut videos = library();
+        filename.clone_into(&mut videos[6].filename);
+        for header in ["Name", "File", "Shot"] {
+            let text = format!("{header},Status\n{listed},final\n");
+            let found = plan(text.as_bytes(), &|_| videos.clone(), &Options::default()).unwrap();
+            assert_eq!(outcomes(&found), [Outcome::Changed], "{text}");
+        }
+    }
+}
+
+#[test]
 fn headings_become_names_and_empty_cells_erase_nothing() {
     let ale = "Heading\nFPS\t25\n\nColumn\nName\tStart\tArtist\tLens (mm)\t備考\n\nData\n\
         Interview\t01:00:00:00\t\t35\tx\nA001C003\t02:00:00:00\tBen\n";

@@ -6,12 +6,11 @@ mod tests;
 use std::collections::BTreeMap;
 
 use protocol::grade::{self, Cdl, numbers};
-use protocol::name::folded;
 use protocol::name::mentions::Mentions;
 use roxmltree::{Document, Node};
 
 pub use super::names::shot_names;
-use super::names::{is_file, stem};
+use super::names::{is_file, normalised, stem};
 use super::place::{self, Place};
 use super::{Budget, CUTS_MAX, Cut, Duplicates, Limit, limit, parse_as, parts, with_xml};
 use crate::text::{self, Legacy};
@@ -114,7 +113,7 @@ impl Grades {
     /// the place `own`. A grade for another place doesn't count, and an ID that names one of the
     /// video's folders wins over a plain name. A position can be repeated.
     pub fn named(&self, stem: &str, own: &Place) -> Vec<usize> {
-        let stem = folded(stem);
+        let stem = normalised(stem);
         let fits = |index: &usize| self.places[*index].conflict(own).is_none();
         for name in shot_names(&stem) {
             let in_folder = self.in_folder.get(name).into_iter().flatten();
@@ -165,7 +164,11 @@ impl Grades {
 /// Normalises a name. A slash in an ID, as in `ep1/sh010`, is kept, because it tells shots apart.
 fn key(name: &str) -> String {
     let is_shot = !is_file(name) || name.contains('/');
-    if is_shot { folded(name) } else { stem(name) }
+    if is_shot {
+        normalised(name)
+    } else {
+        stem(name)
+    }
 }
 
 /// The grade in the values of `ASC_SOP` and `ASC_SAT`.

@@ -42,6 +42,14 @@ fn written_files_are_read_in_any_encoding() {
 }
 
 #[test]
+fn a_no_break_space_in_an_id_matches_a_space() {
+    let grades = parse(&element("Take\u{a0}1", "0.5"));
+    for name in ["Take 1", "Take\u{202f}1"] {
+        assert_eq!(grades.named(name, &Place::default()), [0]);
+    }
+}
+
+#[test]
 fn exported_timelines_have_the_grade() {
     let mut source = interchange::tests::source(25, 1, false);
     source.grade = Some(warm());
