@@ -10,6 +10,7 @@
 // @setup players
 // @build release
 // @short --growing-frames 1200
+// @alone
 // @seconds 200
 // @covers crates/media/src/hls node/api/src/playback node/api/src/server/h3.rs node/publish/src/growing_playlists.rs
 // @covers crates/worker/src/ladder crates/worker/src/subtitles

@@ -238,6 +238,15 @@ test("a seek before the first segment becomes the start position", () => {
   expect(hls.config.startPosition).toBe(3000);
 });
 
+test("the segment at the playhead isn't skipped after a video underrun", () => {
+  const { hls, element } = createPlayer();
+  const toleranceAt = (currentTime: number, seeking = false) => {
+    Object.assign(element, { currentTime, seeking, buffered: { length: 1, start: () => 0, end: () => 8 } });
+    return hls.config.maxFragLookUpTolerance;
+  };
+  expect([toleranceAt(11.89), toleranceAt(7), toleranceAt(11.89, true)]).toEqual([0, 0.25, 0.25]);
+});
+
 test("destroying the player clears its message", async () => {
   const { load, shown, destroy } = createPlayer();
   load("part-000007.m4s");

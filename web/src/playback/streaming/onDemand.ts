@@ -35,6 +35,7 @@ export class OnDemand {
     private readonly listener: OnDemandListener,
   ) {
     hls.config.fLoader = createSegmentLoader(this.pending, () => this.onPendingChange());
+    preventStallAfterUnderrun(hls, element);
     const usualBuffer = hls.config.maxMaxBufferLength;
     const limitBuffer = () => {
       if (!this.isOnDemand) return;
@@ -103,6 +104,25 @@ export class OnDemand {
     hls.currentLevel = level;
     return true;
   }
+}
+
+/**
+ * While a video segment is late, Chromium plays on with the audio, and often stops just before a segment boundary. The
+ * lookup tolerance of hls.js would then skip the segment at the playhead, and playback would never resume.
+ */
+function preventStallAfterUnderrun({ config }: Hls, element: HTMLVideoElement) {
+  const usual = config.maxFragLookUpTolerance;
+  // A getter, because no event fires when the playhead leaves the buffer.
+  Object.defineProperty(config, "maxFragLookUpTolerance", {
+    get: () => (hasUnderrun(element) ? 0 : usual),
+  });
+}
+
+function hasUnderrun({ buffered, currentTime, seeking }: HTMLVideoElement): boolean {
+  if (seeking) return false;
+  for (let index = 0; index < buffered.length; index++)
+    if (buffered.start(index) <= currentTime && currentTime <= buffered.end(index)) return false;
+  return buffered.length > 0;
 }
 
 /** The smallest H.264 level, which even a lazy video has. hls.js sorts levels in ascending order. */
