@@ -3,6 +3,7 @@
 #
 # @setup test proxy
 # @build release
+# @alone
 # @seconds 170
 # @covers docs/proxy node/cli/src/cluster/address node/base/src/config/address node/api/src/server
 # @covers node/api/src/cluster/health.rs
