@@ -1,6 +1,7 @@
 // Plays and seeks with unmodified hls.js while on-demand renders take longer than its timeout of 10 s.
 //
 // @setup test browsers
+// @alone
 // @seconds 60
 // @covers node/api/src/playback/on_demand node/api/src/playback/hold_time.rs crates/catalog/src/render/on_demand
 

@@ -7,6 +7,7 @@
 //
 // @setup test
 // @short --seconds 30 --upload 15
+// @alone
 // @seconds 110
 // @covers node/api/src/playback/early_playback.rs node/api/src/playback/preview_uploading.rs
 // @covers node/api/src/playback/preview_rendering.rs node/render/src/preview node/src/app/preview.rs
