@@ -15,6 +15,7 @@ use super::token::Quota;
 use super::users::{find_user, print};
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::storage::restriction;
 use crate::{Error, Kind, Shared, examples, progress, table};
 
 #[derive(Debug, clap::Args)]
@@ -195,10 +196,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             videos,
             dry_run,
         } => move_videos(shared, &client, &project, &videos, dry_run).await,
-        Projects::Restrict { project } => {
-            let done = "Restricted project {}. Administrators can see it only if they are members.";
-            set(shared, &client, &project, &sealed(true), done).await
-        }
+        Projects::Restrict { project } => Box::pin(restrict(shared, &client, &project)).await,
         Projects::Unrestrict { project } => {
             let done = "Project {} is no longer restricted.";
             set(shared, &client, &project, &sealed(false), done).await
@@ -498,6 +496,19 @@ async fn move_videos(
     print(shared, &done, || {
         format!("Moved {videos} to {}.", project.name)
     });
+    Ok(())
+}
+
+async fn restrict(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    // Afterwards, an administrator who isn't a member can't see the project's own policies.
+    let project = find_project(client, name).await?;
+    let warning = Box::pin(restriction::warning(client, project.id, &project.name)).await;
+
+    let done = "Restricted project {}. Administrators can see it only if they are members.";
+    set(shared, client, name, &sealed(true), done).await?;
+    for line in &warning {
+        progress::print_notice(&table::printable(line));
+    }
     Ok(())
 }
 

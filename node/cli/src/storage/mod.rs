@@ -6,6 +6,7 @@ pub(crate) mod import;
 pub(crate) mod originals;
 pub(crate) mod policies;
 mod progress;
+pub(crate) mod restriction;
 pub(crate) mod selection;
 mod take_over;
 mod traffic;

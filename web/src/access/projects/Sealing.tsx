@@ -51,6 +51,7 @@ export function SealButton({ project }: { project: Project }) {
           onClose={() => setAsking(false)}
         >
           <p>{is_sealed ? S.unsealMeaning : `${S.meaning} ${S.audit}`}</p>
+          {!is_sealed && <p>{S.policies}</p>}
         </LockoutDialog>
       )}
     </>

@@ -235,6 +235,8 @@ export default {
     meaning: "Administratoren, die keine Mitglieder sind, können ein eingeschränktes Projekt nicht sehen.",
     audit:
       "Administratoren können aber weiterhin Konten und Gruppen der Mitglieder ändern und die API-Tokens des Projekts rotieren. Diese Aktionen werden unter „Aktivität“ protokolliert.",
+    policies:
+      "Speicherrichtlinien für alle Projekte gelten nicht für ein eingeschränktes Projekt. Damit neue Uploads gesichert werden, muss ein Administrator, der Mitglied ist, eine eigene Richtlinie dafür erstellen.",
     unsealMeaning: "Alle Administratoren können dieses Projekt dann sehen und verwalten.",
     locksYouOut:
       "Sie verlieren den Zugriff auf dieses Projekt und können das nicht selbst rückgängig machen.",
