@@ -83,7 +83,7 @@ async fn list(
         println!("Deletions are not on hold.");
     }
     let label = if resume.is_some() {
-        "Hold to end, in place"
+        "Deletions have been on hold"
     } else {
         "On hold"
     };

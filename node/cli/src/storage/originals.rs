@@ -148,16 +148,15 @@ async fn archive(shared: &Shared, client: &Client, args: ArchiveArgs) -> Result<
         return Ok(());
     }
     let is_named = !request.selection.videos.is_empty();
+    let query = OriginalsStatusQuery {
+        selection: request.selection,
+        archive: Some(request.archive),
+    };
     if args.wait {
         let goal = if args.keep { Goal::Copy } else { Goal::Archive };
-        let (selection, archive) = (request.selection, Some(request.archive));
-        progress::wait(
-            shared,
-            client,
-            &OriginalsStatusQuery { selection, archive },
-            goal,
-        )
-        .await?;
+        progress::wait(shared, client, &query, goal).await?;
+    } else {
+        progress::print_problems(shared, client, &query).await;
     }
     check_skipped(&change, is_named)
 }
@@ -184,12 +183,20 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
         max_cold_bytes: 0,
         dry_run: true,
     };
-    let planned = send(client, PATH, &request).await?;
+    let query = OriginalsStatusQuery {
+        selection: request.selection.clone(),
+        archive: None,
+    };
+    let mut planned = send(client, PATH, &request).await?;
+    let restoring = progress::optional_status(shared, client, &query)
+        .await
+        .restoring;
     if args.dry_run {
+        let ongoing = take_ongoing(&mut planned, restoring);
         print(
             shared,
             &planned,
-            describe_restore("Would restore", &planned),
+            describe_restore("Would restore", &planned, ongoing),
         );
         traffic::print(shared, planned.traffic, "the nodes");
         return Ok(());
@@ -198,19 +205,32 @@ async fn restore(shared: &Shared, client: &Client, args: RestoreArgs) -> Result<
         confirm_cold(shared, &planned)?;
     }
     (request.max_cold_bytes, request.dry_run) = (planned.cold_bytes, false);
-    let change = send(client, PATH, &request).await?;
-    print(shared, &change, describe_restore("Restoring", &change));
+    let mut change = send(client, PATH, &request).await?;
+    let ongoing = take_ongoing(&mut change, restoring);
+    print(
+        shared,
+        &change,
+        describe_restore("Restoring", &change, ongoing),
+    );
     if args.wait {
-        let query = OriginalsStatusQuery {
-            selection: request.selection,
-            archive: None,
-        };
         progress::wait(shared, client, &query, Goal::Restore).await?;
+    } else {
+        progress::print_problems(shared, client, &query).await;
     }
     check_skipped(&change, false)
 }
 
-fn describe_restore(verb: &str, change: &OriginalsChange) -> String {
+/// Removes the files that an earlier request is still restoring from the unchanged ones, and
+/// returns them.
+fn take_ongoing(change: &mut OriginalsChange, restoring: FileTotal) -> FileTotal {
+    let files = restoring.files.min(change.unchanged.files);
+    let bytes = restoring.bytes.min(change.unchanged.bytes);
+    change.unchanged.files -= files;
+    change.unchanged.bytes -= bytes;
+    FileTotal { files, bytes }
+}
+
+fn describe_restore(verb: &str, change: &OriginalsChange, ongoing: FileTotal) -> String {
     let kept = change.still_on_nodes;
     let fetched = FileTotal {
         files: change.changed.files.saturating_sub(kept.files),
@@ -220,7 +240,15 @@ fn describe_restore(verb: &str, change: &OriginalsChange) -> String {
         0 => String::new(),
         bytes => format!(", including {} from cold storage", table::bytes(bytes)),
     };
-    format!("{verb} {}{cold}.", total(fetched))
+
+    let started = format!("{verb} {}{cold}.", total(fetched));
+    let earlier = format!("Already restoring {}.", total(ongoing));
+    match (fetched.files, ongoing.files) {
+        (0, 0) if change.skipped.files == 0 => "No files need to be restored.".to_owned(),
+        (_, 0) => started,
+        (0, _) => earlier,
+        _ => format!("{started} {earlier}"),
+    }
 }
 
 fn confirm_cold(shared: &Shared, planned: &OriginalsChange) -> Result<(), Error> {
@@ -340,7 +368,7 @@ pub(crate) fn archive_facts(summary: &ArchivalSummary) -> Vec<(&'static str, Str
 
 #[cfg(test)]
 mod tests {
-    use super::{FileTotal, OriginalsChange, describe_restore, total};
+    use super::{FileTotal, OriginalsChange, describe_restore, take_ongoing, total};
     use crate::{ClientOnly, definition};
 
     #[test]
@@ -352,7 +380,24 @@ mod tests {
             ..OriginalsChange::default()
         };
         let expected = format!("Restoring {}.", total(files(2, 20)));
-        assert_eq!(describe_restore("Restoring", &change), expected);
+        assert_eq!(
+            describe_restore("Restoring", &change, files(0, 0)),
+            expected
+        );
+    }
+
+    #[test]
+    fn a_repeated_restore_is_reported_as_ongoing() {
+        let one = FileTotal { files: 1, bytes: 9 };
+        let mut change = OriginalsChange {
+            unchanged: one,
+            ..OriginalsChange::default()
+        };
+
+        let ongoing = take_ongoing(&mut change, one);
+        let expected = format!("Already restoring {}.", total(one));
+        assert_eq!(describe_restore("Restoring", &change, ongoing), expected);
+        assert_eq!(change.unchanged.files, 0);
     }
 
     #[test]

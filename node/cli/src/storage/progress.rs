@@ -8,7 +8,7 @@ use protocol::http::storage::originals::{
 };
 
 use crate::client::Client;
-use crate::progress::{Bars, Progress};
+use crate::progress::{Bars, Progress, print_notice};
 use crate::{Error, Kind, Shared, table};
 
 const PATH: &str = "/originals/status";
@@ -126,6 +126,27 @@ pub(super) async fn show(
     lines.extend(problems.map(|problem| ("problem", table::printable(problem))));
     table::details(shared, &status, &lines);
     Ok(())
+}
+
+/// The status that adds detail to text output. It is empty with `--json`, and if the request fails,
+/// because the command's result doesn't depend on it.
+pub(super) async fn optional_status(
+    shared: &Shared,
+    client: &Client,
+    query: &OriginalsStatusQuery,
+) -> OriginalsStatus {
+    if shared.json {
+        return OriginalsStatus::default();
+    }
+    let status = Box::pin(client.post_json::<OriginalsStatus>(PATH, query));
+    status.await.unwrap_or_default()
+}
+
+/// Prints why the work can't continue, for a command that doesn't wait for it.
+pub(super) async fn print_problems(shared: &Shared, client: &Client, query: &OriginalsStatusQuery) {
+    for problem in optional_status(shared, client, query).await.problems {
+        print_notice(&table::printable(&problem));
+    }
 }
 
 /// Polls until the selected files have reached `goal`, or can't without a user.

@@ -1,5 +1,6 @@
 //! `reelmesh originals verify`: reads the copies of originals now, and repairs damaged ones.
 
+use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
@@ -131,7 +132,7 @@ pub(super) fn print(state: &Verification) {
     } else {
         &state.problems
     };
-    let rows: Vec<_> = listed.iter().map(row).collect();
+    let rows = table_rows(listed);
     if !rows.is_empty() {
         table::print(["ID", "COPY", "RESULT", "LAST VERIFIED", "NAME"], &rows);
     }
@@ -184,7 +185,33 @@ pub(crate) fn in_place_notice(state: &Verification) -> Option<String> {
         .then(|| format!("In-place media isn't verified on its own storage: {files}."))
 }
 
-fn row(copy: &VerifiedCopy) -> [String; 5] {
+/// Copies in hidden projects have no names, so they share one row for each location and result.
+/// It shows their oldest verification.
+fn table_rows(copies: &[VerifiedCopy]) -> Vec<[String; 5]> {
+    let mut rows = Vec::new();
+    let mut hidden = BTreeMap::new();
+    for copy in copies {
+        if let Some(filename) = &copy.filename {
+            rows.push(row(copy, filename));
+            continue;
+        }
+        let node = copy.node.as_ref().filter(|_| copy.archive.is_none());
+        let key = (&copy.archive, node, name(copy.result));
+        let (oldest, count) = hidden.entry(key).or_insert((copy, 0_u64));
+        *count += 1;
+        if copy.verified_at < oldest.verified_at {
+            *oldest = copy;
+        }
+    }
+
+    for (oldest, count) in hidden.into_values() {
+        let files = table::count(count, "file");
+        rows.push(row(oldest, &format!("({files} in hidden projects)")));
+    }
+    rows
+}
+
+fn row(copy: &VerifiedCopy, label: &str) -> [String; 5] {
     let place = match &copy.archive {
         Some(archive) => format!("archive {archive}"),
         None => format!("node {}", copy.node.as_deref().unwrap_or_default()),
@@ -195,7 +222,7 @@ fn row(copy: &VerifiedCopy) -> [String; 5] {
         name(copy.result).to_owned(),
         copy.verified_at
             .map_or_else(|| "unknown".to_owned(), table::time),
-        table::printable(copy.filename.as_deref().unwrap_or("(in a hidden project)")),
+        table::printable(label),
     ]
 }
 
@@ -225,5 +252,38 @@ pub(super) fn outcome(state: &Verification) -> Result<(), Error> {
         Err(error.hint("check `reelmesh status` and `reelmesh archives`"))
     } else {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hidden_copies_share_a_row_without_hiding_damage() {
+        let copy = |filename: Option<&str>, result| VerifiedCopy {
+            filename: filename.map(str::to_owned),
+            result,
+            ..VerifiedCopy::default()
+        };
+        let rows = table_rows(&[
+            copy(None, CopyResult::Intact),
+            copy(Some("a.mov"), CopyResult::Intact),
+            copy(None, CopyResult::Damaged),
+            copy(None, CopyResult::Intact),
+        ]);
+
+        let rows: Vec<_> = rows
+            .iter()
+            .map(|cells| format!("{} {}", cells[2], cells[4]))
+            .collect();
+        assert_eq!(
+            rows,
+            [
+                "intact a.mov",
+                "damaged (1 file in hidden projects)",
+                "intact (2 files in hidden projects)"
+            ]
+        );
     }
 }
