@@ -13,6 +13,10 @@ Object.assign(markdown.renderer.rules, {
   fence: (tokens, index) => `<pre tabindex="0"><code>${escapeHtml(tokens[index].content)}</code></pre>`,
 });
 
+// Comments are for the guides' tests and for contributors.
+const withoutComments = (tokens, index) => tokens[index].content.replace(/<!--.*?-->/gs, "");
+Object.assign(markdown.renderer.rules, { html_block: withoutComments, html_inline: withoutComments });
+
 /** An error code, a setting, a metric or an alert. A table row that starts with one gets it as its anchor. */
 const IDENTIFIER = /^`([a-z][\w.]+)`(, `[\w.]+`)*$/i;
 

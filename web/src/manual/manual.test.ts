@@ -16,6 +16,11 @@ it("includes every page", () => {
   expect(all.filter((page) => !included.includes(page))).toEqual([]);
 });
 
+it("leaves out comments", () => {
+  expect(pages.filter(({ html }) => /<!--|-->/.test(html)).map(({ url }) => url)).toEqual([]);
+  expect(JSON.stringify(searchEntries(pages))).not.toContain("<!-- test:");
+});
+
 it("has no broken links or images", () => {
   const root = "https://manual.example/";
   const links = pages.flatMap(({ url, html }) =>
