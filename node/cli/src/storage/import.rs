@@ -2,7 +2,6 @@
 
 use protocol::http::storage::import::{ArchiveImport, ImportArchive};
 
-use super::restriction;
 use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, prompt, table};
@@ -83,10 +82,6 @@ pub(super) fn print_notices(total: &ArchiveImport) {
     }
     if !total.projects.is_empty() {
         print_notice(NOT_IMPORTED);
-    }
-    // A project that the import creates or changes can be restricted.
-    if !total.projects.is_empty() || !total.changes.is_empty() {
-        print_notice(&format!("Note: {}", restriction::general_advice("PROJECT")));
     }
 }
 

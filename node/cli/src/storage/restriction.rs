@@ -23,7 +23,7 @@ pub(crate) async fn warning(client: &Client, id: ProjectId, name: &str) -> Vec<S
 }
 
 /// Advice that doesn't depend on the existing policies.
-pub(super) fn general_advice(project: &str) -> String {
+fn general_advice(project: &str) -> String {
     format!(
         "storage policies for all projects skip restricted projects, and don't back up their new uploads. An administrator who is a member, or root on a node, can create a project's own policy with `reelmesh storage policies create NAME --archive ARCHIVE --keep-local --project {}`.",
         shell_quote(project)
