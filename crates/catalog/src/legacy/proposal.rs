@@ -27,6 +27,7 @@ impl Catalog {
     pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
         self.check_guest_rules(caller, &command)?;
         self.check_deletion(caller.by(), &command)?;
+        self.check_input_deletion(caller.by(), &command)?;
         let is_current = self.level >= FormatLevel::THIRD;
         if let Command::Add(additions) = command {
             self.dry_run_additions(caller.by(), &additions)?;

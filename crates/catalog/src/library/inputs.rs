@@ -9,10 +9,12 @@ use std::collections::BTreeSet;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::Timestamp;
 
+use super::trash::TrashCommand;
 use super::video::Video;
 use crate::Catalog;
 use crate::access::caller::Actor;
 use crate::access::users::Permission;
+use crate::command::Command;
 use crate::editing::audio_sync::SyncState;
 use crate::rejection::Reason;
 
@@ -52,6 +54,42 @@ impl Catalog {
         act: Permission,
         file: &Video,
     ) -> Result<(), Reason> {
+        if !self.level().keeps_files_with_video() {
+            return Ok(());
+        }
+        self.check_dependants(by, act, file)
+    }
+
+    /// Makes the check of [`Self::check_other_projects`] on the proposing node, at the format levels
+    /// whose `apply` lacks it.
+    pub(crate) fn check_input_deletion(
+        &self,
+        by: Option<Actor>,
+        command: &Command,
+    ) -> Result<(), Reason> {
+        if self.level().keeps_files_with_video() {
+            return Ok(());
+        }
+
+        let (id, act) = match command {
+            Command::Trash(TrashCommand::Put { video }) => (*video, Permission::Edit),
+            Command::Trash(TrashCommand::Delete { video }) | Command::DeleteVideo { video } => {
+                (*video, Permission::Manage)
+            }
+            _ => return Ok(()),
+        };
+        // `apply` refuses the other callers without naming the file.
+        self.original(id)
+            .filter(|file| self.permits(&self.permissions_of(by), act, file.project))
+            .map_or(Ok(()), |file| self.check_dependants(by, act, file))
+    }
+
+    fn check_dependants(
+        &self,
+        by: Option<Actor>,
+        act: Permission,
+        file: &Video,
+    ) -> Result<(), Reason> {
         for video in self.dependants_elsewhere(file) {
             let permissions = self.permissions_of(by);
             if !self.permits(&permissions, act, video.project)
@@ -65,6 +103,10 @@ impl Catalog {
 
     /// The latest end of a lock among the videos in other projects that use `file`.
     pub(crate) fn lock_of_dependants(&self, file: &Video) -> Option<Timestamp> {
+        if !self.level().keeps_files_with_video() {
+            return None;
+        }
+
         let videos = self.dependants_elsewhere(file).into_iter();
         videos.filter_map(|video| self.own_lock(video)).max()
     }
@@ -80,10 +122,6 @@ impl Catalog {
     }
 
     fn dependants_elsewhere(&self, file: &Video) -> Vec<&Video> {
-        if !self.level().keeps_files_with_video() {
-            return Vec::new();
-        }
-
         let mut videos = self.dependants(file);
         videos.retain(|video| video.project != file.project);
         videos
