@@ -412,6 +412,7 @@ impl Catalog {
                 project,
                 is_sealed: request.restricts(imported).then_some(true),
                 locked_until: info.locked_until.max(imported.locked_until),
+                is_imported: true,
                 ..Default::default()
             };
             // Sealing, and extending a lock, can't fail.

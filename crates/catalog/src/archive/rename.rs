@@ -5,8 +5,10 @@
 //! a new number, and the new file to the name. The catalogue follows each copy once it is verified,
 //! and only then queues the deletion of the spare one.
 
+use std::collections::BTreeSet;
+
 use protocol::Record;
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, ProjectId};
 use protocol::name::{folded, numbered};
 
 use super::{ArchiveCopy, CopyState, Deletion, DeletionStage, FolderId, Owner};
@@ -217,6 +219,20 @@ impl Catalog {
     pub(crate) fn queue_index_updates(&mut self, file: &Video) {
         for copy in file.archive_copies() {
             self.mark_outdated(copy.folder, true);
+        }
+    }
+
+    /// Has the indexes record that `project` is restricted now.
+    pub(crate) fn reindex_project(&mut self, project: ProjectId) {
+        let folders: BTreeSet<FolderId> = self
+            .originals_after(None)
+            .filter(|file| file.project == project)
+            .flat_map(Video::archive_copies)
+            .map(|copy| copy.folder)
+            .collect();
+
+        for folder in folders {
+            self.mark_outdated(folder, false);
         }
     }
 

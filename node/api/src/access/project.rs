@@ -225,6 +225,7 @@ pub(crate) async fn change(
         preset: change.preset,
         pools: change.pools.map(|names| names.into_iter().collect()),
         sites,
+        is_imported: false,
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, clock, project)

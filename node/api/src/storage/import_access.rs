@@ -132,6 +132,7 @@ impl Import<'_> {
             let restrict = UserCommand::ChangeProject(ChangeProject {
                 project,
                 is_sealed: Some(true),
+                is_imported: catalog.level().reconciles_archives(),
                 ..Default::default()
             });
             catalog

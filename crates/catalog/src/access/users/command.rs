@@ -171,6 +171,10 @@ pub struct ChangeProject {
     pub pools: Option<BTreeSet<String>>,
     #[since(3)]
     pub sites: SiteRulesChange,
+    /// Whether an import repeats this change from an archive's indexes. They aren't updated then,
+    /// because that could undo moves that the import has yet to read.
+    #[since(5)]
+    pub is_imported: bool,
 }
 
 /// Sets the role of a project member, or removes the member.

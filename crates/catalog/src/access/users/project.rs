@@ -232,6 +232,9 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let has_other_exclusions = project.sites.excluded != old.sites.excluded;
+        if project.is_sealed && !old.is_sealed && !command.is_imported {
+            self.reindex_project(old.id);
+        }
         self.users.put_project(project);
         if has_other_exclusions {
             self.cancel_excluded_archiving(context, old.id);

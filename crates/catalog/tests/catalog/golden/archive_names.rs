@@ -47,6 +47,14 @@ pub(super) fn check(golden: &mut Golden) {
         "command_archive_import_replaced",
         &Command::Archive(ArchiveCommand::Import(Box::new(import))),
     );
+    golden.check(
+        "people_change_project_imported",
+        &Command::Users(UserCommand::ChangeProject(ChangeProject {
+            is_sealed: Some(true),
+            is_imported: true,
+            ..Default::default()
+        })),
+    );
     golden.check("hold_reason_imported", &HoldReason::Imported);
     golden.check("command_archive_rename_promoted", &rename(Cause::Promoted));
     golden.check(

@@ -197,6 +197,11 @@ async fn a_project_that_was_restricted_after_the_backup_is_restricted_again() {
             let permissions = node.catalog.read(|all| all.permissions(&admin));
             assert_eq!(permissions.sees(project()), dry_run);
         }
+        let rewrites_indexes = node.catalog.read(|all| {
+            all.folders_in_archive("nas")
+                .any(|folder| all.outdated_folder(folder.id).is_some())
+        });
+        assert!(!rewrites_indexes);
         assert_eq!(project_of(&node, upload(1)), Some(project()));
     }
 }

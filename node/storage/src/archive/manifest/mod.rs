@@ -99,7 +99,11 @@ impl Update {
         }
 
         let project = Project::of(&listed.index.folder);
-        if !self.has_moves && !new.project.is_sealed {
+        // A restored catalogue may have missed a restriction, or a move to a restricted project.
+        // A verification records the moves between restricted projects that older releases made.
+        let can_be_behind = !new.project.is_sealed
+            || (project.is_sealed && project.id != new.project.id && !is_verified);
+        if can_be_behind && !self.has_moves {
             new.project = project.clone();
         }
         // The catalogue may have no folders yet, or may have missed a move to another project.

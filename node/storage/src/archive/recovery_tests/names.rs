@@ -265,6 +265,64 @@ async fn the_indexes_record_a_move_to_a_restricted_project() {
     );
 }
 
+/// Moves file 1 to a new project, which isn't restricted.
+async fn move_to_new_project(studio: &Studio, number: u64) -> ProjectId {
+    let project = ProjectId::from_uuid(*video_id(number).as_uuid());
+    let name = format!("name{number}");
+    for command in [
+        commands::create_user(UserId::from_uuid(*project.as_uuid()), &name, true),
+        commands::create_project(project, &name),
+        UserCommand::MoveVideos(MoveVideos {
+            videos: vec![video_id(1)],
+            to: project,
+            into: None,
+        }),
+    ] {
+        studio.apply(Command::Users(command));
+    }
+    studio.work().await.unwrap();
+    project
+}
+
+/// Restricts `project`. Returns the project that the indexes then have for file 1, and whether it is
+/// restricted there.
+async fn restrict(studio: &Studio, project: ProjectId, is_imported: bool) -> (ProjectId, bool) {
+    studio.apply(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project,
+        is_sealed: Some(true),
+        is_imported,
+        ..Default::default()
+    })));
+    studio.work().await.unwrap();
+
+    let indexes = Indexes::read(studio.store(), CARD).await.unwrap();
+    let listed = &indexes.get(CLIP).unwrap().index.folder;
+    (listed.project, listed.is_sealed)
+}
+
+#[tokio::test]
+async fn the_indexes_record_a_restriction_unless_an_import_repeats_it() {
+    let studio = Studio::with_file(CLIP).await;
+    let project = move_to_new_project(&studio, 8).await;
+
+    assert_eq!(
+        restrict(&studio.fork(), project, true).await,
+        (project, false)
+    );
+    assert_eq!(restrict(&studio, project, false).await, (project, true));
+}
+
+#[tokio::test]
+async fn restricting_a_project_in_a_restored_catalogue_keeps_a_later_move() {
+    let studio = Studio::with_file(CLIP).await;
+    let first = move_to_new_project(&studio, 8).await;
+    let restored = studio.fork();
+    let second = move_to_new_project(&studio, 9).await;
+    restrict(&studio, second, false).await;
+
+    assert_eq!(restrict(&restored, first, false).await, (second, true));
+}
+
 #[tokio::test]
 async fn the_indexes_follow_library_folders_and_the_first_checksum_file_stays() {
     let studio = Studio::with_file(CLIP).await;
