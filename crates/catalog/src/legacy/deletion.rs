@@ -1,4 +1,4 @@
-//! Pure: protects data below format level 4, where `apply` deletes some of it without the trash.
+//! Pure: protects data at the format levels where `apply` deletes too much, or without the trash.
 
 use std::sync::Arc;
 
@@ -6,9 +6,9 @@ use protocol::format_level::FormatLevel;
 
 use crate::Catalog;
 use crate::access::caller::Actor;
-use crate::access::users::UserCommand;
+use crate::access::users::{Permission, UserCommand};
 use crate::command::Command;
-use crate::library::trash::Item;
+use crate::library::trash::{Item, TrashCommand};
 use crate::outcome::Rejection;
 use crate::rejection::Reason;
 use crate::review::ReviewCommand;
@@ -49,5 +49,29 @@ impl Catalog {
             return Err(Reason::LockedWithoutTrash.into());
         }
         Ok(())
+    }
+
+    /// Makes the check of [`Self::check_other_projects`] on the proposing node, at the format levels
+    /// whose `apply` lacks it.
+    pub(super) fn check_input_deletion(
+        &self,
+        by: Option<Actor>,
+        command: &Command,
+    ) -> Result<(), Reason> {
+        if self.level().keeps_files_with_video() {
+            return Ok(());
+        }
+
+        let (id, act) = match command {
+            Command::Trash(TrashCommand::Put { video }) => (*video, Permission::Edit),
+            Command::Trash(TrashCommand::Delete { video }) | Command::DeleteVideo { video } => {
+                (*video, Permission::Manage)
+            }
+            _ => return Ok(()),
+        };
+        // `apply` refuses the other callers without naming the file.
+        self.original(id)
+            .filter(|file| self.permits(&self.permissions_of(by), act, file.project))
+            .map_or(Ok(()), |file| self.check_dependants(by, act, file))
     }
 }

@@ -9,12 +9,10 @@ use std::collections::BTreeSet;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::Timestamp;
 
-use super::trash::TrashCommand;
 use super::video::Video;
 use crate::Catalog;
 use crate::access::caller::Actor;
 use crate::access::users::Permission;
-use crate::command::Command;
 use crate::editing::audio_sync::SyncState;
 use crate::rejection::Reason;
 
@@ -60,31 +58,7 @@ impl Catalog {
         self.check_dependants(by, act, file)
     }
 
-    /// Makes the check of [`Self::check_other_projects`] on the proposing node, at the format levels
-    /// whose `apply` lacks it.
-    pub(crate) fn check_input_deletion(
-        &self,
-        by: Option<Actor>,
-        command: &Command,
-    ) -> Result<(), Reason> {
-        if self.level().keeps_files_with_video() {
-            return Ok(());
-        }
-
-        let (id, act) = match command {
-            Command::Trash(TrashCommand::Put { video }) => (*video, Permission::Edit),
-            Command::Trash(TrashCommand::Delete { video }) | Command::DeleteVideo { video } => {
-                (*video, Permission::Manage)
-            }
-            _ => return Ok(()),
-        };
-        // `apply` refuses the other callers without naming the file.
-        self.original(id)
-            .filter(|file| self.permits(&self.permissions_of(by), act, file.project))
-            .map_or(Ok(()), |file| self.check_dependants(by, act, file))
-    }
-
-    fn check_dependants(
+    pub(crate) fn check_dependants(
         &self,
         by: Option<Actor>,
         act: Permission,
