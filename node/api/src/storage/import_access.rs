@@ -141,7 +141,7 @@ impl Import<'_> {
         }
 
         self.notes.insert(format!(
-            "the import restricts the project {name}, because the archive records it as restricted. Only its members can then see it, and it needs its own storage policy. To give access, run `reelmesh projects member PROJECT USER manager` or `reelmesh projects unrestrict PROJECT` as its manager, or {LOCALLY}."
+            "the import restricts the project {name}, because the archive records it as restricted. Only its members can then see it, and its new uploads aren't backed up until it has its own storage policy; see `reelmesh storage policies create`. To give access, run `reelmesh projects member PROJECT USER manager` or `reelmesh projects unrestrict PROJECT` as its manager, or {LOCALLY}."
         ));
         Ok(())
     }
