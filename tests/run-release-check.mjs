@@ -47,6 +47,8 @@ const OVERRIDES = [
 /** @type {(only: string, jobs: number) => Promise<boolean>} */
 async function check(only, jobs) {
   for (const name of OVERRIDES) delete process.env[name];
+  // A failed property test would write its seed into the tree, and no later result would count.
+  process.env.PROPTEST_DISABLE_FAILURE_PERSISTENCE = "1";
 
   const tests = selectByName(findTests(FOLDER, true), only).map(shortened);
   const commit = headCommit();
