@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use protocol::Record;
-use protocol::id::{BlobHash, ProjectId};
+use protocol::id::{BlobHash, VideoId};
 use protocol::name::{folded, numbered};
 
 use super::{ArchiveCopy, CopyState, Deletion, DeletionStage, FolderId, Owner};
@@ -222,11 +222,23 @@ impl Catalog {
         }
     }
 
-    /// Has the indexes record that `project` is restricted now.
-    pub(crate) fn reindex_project(&mut self, project: ProjectId) {
-        let folders: BTreeSet<FolderId> = self
-            .originals_after(None)
-            .filter(|file| file.project == project)
+    /// Has the indexes describe the selected originals again.
+    pub(crate) fn reindex_where(&mut self, is_selected: impl Fn(&Video) -> bool) {
+        if self.archives().next().is_none() {
+            return;
+        }
+
+        let files = self.originals_after(None).filter(|file| is_selected(file));
+        let items = files.map(|file| file.id).collect();
+        self.reindex_items(items);
+    }
+
+    /// Has the indexes describe `items` again, with their parts and packs.
+    pub(crate) fn reindex_items(&mut self, mut items: BTreeSet<VideoId>) {
+        items.extend(self.with_parts(items.clone()));
+        let folders: BTreeSet<FolderId> = items
+            .into_iter()
+            .filter_map(|id| self.original(id))
             .flat_map(Video::archive_copies)
             .map(|copy| copy.folder)
             .collect();

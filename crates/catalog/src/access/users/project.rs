@@ -233,7 +233,7 @@ impl Catalog {
         }
         let has_other_exclusions = project.sites.excluded != old.sites.excluded;
         if project.is_sealed && !old.is_sealed && !command.is_imported {
-            self.reindex_project(old.id);
+            self.reindex_where(|file| file.project == old.id);
         }
         self.users.put_project(project);
         if has_other_exclusions {

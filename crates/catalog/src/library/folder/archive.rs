@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::archive_index::{FileInfo, LibraryFolder};
-use protocol::id::{FolderId, ProjectId, VideoId};
+use protocol::id::{FolderId, ProjectId};
 use protocol::upload::card::PATH_BYTES_MAX;
 
 use super::{Folder, origin};
@@ -65,33 +65,8 @@ impl Catalog {
 
     /// Has the indexes record the new path of a folder that was renamed or moved.
     pub(super) fn reindex_folder(&mut self, id: FolderId) {
-        if self.archives().next().is_none() {
-            return;
-        }
-
         let tree: BTreeSet<FolderId> = self.folder_tree(id).into_iter().collect();
-        let files = self
-            .originals_after(None)
-            .filter(|file| file.folder.is_some_and(|folder| tree.contains(&folder)))
-            .map(|file| file.id)
-            .collect();
-
-        self.reindex_items(files);
-    }
-
-    /// Has the indexes record the folders that `items` are in.
-    pub(super) fn reindex_items(&mut self, items: BTreeSet<VideoId>) {
-        let outdated: BTreeSet<_> = self
-            .with_parts(items)
-            .into_iter()
-            .filter_map(|id| self.original(id))
-            .flat_map(Video::archive_copies)
-            .map(|copy| copy.folder)
-            .collect();
-
-        for folder in outdated {
-            self.mark_outdated(folder, false);
-        }
+        self.reindex_where(|file| file.folder.is_some_and(|folder| tree.contains(&folder)));
     }
 
     /// The folder of `file`, or of the video that it is a pack or a part of.
