@@ -127,8 +127,15 @@ impl Catalog {
             .project(request.folder.project)
             .is_some_and(|project| request.restricts(project) && !request.configures(project));
 
-        // Older releases didn't record when a restriction was removed.
-        is_missed && !self.has_seen_entry(request, folder, file)
+        // Older format levels don't record when a restriction was removed, and the entry of a file
+        // that has left the project doesn't show the removal.
+        let has_left = self
+            .original(file.video)
+            .is_some_and(|known| known.project != request.folder.project)
+            && !self.has_missed_move(request, folder, file);
+        let can_be_outdated = has_left || !self.level().reconciles_archives();
+
+        is_missed && !(can_be_outdated && self.has_seen_entry(request, folder, file))
     }
 
     /// Whether this catalogue has verified the copy of `file` since its index was written.
@@ -151,23 +158,27 @@ impl Catalog {
         file: &FileInfo,
     ) -> bool {
         let indexed = &request.folder;
-        let can_move = |known: &Video| {
-            let is_open = self
-                .project(known.project)
-                .is_none_or(|project| !project.is_sealed);
-            let as_of = known
-                .archival
-                .as_deref()
-                .and_then(|archival| archival.project_as_of);
-            // An entry that stands in for a lost index has the time of its upload.
-            let is_newer = request.recorded_at > as_of.unwrap_or_default().max(file.uploaded_at);
-
-            known.project != indexed.project
-                && known.blob == Some(file.blake3)
-                && (is_open || is_newer)
+        let Some(known) = self.video(file.video) else {
+            return false;
         };
+
+        let is_open = self
+            .project(known.project)
+            .is_none_or(|project| !project.is_sealed);
+        let as_of = known
+            .archival
+            .as_deref()
+            .and_then(|archival| archival.project_as_of);
+        // An entry that stands in for a lost index has the time of its upload.
+        let is_newer = request.recorded_at > as_of.unwrap_or_default().max(file.uploaded_at);
+        let can_move = known.project != indexed.project
+            && known.blob == Some(file.blake3)
+            && (is_open || is_newer);
+
         // The indexes lack the moves of older releases, and those that are still queued.
-        let is_first_entry = self.has_seen_entry(request, folder, file)
+        let follows_last_move = as_of.is_some() && is_newer;
+        let is_first_entry = !follows_last_move
+            && self.has_seen_entry(request, folder, file)
             && folder
                 .and_then(|id| self.archive_folder(id))
                 .is_some_and(|folder| folder.project == indexed.project);
@@ -183,7 +194,7 @@ impl Catalog {
             && self.has_users()
             && indexed.is_sealed
             && !can_be_behind
-            && self.video(file.video).is_some_and(|known| can_move(known))
+            && can_move
     }
 
     /// A warning if the archive shows that a known file was better protected than it is now.

@@ -92,6 +92,7 @@ impl Catalog {
         }
         let had_folders = self.level.has_folders();
         let kept_files_with_video = self.level.keeps_files_with_video();
+        let reconciled_archives = self.level.reconciles_archives();
         self.level = *to;
         self.queue_all_subtitles(context);
         self.detect_all_documents(context);
@@ -101,6 +102,9 @@ impl Catalog {
         }
         if !kept_files_with_video && self.level.keeps_files_with_video() {
             self.repair_separated_subtitles(context);
+        }
+        if !reconciled_archives && self.level.reconciles_archives() {
+            self.date_removed_restrictions();
         }
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {

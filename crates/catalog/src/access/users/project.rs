@@ -11,6 +11,7 @@ use protocol::time::Timestamp;
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
 use crate::context::Context;
+use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::SiteRules;
@@ -71,7 +72,8 @@ pub struct Project {
     /// When the lock was last set. Unconfirmed time since then extends it.
     #[since(5)]
     pub locked_at: Timestamp,
-    /// When its restriction was last removed. An older index in an archive doesn't restore it.
+    /// When its restriction was last removed, or could have been below format level 5. An older
+    /// index in an archive doesn't restore it.
     #[since(5)]
     pub unsealed_at: Option<Timestamp>,
 }
@@ -232,7 +234,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let has_other_exclusions = project.sites.excluded != old.sites.excluded;
-        if project.is_sealed && !old.is_sealed && !command.is_imported {
+        if project.is_sealed != old.is_sealed && !command.is_imported {
             self.reindex_where(|file| file.project == old.id);
         }
         self.users.put_project(project);
@@ -241,6 +243,19 @@ impl Catalog {
         }
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
+    }
+
+    /// Earlier format levels didn't record when a restriction was removed. If a project is open, that
+    /// happened after all indexes that this catalogue wrote with the restriction.
+    pub(crate) fn date_removed_restrictions(&mut self) {
+        let copies = self.originals_after(None).flat_map(Video::archive_copies);
+        let last_indexed_at = copies.filter_map(|copy| copy.verified_at).max();
+        let open = self.projects().filter(|project| !project.is_sealed);
+
+        for mut project in open.cloned().collect::<Vec<_>>() {
+            project.unsealed_at = last_indexed_at;
+            self.users.put_project(project);
+        }
     }
 
     pub(super) fn remove_project(

@@ -1,5 +1,7 @@
 //! Importing the files of an archive into a new catalogue.
 
+mod missed_changes;
+
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::archive::{ArchiveCommand, Details, Mount, Tier};

@@ -45,6 +45,8 @@ pub struct Folder {
 pub struct File {
     pub(crate) info: FileInfo,
     pub(super) project: Project,
+    /// When the restriction of its project was last removed.
+    pub(super) unrestricted_at: Option<Timestamp>,
     pub(super) is_intact: bool,
     /// Whether it was verified before, which means that an index has it.
     pub(super) is_recorded: bool,
@@ -192,6 +194,7 @@ impl File {
         };
 
         let project = catalog.project(video.project);
+        let unrestricted_at = project.and_then(|project| project.unsealed_at);
         let project = Project {
             id: video.project,
             name: catalog.project_name_in_archives(video.project),
@@ -201,6 +204,7 @@ impl File {
         Self {
             info,
             project,
+            unrestricted_at,
             is_intact: copy.is_intact(),
             is_recorded: copy.verified_at.is_some(),
             modified_at: slot
@@ -221,6 +225,7 @@ impl File {
         Self {
             info,
             project: Project::of(&listed.index.folder),
+            unrestricted_at: None,
             is_intact: true,
             is_recorded: false,
             modified_at: None,

@@ -55,8 +55,8 @@ pub struct Update {
     verified: Vec<File>,
     /// The newest index before those files were read. A stalled node must not override later ones.
     since: u32,
-    /// Whether a file's project can change to an open one. Otherwise the catalogue may be the one
-    /// that is out of date.
+    /// Whether files in the folder have moved to another project. Otherwise, if an entry has another
+    /// project, the catalogue may be the one that is out of date.
     pub has_moves: bool,
     now: Timestamp,
 }
@@ -99,11 +99,15 @@ impl Update {
         }
 
         let project = Project::of(&listed.index.folder);
+        // An import compares the same times, so a new restriction needs a new entry too.
+        let has_removed_restriction = project.is_sealed
+            && project.id == new.project.id
+            && file.unrestricted_at >= Some(listed.index.recorded_at);
         // A restored catalogue may have missed a restriction, or a move to a restricted project.
         // A verification records the moves between restricted projects that older releases made.
         let can_be_behind = !new.project.is_sealed
             || (project.is_sealed && project.id != new.project.id && !is_verified);
-        if can_be_behind && !self.has_moves {
+        if can_be_behind && !self.has_moves && !has_removed_restriction {
             new.project = project.clone();
         }
         // The catalogue may have no folders yet, or may have missed a move to another project.
@@ -127,7 +131,7 @@ impl Update {
         let differs = essence(old, &project) != essence(&new.info, &new.project)
             || old.xxh64 != new.info.xxh64
             || old.library_folder != new.info.library_folder;
-        differs.then_some(new)
+        (differs || has_removed_restriction).then_some(new)
     }
 }
 

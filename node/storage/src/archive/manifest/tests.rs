@@ -36,6 +36,7 @@ async fn add(store: &Origin, folder: &Folder, paths: &[&str]) {
         let file = File {
             info,
             project: Project::of(&folder.info),
+            unrestricted_at: None,
             is_intact: false,
             is_recorded: false,
             modified_at: None,

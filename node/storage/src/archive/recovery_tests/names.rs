@@ -313,6 +313,37 @@ async fn the_indexes_record_a_restriction_unless_an_import_repeats_it() {
 }
 
 #[tokio::test]
+async fn the_indexes_record_that_a_restriction_was_removed_and_added_again() {
+    for is_removal_written in [true, false] {
+        let mut studio = Studio::with_file(CLIP).await;
+        let project = move_to_new_project(&studio, 8).await;
+        restrict(&studio, project, false).await;
+
+        studio.now = at_ms(2000);
+        studio.apply(Command::Users(UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(false),
+            ..Default::default()
+        })));
+        let restored = studio.fork();
+        if is_removal_written {
+            studio.work().await.unwrap();
+            let indexes = Indexes::read(studio.store(), CARD).await.unwrap();
+            assert!(!indexes.get(CLIP).unwrap().index.folder.is_sealed);
+        }
+
+        studio.now = at_ms(3000);
+        restrict(&studio, project, false).await;
+        restored.verify(1).await;
+
+        let indexes = Indexes::read(studio.store(), CARD).await.unwrap();
+        let index = indexes.get(CLIP).unwrap().index;
+        assert!(index.folder.is_sealed);
+        assert_eq!(index.recorded_at, at_ms(3000));
+    }
+}
+
+#[tokio::test]
 async fn restricting_a_project_in_a_restored_catalogue_keeps_a_later_move() {
     let studio = Studio::with_file(CLIP).await;
     let first = move_to_new_project(&studio, 8).await;

@@ -1,0 +1,46 @@
+//! Importing into a restored catalogue that was used before the import.
+
+use super::*;
+
+/// File 1 is in an open project, and its copy was verified at 5000 ms.
+fn verified_at(level: FormatLevel) -> World {
+    let mut world = cluster_at(level);
+    add_user(&mut world);
+    let create = commands::create_project(project(), "Spring");
+    apply(&mut world, Command::Users(create));
+
+    let archive = Command::Archive(ArchiveCommand::Import(Box::new(index_at(5000))));
+    world.apply(at_ms(5000), archive).reply.unwrap();
+    world
+}
+
+/// An index with the restriction.
+fn index_at(time_ms: u32) -> ImportFiles {
+    ImportFiles {
+        recorded_at: at_ms(time_ms.into()),
+        ..card()
+    }
+}
+
+fn would_restrict(world: &World, request: &ImportFiles) -> bool {
+    let all = &world.catalog;
+    let folder = all.folder_to_import(None, request).unwrap();
+    all.has_missed_restriction(request, folder, &request.files[0])
+}
+
+#[test]
+fn a_verification_does_not_hide_a_missed_restriction() {
+    let world = verified_at(FormatLevel::NEWEST);
+
+    assert!(would_restrict(&world, &index_at(4000)));
+}
+
+#[test]
+fn a_restriction_that_an_earlier_release_removed_stays_removed_after_the_upgrade() {
+    let mut world = verified_at(FormatLevel::FOURTH);
+    let raise = commands::raise_level(FormatLevel::FOURTH.next());
+    world.apply(at_ms(9000), raise).reply.unwrap();
+
+    assert!(!would_restrict(&world, &index_at(5000)));
+    assert!(would_restrict(&world, &index_at(6000)));
+}
