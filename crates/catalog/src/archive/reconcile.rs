@@ -9,7 +9,6 @@ use super::import::{ImportFiles, Skip};
 use super::rename::{Cause, Rename};
 use super::{ArchiveCopy, Folder, FolderId};
 use crate::Catalog;
-use crate::access::users::{MoveVideos, UserCommand};
 use crate::context::Context;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
@@ -158,7 +157,7 @@ impl Catalog {
         file: &FileInfo,
     ) -> bool {
         let indexed = &request.folder;
-        let Some(known) = self.video(file.video) else {
+        let Some(known) = self.original(file.video) else {
             return false;
         };
 
@@ -173,6 +172,7 @@ impl Catalog {
         let is_newer = request.recorded_at > as_of.unwrap_or_default().max(file.uploaded_at);
         let can_move = known.project != indexed.project
             && known.blob == Some(file.blake3)
+            && !self.is_held_upload(known.id)
             && (is_open || is_newer);
 
         // The indexes lack the moves of older releases, and those that are still queued.
@@ -243,14 +243,7 @@ impl Catalog {
         let outdated = self.archive.outdated.clone();
         context.moved_at = Some(recorded_at.min(context.at));
         // If it is refused, the import reports the file.
-        drop(self.change_users(
-            context,
-            UserCommand::MoveVideos(MoveVideos {
-                videos,
-                to,
-                into: None,
-            }),
-        ));
+        drop(self.move_originals(context, videos, to, None));
         context.moved_at = None;
         self.archive.outdated = outdated;
     }

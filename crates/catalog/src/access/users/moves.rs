@@ -49,7 +49,7 @@ pub struct MovePlan {
 impl Catalog {
     /// Plans moving the videos `named` to project `to`.
     pub fn plan_move(&self, named: &[VideoId], to: ProjectId) -> MovePlan {
-        let mut videos = self.with_versions(named, to);
+        let mut videos = self.with_versions(&self.without_trashed(named), to);
         let inputs = self.with_inputs(videos.clone(), to).into_iter();
         videos.extend(inputs.filter(|id| self.listed_file(*id).is_some()));
         videos.retain(|id| self.video(*id).is_some());
@@ -110,6 +110,18 @@ impl Catalog {
             count(videos.len()),
             count(MOVED_MAX),
         )?;
+
+        self.move_originals(context, self.without_trashed(&videos), to, into)
+    }
+
+    /// Moves `videos`, which can be in the trash, with the files that belong to them.
+    pub(crate) fn move_originals(
+        &mut self,
+        context: &mut Context,
+        videos: Vec<VideoId>,
+        to: ProjectId,
+        into: Option<FolderId>,
+    ) -> Result<Reply, Rejection> {
         let moving = if self.level().moves_video_context() {
             // A recording has card files and parts of its own.
             let items = self.with_inputs(self.with_versions(&videos, to), to);
@@ -188,11 +200,16 @@ impl Catalog {
         }
     }
 
+    fn without_trashed(&self, named: &[VideoId]) -> Vec<VideoId> {
+        let videos = named.iter().filter_map(|id| self.video(*id));
+        videos.map(|video| video.id).collect()
+    }
+
     /// Returns the videos in `named` that are not yet in project `to`, with their other versions.
     /// Versions in the trash are included, because restoring one would otherwise give a version
     /// stack that spans two projects.
     fn with_versions(&self, named: &[VideoId], to: ProjectId) -> BTreeSet<VideoId> {
-        let named = named.iter().filter_map(|id| self.video(*id));
+        let named = named.iter().filter_map(|id| self.original(*id));
         let stacks = named.filter(|video| video.project != to).flat_map(|video| {
             let versions = self.versions_with_trashed(video.id).into_iter();
             versions.filter(|id| {

@@ -44,3 +44,36 @@ fn a_restriction_that_an_earlier_release_removed_stays_removed_after_the_upgrade
     assert!(!would_restrict(&world, &index_at(5000)));
     assert!(would_restrict(&world, &index_at(6000)));
 }
+
+#[test]
+fn a_missed_move_is_repeated_in_the_trash() {
+    for is_sequence in [false, true] {
+        let mut world = cluster();
+        add_user(&mut world);
+        let (mut after, mut video) = (card(), video_id(1));
+        if is_sequence {
+            video = video_id(9);
+            after.files[0].pack = Some(1);
+            after.folder.owner = OwnerInfo::Sequence(SequenceInfo {
+                id: video,
+                prefix: "sh010.".to_owned(),
+                padding: 4,
+                suffix: ".exr".to_owned(),
+                ..Default::default()
+            });
+        }
+        let mut before = after.clone();
+        before.folder.project = ProjectId::LIBRARY;
+        before.folder.is_sealed = false;
+        import(&mut world, &before);
+        apply(&mut world, Command::Trash(TrashCommand::Put { video }));
+
+        import(&mut world, &after);
+
+        let trashed = world.catalog.trashed(video).unwrap();
+        assert_eq!(trashed.video.project, project());
+        assert_eq!(import(&mut world, &after), Reply::Already);
+        apply(&mut world, Command::Trash(TrashCommand::Restore { video }));
+        assert_eq!(world.catalog.video(video_id(1)).unwrap().project, project());
+    }
+}
