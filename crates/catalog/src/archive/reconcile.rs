@@ -25,8 +25,11 @@ impl Catalog {
     pub fn correction_for(&self, folder: FolderId, file: &FileInfo) -> Option<Rename> {
         let from = self.recorded_copy(folder, file)?.name();
 
-        // In an outdated folder, a node may be renaming it right now.
-        (from != file.name() && self.outdated_folder(folder).is_none()).then(|| Rename {
+        // The indexes have a new name before the catalogue does.
+        let is_renaming =
+            || self.outdated_folder(folder).is_some() && self.promotions(folder).next().is_some();
+
+        (from != file.name() && !is_renaming()).then(|| Rename {
             folder,
             from,
             blob: file.blake3,

@@ -77,3 +77,22 @@ fn a_missed_move_is_repeated_in_the_trash() {
         assert_eq!(world.catalog.video(video_id(1)).unwrap().project, project());
     }
 }
+
+#[test]
+fn a_queued_index_update_does_not_keep_a_wrong_name() {
+    let mut world = verified_at(FormatLevel::NEWEST);
+    let moved = commands::move_video(video_id(1), ProjectId::LIBRARY);
+    apply(&mut world, Command::Users(moved));
+    let renamed = FileInfo {
+        number: 3,
+        ..file(1, "a.mov")
+    };
+
+    let all = &world.catalog;
+    let folder = all.folder_to_import(None, &card()).unwrap().unwrap();
+    assert!(all.outdated_folder(folder).is_some());
+    assert_eq!(
+        all.correction_for(folder, &renamed).unwrap().name(),
+        "a-3.mov"
+    );
+}

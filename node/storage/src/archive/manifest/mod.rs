@@ -114,6 +114,8 @@ impl Update {
         if new.info.library_folder.is_none() || new.project.id != file.project.id {
             new.info.library_folder.clone_from(&old.library_folder);
         }
+        // An upload is held only when it arrives, so the catalogue may have missed its release.
+        new.info.is_held &= old.is_held;
         if !is_verified {
             new.info.xxh64.clone_from(&old.xxh64);
         }

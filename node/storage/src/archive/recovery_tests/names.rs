@@ -230,6 +230,16 @@ async fn a_held_upload_of_a_removed_restricted_project_is_indexed_as_restricted(
     let listed = indexes.get("2.mov").unwrap();
     assert_eq!(listed.index.folder.project, project);
     assert!(listed.index.folder.is_sealed && listed.file.is_held);
+
+    // A restored catalogue still has it as held.
+    let restored = studio.fork();
+    studio.apply(Command::Users(commands::create_project(project, "Secret")));
+    studio.apply(Command::Trash(TrashCommand::Restore { video }));
+    studio.work().await.unwrap();
+    restored.verify(2).await;
+
+    let indexes = Indexes::read(studio.store(), &path).await.unwrap();
+    assert!(!indexes.get("2.mov").unwrap().file.is_held);
 }
 
 #[tokio::test]
