@@ -4,6 +4,7 @@
 # @setup test gpu nextest
 # @build none
 # @seconds 45
+# @alone
 # @covers crates/worker/src/gpu crates/worker/tests/media/gpu tests/support/gpu
 set -euo pipefail
 
