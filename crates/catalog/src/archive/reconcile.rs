@@ -25,9 +25,12 @@ impl Catalog {
     pub fn correction_for(&self, folder: FolderId, file: &FileInfo) -> Option<Rename> {
         let from = self.recorded_copy(folder, file)?.name();
 
-        // The indexes have a new name before the catalogue does.
-        let is_renaming =
-            || self.outdated_folder(folder).is_some() && self.promotions(folder).next().is_some();
+        // During a rename, the indexes have both names until the spare file is deleted.
+        let is_renaming = || {
+            self.outdated_folder(folder).is_some()
+                && (self.promotions(folder).next().is_some()
+                    || self.pending_deletion(folder, &file.name()).is_some())
+        };
 
         (from != file.name() && !is_renaming()).then(|| Rename {
             folder,

@@ -11,7 +11,6 @@ use protocol::time::Timestamp;
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::SiteRules;
@@ -248,13 +247,20 @@ impl Catalog {
     /// Earlier format levels didn't record when a restriction was removed. If a project is open, that
     /// happened after all indexes that this catalogue wrote with the restriction.
     pub(crate) fn date_removed_restrictions(&mut self) {
-        let copies = self.originals_after(None).flat_map(Video::archive_copies);
-        let last_indexed_at = copies.filter_map(|copy| copy.verified_at).max();
-        let open = self.projects().filter(|project| !project.is_sealed);
+        let mut last_indexed_at = BTreeMap::<ProjectId, Option<Timestamp>>::new();
+        for file in self.originals_after(None) {
+            for copy in file.archive_copies() {
+                let last = last_indexed_at.entry(file.project).or_default();
+                *last = copy.verified_at.max(*last);
+            }
+        }
 
-        for mut project in open.cloned().collect::<Vec<_>>() {
-            project.unsealed_at = last_indexed_at;
-            self.users.put_project(project);
+        for (id, at) in last_indexed_at {
+            let open = self.project(id).filter(|project| !project.is_sealed);
+            if let Some(mut project) = open.cloned() {
+                project.unsealed_at = at;
+                self.users.put_project(project);
+            }
         }
     }
 

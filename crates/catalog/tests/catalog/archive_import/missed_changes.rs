@@ -10,21 +10,21 @@ fn verified_at(level: FormatLevel) -> World {
     apply(&mut world, Command::Users(create));
 
     let archive = Command::Archive(ArchiveCommand::Import(Box::new(index_at(5000))));
-    world.apply(at_ms(5000), archive).reply.unwrap();
+    world.apply(at_ms(5000), archive).reply.expect("accepted");
     world
 }
 
 /// An index with the restriction.
-fn index_at(time_ms: u32) -> ImportFiles {
+fn index_at(time_ms: i64) -> ImportFiles {
     ImportFiles {
-        recorded_at: at_ms(time_ms.into()),
+        recorded_at: at_ms(time_ms),
         ..card()
     }
 }
 
 fn would_restrict(world: &World, request: &ImportFiles) -> bool {
     let all = &world.catalog;
-    let folder = all.folder_to_import(None, request).unwrap();
+    let folder = all.folder_to_import(None, request).expect("valid");
     all.has_missed_restriction(request, folder, &request.files[0])
 }
 
@@ -38,6 +38,12 @@ fn a_verification_does_not_hide_a_missed_restriction() {
 #[test]
 fn a_restriction_that_an_earlier_release_removed_stays_removed_after_the_upgrade() {
     let mut world = verified_at(FormatLevel::FOURTH);
+    let mut elsewhere = index_at(8000);
+    elsewhere.folder.project = ProjectId::LIBRARY;
+    elsewhere.files = vec![file(3, "b.mov")];
+    let archive = Command::Archive(ArchiveCommand::Import(Box::new(elsewhere)));
+    assert_eq!(world.apply(at_ms(8000), archive).reply, Ok(Reply::Done));
+
     let raise = commands::raise_level(FormatLevel::FOURTH.next());
     world.apply(at_ms(9000), raise).reply.unwrap();
 
