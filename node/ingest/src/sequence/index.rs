@@ -156,6 +156,8 @@ impl Service {
                 lost.filter(|(it, _)| it.source == Source::Uploaded && it.archives.is_empty());
             lost.flat_map(|(_, videos)| videos)
                 .copied()
+                // An attempt in the trash would fail, and delay the one after a restore.
+                .filter(|video| all.video(*video).is_some())
                 .filter(is_mine)
                 .collect()
         })

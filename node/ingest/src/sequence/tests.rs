@@ -6,6 +6,8 @@ use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
+use catalog::library::trash::TrashCommand;
+use catalog::placement::MarkDamaged;
 use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use catalog::upload::OpenUpload;
@@ -199,6 +201,27 @@ async fn a_lost_list_is_rebuilt_with_the_same_bytes() {
     let (rebuilt, _) = world.service.restore_list(world.video).await.unwrap();
     assert_eq!(rebuilt, lost);
     assert!(world.store().stores(&lost.unwrap()));
+}
+
+#[tokio::test]
+async fn a_lost_list_is_rebuilt_once_its_sequence_leaves_the_trash() {
+    let world = World::new().await;
+    world.add(&tar(&[("a.0001.exr", "one")])).await;
+    let (video, catalog) = (world.video, world.service.catalog());
+    let (list, _) = world.service.reader.newest(video).await.unwrap();
+    let lose = ClusterCommand::MarkDamaged(MarkDamaged {
+        node: catalog.node(),
+        blobs: vec![list.unwrap()],
+    });
+
+    for (command, expected) in [
+        (Command::Cluster(lose), vec![video]),
+        (Command::Trash(TrashCommand::Put { video }), vec![]),
+        (Command::Trash(TrashCommand::Restore { video }), vec![video]),
+    ] {
+        catalog.propose(Caller::Node, command).await.unwrap();
+        assert_eq!(world.service.sequences_to_rebuild(), expected);
+    }
 }
 
 #[tokio::test]
