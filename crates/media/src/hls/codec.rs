@@ -3,16 +3,18 @@
 use protocol::media::{FrameRate, Resolution, VideoCodec};
 
 /// H.264 levels: macroblocks per frame, macroblocks per second, and the level number in codec
-/// strings (ITU-T H.264, table A-1).
-const H264_LEVELS: [(u64, u64, u8); 10] = [
+/// strings (ITU-T H.264, table A-1). Levels that mainly depend on the bit rate are left out.
+const H264_LEVELS: [(u64, u64, u8); 12] = [
     (99, 1485, 10),
     (396, 11_880, 13),
     (792, 19_800, 21),
+    (1620, 20_250, 22),
     (1620, 40_500, 30),
     (3600, 108_000, 31),
     (5120, 216_000, 32),
     (8192, 245_760, 40),
     (8704, 522_240, 42),
+    (22_080, 589_824, 50),
     (36_864, 983_040, 51),
     (36_864, 2_073_600, 52),
 ];
@@ -67,5 +69,21 @@ mod tests {
         check(1920, 1080, "avc1.640028", "av01.0.08M.08");
         check(1280, 720, "avc1.64001f", "av01.0.05M.08");
         check(640, 360, "avc1.64001e", "av01.0.01M.08");
+    }
+
+    /// The expected values are the output of x264.
+    #[test]
+    fn the_h264_level_follows_the_frame_rate() {
+        for (width, height, rate, codec) in [
+            (640, 360, 15, "avc1.640016"),
+            (854, 480, 12, "avc1.640016"),
+            (854, 480, 15, "avc1.64001e"),
+            (2560, 1440, 25, "avc1.640032"),
+            (2560, 1440, 50, "avc1.640033"),
+        ] {
+            let size = Resolution { width, height };
+            let rate = FrameRate::new(rate, 1).unwrap();
+            assert_eq!(expected(VideoCodec::H264, size, rate), codec);
+        }
     }
 }
