@@ -269,8 +269,11 @@ async function growingInBrowser(pages, kind, growing) {
   const page = await pages.page(kind);
   await page.evaluate(([kind, url, lines]) => window.test.open(kind, url, lines), [kind, growing.url, 360]);
   const early = await growing.state();
-  const end = await playToEnd(page, kind, 2, 240);
-  // At double speed, the player may have to wait for segments that are not rendered yet.
+  // Chromium continues the audio for three seconds while a video segment is late. At double speed, the playhead can
+  // pass the next segment too, which hls.js then never loads.
+  const rate = kind === "hlsjs" ? 1 : 2;
+  const end = await playToEnd(page, kind, rate, 240);
+  // The player may have to wait for segments that are not rendered yet.
   quiet(kind, { errors: end.errors.filter((error) => !error.includes("bufferStalledError fatal=false")) });
   // Chromium continues the audio while it waits for the second video segment. hls.js then finds itself beyond the
   // end of the playlist and starts again, so it decodes the first segment twice.
