@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::StreamExt as _;
@@ -36,8 +37,8 @@ struct State {
     /// The call at which failures begin. All later calls fail as well.
     fails_at: Option<(usize, Fault)>,
     broken: Vec<String>,
-    /// Puts never return if their key contains this text.
-    stalled: Option<String>,
+    /// Puts whose key contains this text wait this long before they reach the store.
+    delayed: Option<(String, Duration)>,
     /// Puts of larger objects fail as on a full disk.
     size_limit: Option<usize>,
 }
@@ -57,7 +58,11 @@ impl Faulty {
     }
 
     pub(super) fn stall(&self, part_of_key: &str) {
-        self.state.lock().unwrap().stalled = Some(part_of_key.to_owned());
+        self.delay(part_of_key, Duration::MAX);
+    }
+
+    pub(super) fn delay(&self, part_of_key: &str, delay: Duration) {
+        self.state.lock().unwrap().delayed = Some((part_of_key.to_owned(), delay));
     }
 
     pub(super) fn limit_size(&self, size_bytes: Option<usize>) {
@@ -152,12 +157,14 @@ impl ObjectStore for Faulty {
         payload: PutPayload,
         opts: PutOptions,
     ) -> Result<PutResult> {
-        let (stalled, size_limit) = {
+        let (delayed, size_limit) = {
             let state = self.state.lock().unwrap();
-            (state.stalled.clone(), state.size_limit)
+            (state.delayed.clone(), state.size_limit)
         };
-        if stalled.is_some_and(|part| location.as_ref().contains(&part)) {
-            std::future::pending::<()>().await;
+        if let Some((part, delay)) = delayed
+            && location.as_ref().contains(&part)
+        {
+            tokio::time::sleep(delay).await;
         }
         if size_limit.is_some_and(|limit| payload.content_length() > limit) {
             return Err(Error::Generic {

@@ -34,12 +34,18 @@ const ON_DEMAND_GRACE: Duration = Duration::from_mins(1);
 /// few seconds for hours, and each of its generations is a complete copy.
 const REPLACED_GRACE: Duration = Duration::from_mins(3);
 
+/// Delay before playlists are removed a second time. A write that timed out, or that another node
+/// started, can reach the origin after the first removal.
+const CLOSE_AGAIN_AFTER: Duration = Duration::from_mins(2);
+
 /// Maximum number of outbox folders to check at a time.
 const OUTBOX_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Cleanup {
     waiting: GracePeriods,
+    /// Waiting generations whose playlists were removed a second time.
+    closed_again: BTreeSet<GenerationId>,
     /// Replaced generations of image sequences, which keep their playlists.
     replaced: GracePeriods,
 }
@@ -78,6 +84,7 @@ impl Cleanup {
         });
         let ids: BTreeSet<GenerationId> = retired.iter().map(|generation| generation.id).collect();
         self.waiting.retain(&ids);
+        self.closed_again.retain(|id| ids.contains(id));
         self.replaced.retain(&ids);
         let mut is_fine = true;
         for generation in &retired {
@@ -100,6 +107,11 @@ impl Cleanup {
             return Ok(());
         };
         let id = generation.id;
+        if *context.writing.borrow() == Some(id) {
+            return Ok(());
+        }
+
+        let base = names::folder(generation.video, id);
         let mut grace = context.options.retired_grace;
         let mut periods = &mut self.waiting;
         if generation.is_on_demand() {
@@ -108,13 +120,18 @@ impl Cleanup {
             grace = grace.min(REPLACED_GRACE);
             periods = &mut self.replaced;
         } else if periods.is_new(id) {
-            retention::close(&origin, &names::folder(generation.video, id)).await?;
+            retention::close(&origin, &base).await?;
+        } else if periods.is_over(id, CLOSE_AGAIN_AFTER, Instant::now())
+            && !self.closed_again.contains(&id)
+        {
+            retention::close(&origin, &base).await?;
+            self.closed_again.insert(id);
         }
+
         periods.begin(id, Instant::now());
         if !periods.is_over(id, grace, Instant::now()) {
             return Ok(());
         }
-        let base = names::folder(generation.video, id);
         let objects = retention::sweep(&origin, &base).await?;
         let forget = Command::ForgetGeneration { generation: id };
         match context.catalog.propose(Caller::Node, forget).await {

@@ -107,6 +107,8 @@ pub(super) struct Context {
     renditions: Option<Renditions>,
     /// Makes the monitor check the origin now, after a failure.
     failure: Notify,
+    /// The generation whose playlists this node is writing. The cleanup leaves it for a later pass.
+    writing: watch::Sender<Option<GenerationId>>,
 }
 
 /// Result of one pass over the pending work.
@@ -127,6 +129,7 @@ impl Service {
                 link: Link::unlimited(),
                 renditions: None,
                 failure: Notify::new(),
+                writing: watch::Sender::default(),
             },
             monitor: Monitor::new(),
             writer: Writer::default(),

@@ -94,6 +94,9 @@ impl Writer {
             soon: None,
         };
         for generation in &building {
+            let Some(_writing) = WriteGuard::acquire(context, generation.id) else {
+                continue;
+            };
             match self.update(context, generation).await {
                 Ok(soon) => round.soon = round.soon.into_iter().chain(soon).min(),
                 Err(error) => {
@@ -202,6 +205,7 @@ impl Writer {
             });
             self.restores.pop_first();
             if let Some(generation) = generation
+                && let Some(_writing) = WriteGuard::acquire(context, id)
                 && let Err(error) =
                     write(&context.origin, &generation, BTreeMap::new(), false).await
             {
@@ -210,6 +214,26 @@ impl Writer {
             }
         }
         Ok(())
+    }
+}
+
+/// Held during every write of playlists, so that none is written after the cleanup has removed them.
+struct WriteGuard<'a>(&'a Context);
+
+impl<'a> WriteGuard<'a> {
+    /// Returns `None` if the generation is retired or gone.
+    fn acquire(context: &'a Context, id: GenerationId) -> Option<Self> {
+        context.writing.send_replace(Some(id));
+        let guard = Self(context);
+
+        let stage = context.catalog.read(|it| Some(it.generation(id)?.stage))?;
+        (stage != Stage::Retired).then_some(guard)
+    }
+}
+
+impl Drop for WriteGuard<'_> {
+    fn drop(&mut self) {
+        self.0.writing.send_replace(None);
     }
 }
 

@@ -61,6 +61,16 @@ impl Setup {
         self.catalog.read(|c| c.video(video).unwrap().status)
     }
 
+    async fn delete(&self, video: VideoId) {
+        let delete = Command::DeleteVideo { video };
+        self.catalog.propose(Caller::Node, delete).await.unwrap();
+    }
+
+    async fn playlists(&self, video: VideoId) -> Vec<String> {
+        let objects = self.origin.list(&format!("hls/{video}")).await.unwrap();
+        crate::plan::removal(objects.into_keys()).playlists
+    }
+
     /// Reports that this node, the leader, can't publish, and that another voter can.
     async fn lose_turn(&self) {
         let other = NodeId(2);
@@ -94,6 +104,87 @@ async fn a_stuck_unit_does_not_delay_later_videos() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_video_deleted_during_a_playlist_write_keeps_no_playlists() {
+    for slow_playlist in [names::MASTER, "720p/media.m3u8"] {
+        for is_complete in [true, false] {
+            let setup = Setup::new().await;
+            let probe = fixture::long_probe();
+            let (video, _) = fixture::probed_as(&setup.catalog, 1, "a.mov", b"a", probe).await;
+            let is_rendered = |unit| is_complete || matches!(unit, Unit::Piece(0) | Unit::Audio(_));
+            fixture::render_some(&setup.catalog, video, setup.outbox.path(), is_rendered).await;
+            setup.service().reconcile().await;
+            setup.store.delay(slow_playlist, Duration::from_secs(4));
+            setup.start();
+            seconds(2).await;
+
+            setup.delete(video).await;
+            seconds(5).await;
+
+            assert_eq!(setup.store.broken(), [""; 0]);
+            assert_eq!(setup.playlists(video).await, [""; 0]);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_video_deleted_while_the_writer_is_busy_gets_no_playlists() {
+    let setup = Setup::new().await;
+    let (slow, _) = setup.video(1).await;
+    let (deleted, _) = setup.video(2).await;
+    setup.service().reconcile().await;
+    setup
+        .store
+        .delay(&format!("hls/{slow}/"), Duration::from_secs(4));
+    setup.start();
+    seconds(2).await;
+    assert_eq!(setup.status(deleted), Status::Rendering);
+
+    setup.delete(deleted).await;
+    seconds(20).await;
+
+    assert_eq!(setup.status(slow), Status::Ready);
+    assert_eq!(setup.playlists(deleted).await, [""; 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stuck_playlist_does_not_delay_the_deletion_of_another_video() {
+    let setup = Setup::new().await;
+    let (deleted, _) = setup.video(1).await;
+    setup.start();
+    seconds(2).await;
+    setup.store.stall(names::MASTER);
+    setup.video(2).await;
+    seconds(2).await;
+    assert!(!setup.playlists(deleted).await.is_empty());
+
+    setup.delete(deleted).await;
+    seconds(1).await;
+
+    assert_eq!(setup.playlists(deleted).await, [""; 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_playlist_that_another_node_writes_after_the_deletion_is_removed() {
+    let setup = Setup::new().await;
+    let (video, generation) = setup.video(1).await;
+    setup.start();
+    seconds(2).await;
+    setup.delete(video).await;
+    seconds(30).await;
+
+    let master = names::key(video, generation, names::MASTER);
+    let headers = uploader::headers(names::MASTER);
+    let text = Bytes::from("#EXTM3U\n");
+    setup.origin.put_with(&master, text, headers).await.unwrap();
+    seconds(95).await;
+
+    assert_eq!(setup.playlists(video).await, [""; 0]);
+    let folder = names::folder(video, generation);
+    let segments = setup.origin.list(&folder).await.unwrap();
+    assert!(!segments.is_empty(), "the grace period still applies");
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_idle_node_reports_a_lasting_problem_and_its_end() {
     let setup = Setup::new().await;
     setup.store.fail_at(0, Fault::Before);
@@ -123,8 +214,7 @@ async fn a_full_origin_is_reported_and_can_be_emptied() {
     assert!(problem.contains("origin sweep --retired"), "{problem}");
     assert_eq!(setup.origin.read_problem(), None);
 
-    let delete = Command::DeleteVideo { video: old };
-    setup.catalog.propose(Caller::Node, delete).await.unwrap();
+    setup.delete(old).await;
     let folder = names::folder(old, generation);
     for retired in [false, true] {
         let options = sweep::Options {
