@@ -107,6 +107,9 @@ async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Res
         if from.exists() {
             blobs.adopt(&from, &hash)?;
             shared.keep_chunk_hashes(&blobs, &hash);
+        } else if blobs.stores(&hash) {
+            // An earlier attempt stored it, possibly long enough ago for the sweep to remove it.
+            blobs.renew(&hash)?;
         }
         // Fails if the file is in neither the spool nor the blob store, i.e. it was removed
         // manually.

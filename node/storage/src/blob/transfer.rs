@@ -326,9 +326,7 @@ impl Fetcher {
             if !store.stores(&hash) || store.is_damaged(&hash) {
                 return false;
             }
-            let is_intact = store.verify(&hash).unwrap_or(false);
-            let _entrance = store.entrance();
-            is_intact && store.renew(&hash).is_ok()
+            store.verify(&hash).unwrap_or(false) && store.renew(&hash).is_ok()
         };
         if blocking(is_kept).await {
             return Ok(());

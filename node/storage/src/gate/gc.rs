@@ -34,6 +34,7 @@ pub(crate) fn sweep(
     unknown_originals: &UnknownOriginals,
     fate: impl FnMut(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
+    store.forget_additions(grace);
     sweep_among(store, store.list()?, now, grace, unknown_originals, fate)
 }
 
@@ -58,7 +59,7 @@ pub(super) fn sweep_among(
             if fate == LocalStatus::Keep || !(is_forgotten || is_older(store, &hash, now, grace)) {
                 continue;
             }
-            if store.frame_lists().is_in_use(&hash) {
+            if store.was_added_within(&hash, grace) || store.frame_lists().is_in_use(&hash) {
                 continue;
             }
             // A frame list is derived from other files, so it is never worth moving aside.
@@ -138,14 +139,7 @@ mod tests {
                 LocalStatus::Remove
             }
         };
-        let gone = sweep(
-            &store,
-            later,
-            Duration::from_mins(1),
-            &unknown_originals,
-            fate,
-        )
-        .unwrap();
+        let gone = sweep(&store, later, Duration::ZERO, &unknown_originals, fate).unwrap();
         assert_eq!(gone, vec![held_elsewhere]);
         assert!(store.list().unwrap().is_empty());
         let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
@@ -236,7 +230,7 @@ mod tests {
             sweep(
                 &store,
                 later,
-                Duration::from_mins(1),
+                Duration::ZERO,
                 &no_unknown_originals(),
                 |_| {
                     // The blob is unreferenced here; a second upload of it arrives now.
@@ -255,8 +249,55 @@ mod tests {
         assert!(store.contains(&hash));
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn a_new_blob_is_kept_although_its_timestamp_seems_old() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let (hash, grace) = (BlobHash::of(b"upload"), Duration::from_mins(10));
+        // The node's clock is a day ahead of the file system's.
+        let now = SystemTime::now() + Duration::from_hours(24);
+        let unknown = no_unknown_originals();
+        let run = || sweep(&store, now, grace, &unknown, |_| LocalStatus::Unknown).unwrap();
+        let add = || store.add_all(&[(hash, b"upload")]).unwrap();
+        let renew = || store.renew(&hash).unwrap();
+
+        for reset_age in [&add as &dyn Fn(), &renew, &add] {
+            reset_age();
+            assert_eq!(run(), []);
+            tokio::time::advance(Duration::from_mins(9)).await;
+            assert_eq!(run(), []);
+        }
+
+        tokio::time::advance(Duration::from_mins(1)).await;
+        assert_eq!(run(), [hash]);
+    }
+
     #[test]
-    fn only_old_unreferenced_blobs_are_removed() {
+    fn a_blob_is_never_renewed_while_the_sweep_removes_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let hash = BlobHash::of(b"old");
+        store.add_all(&[(hash, b"old")]).unwrap();
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let unknown = no_unknown_originals();
+
+        std::thread::scope(|scope| {
+            let (done, renewed) = std::sync::mpsc::channel();
+            let fate = |_: &BlobHash| {
+                let (done, store) = (done.clone(), &store);
+                scope.spawn(move || done.send(store.renew(&hash).is_ok()));
+                assert!(renewed.recv_timeout(Duration::from_millis(200)).is_err());
+                LocalStatus::Unknown
+            };
+
+            let gone = sweep(&store, later, Duration::ZERO, &unknown, fate).unwrap();
+            assert_eq!(gone, [hash]);
+            assert_eq!(renewed.recv(), Ok(false));
+        });
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_old_unreferenced_blobs_are_removed() {
         let dir = tempfile::tempdir().unwrap();
         let store = Store::open(dir.path().join("blobs")).unwrap();
         let adopt = |text: &[u8]| {
@@ -278,6 +319,7 @@ mod tests {
         };
         let gone = sweep(&store, now, grace, &no_unknown_originals(), fate).unwrap();
         assert!(gone.is_empty(), "too young");
+        tokio::time::advance(2 * grace).await;
         let later = now + 2 * grace;
         let gone = sweep(&store, later, grace, &no_unknown_originals(), fate).unwrap();
         assert_eq!(gone, vec![unnamed]);

@@ -192,11 +192,7 @@ impl Options {
         let _recording = recording.read().await;
         // Reset the file's age, so that the sweep can't delete it before the copy is recorded.
         let store = self.fetcher.store().clone();
-        blocking(move || {
-            let _entrance = store.entrance();
-            store.renew(&blob)
-        })
-        .await?;
+        blocking(move || store.renew(&blob)).await?;
         let command = Command::Cluster(ClusterCommand::AddCopy(AddCopy { video, blob, node }));
         self.catalog.propose(Caller::Node, command).await?;
         info!(%video, %blob, "replicated an original to this node");

@@ -128,8 +128,8 @@ impl Store {
                 drop(entrance);
                 let is_intact = self.verify(hash).unwrap_or(false);
                 entrance = self.entrance();
-                // Renewing fails if the garbage collector has removed the blob meanwhile.
-                if is_intact && self.renew(hash).is_ok() {
+                // Touching fails if the garbage collector has removed the blob meanwhile.
+                if is_intact && self.touch(hash).is_ok() {
                     fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
                 } else {
                     let replaced = self.counting(hash, || fs::rename(from, &to));
@@ -139,6 +139,7 @@ impl Store {
             Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
         }
         self.unlabelled().insert(*hash);
+        self.record_addition(hash);
         drop(entrance);
         Ok(folder)
     }

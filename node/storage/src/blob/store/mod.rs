@@ -7,14 +7,15 @@
 //! damaged ones are stored beside the folder.
 
 mod add;
+mod age;
 mod capacity;
 mod verified;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::num::NonZeroU64;
-use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, SystemTime};
@@ -26,6 +27,7 @@ use protocol::upload::{ChunkHash, Layout};
 use rustix::fs::{Advice, CWD, RenameFlags};
 use rustix::io::Errno;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tracing::error;
 
 use super::bucket::Object;
@@ -105,6 +107,8 @@ pub struct Store {
     labelling: Arc<OnceLock<Labelling>>,
     /// The blobs that this process has added, and has not written a label for.
     unlabelled: Arc<Mutex<BTreeSet<BlobHash>>>,
+    /// When this process last added or renewed each recent blob.
+    additions: Arc<Mutex<BTreeMap<BlobHash, Instant>>>,
 }
 
 #[derive(Debug)]
@@ -143,6 +147,7 @@ impl Store {
             archives: Arc::default(),
             labelling: Arc::default(),
             unlabelled: Arc::default(),
+            additions: Arc::default(),
         })
     }
 
@@ -412,15 +417,6 @@ impl Store {
         }
     }
 
-    /// Time at which the blob was added or renewed, in whole seconds; `None` if it does not exist.
-    ///
-    /// This is the inode change time: adoption sets it, and neither reading nor a copied
-    /// modification time changes it.
-    pub fn entered_at(&self, hash: &BlobHash) -> Option<SystemTime> {
-        let seconds = self.path(hash).metadata().ok()?.ctime();
-        Some(SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).ok()?))
-    }
-
     /// Reads the whole blob from disk, bypassing the page cache, and returns whether it matches its
     /// hash. Stores the chunk hashes. Blocks for as long as the disk takes.
     ///
@@ -490,14 +486,6 @@ impl Store {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(Error::io("cannot remove", &path)(error)),
         }
-    }
-
-    /// Resets the age of the blob, which the garbage collector uses.
-    pub fn renew(&self, hash: &BlobHash) -> Result<(), Error> {
-        let path = self.path(hash);
-        // Updates the inode change time, which the garbage collector uses.
-        fs::set_permissions(&path, Permissions::from_mode(0o444))
-            .map_err(Error::io("cannot update the timestamp of", &path))
     }
 
     /// Lists every blob in order of hash. Files whose name is not a hash are ignored.

@@ -1,6 +1,7 @@
 //! Tests of the store in a temporary folder.
 
 use std::io::Read;
+use std::os::unix::fs::MetadataExt as _;
 
 use super::*;
 
