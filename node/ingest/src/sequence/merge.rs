@@ -108,6 +108,7 @@ impl Service {
             blob: originals.create(size_bytes, parts.boxed()).await?,
             size_bytes,
         };
+        let _pin = originals.store().pin(merged.blob);
         self.verify_merged(video, merged, &sources).await?;
         let merge = SequenceCommand::MergePacks(MergePacks {
             video,
@@ -140,7 +141,7 @@ impl Service {
             .iter()
             .filter(|it| list.pack_of(it) == Some(merged.blob));
         let has_frames = moved.all(|frame| is_member(frame, &members));
-        // Renewing it keeps the sweep from deleting it before it is recorded.
+        // Renewing fails if the pack was deleted before it was pinned.
         let (store, blob) = (originals.store().clone(), merged.blob);
         let is_intact = move || store.verify(&blob).unwrap_or(false) && store.renew(&blob).is_ok();
         (has_frames && blocking(is_intact).await)

@@ -38,6 +38,7 @@ pub(super) async fn finish(
         }
     };
     check_hash(hash, expected)?;
+    let pin = handle.inner().blobs.pin(hash);
     adopt(handle, live, hash).await?;
     handle.promote(live).await?;
     verify_archived(handle, live.video(), hash).await?;
@@ -46,6 +47,7 @@ pub(super) async fn finish(
         announce(handle, live, hash).await?;
         handle.follow_repair(live).await?;
     }
+    drop(pin);
     let shared = Arc::clone(live);
     blocking(move || shared.set_stage(Stage::Finished(hash))).await?;
     live.folder().close();

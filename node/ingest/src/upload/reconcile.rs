@@ -343,6 +343,7 @@ impl Service {
         if !is_original {
             return Ok(());
         }
+        let _pin = inner.blobs.pin(blob);
         let (blobs, shared) = (inner.blobs.clone(), Arc::clone(live));
         let is_whole = blocking(move || {
             if !shared.verify()?.is_empty() {
@@ -350,7 +351,7 @@ impl Service {
             }
             // Do not replace an intact copy: a worker that is reading it could not continue with a
             // new file.
-            if !blobs.contains(&blob) || blobs.is_damaged(&blob) {
+            if blobs.is_damaged(&blob) || blobs.renew(&blob).is_err() {
                 blobs.adopt(&shared.folder().data_path(), &blob)?;
                 shared.keep_chunk_hashes(&blobs, &blob);
             }

@@ -23,6 +23,7 @@ impl Options {
                 continue;
             }
 
+            let _pin = self.fetcher.store().pin(task.blob);
             if let Err(error) = Box::pin(self.fetcher.salvage(task.blob)).await {
                 warn!(blob = %task.blob, %error, "cannot rebuild an original from its damaged copies");
                 continue;

@@ -114,6 +114,7 @@ async fn register_once(
         if videos.is_empty() || damaged.contains(&hash) || store.is_damaged(&hash) {
             continue;
         }
+        let _pin = store.pin(hash);
         let read = store.clone();
         // Verify the original and reset its age. From now on it belongs to this node, and is
         // removed with its videos.

@@ -53,13 +53,16 @@ pub(super) fn sweep_among(
             // Hold the store's lock, so that the same content cannot be added and registered while
             // it is being removed.
             let _closed = store.entrance();
+            if store.is_in_use(&hash) {
+                continue;
+            }
             let fate = fate(&hash);
             // With a label, it was in the catalogue once, so it is no upload in progress.
             let is_forgotten = fate == LocalStatus::Unknown && store.is_labelled_and_idle(&hash);
             if fate == LocalStatus::Keep || !(is_forgotten || is_older(store, &hash, now, grace)) {
                 continue;
             }
-            if store.was_added_within(&hash, grace) || store.frame_lists().is_in_use(&hash) {
+            if store.was_added_within(&hash, grace) {
                 continue;
             }
             // A frame list is derived from other files, so it is never worth moving aside.
@@ -269,6 +272,24 @@ mod tests {
         }
 
         tokio::time::advance(Duration::from_mins(1)).await;
+        assert_eq!(run(), [hash]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_blob_is_kept_until_its_last_pin_is_dropped() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let hash = BlobHash::of(b"slow");
+        let pins = [store.pin(hash), store.pin(hash)];
+        store.add_all(&[(hash, b"slow")]).unwrap();
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let (grace, unknown) = (Duration::ZERO, no_unknown_originals());
+        let run = || sweep(&store, later, grace, &unknown, |_| LocalStatus::Remove).unwrap();
+
+        for pin in pins {
+            assert_eq!(run(), []);
+            drop(pin);
+        }
         assert_eq!(run(), [hash]);
     }
 

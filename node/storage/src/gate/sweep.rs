@@ -321,7 +321,7 @@ fn remove_if_unused(
         })
     };
     if blobs.stores(hash)
-        && !blobs.frame_lists().is_in_use(hash)
+        && !blobs.is_in_use(hash)
         && !catalog.read(is_busy)
         && status_with_pending(catalog, hash, urgency, &|it| keepers.contains(&it))
             == LocalStatus::Remove
@@ -377,7 +377,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_retired_file_is_deleted_at_once_unless_it_may_be_an_upload() {
+    async fn a_retired_file_is_deleted_at_once_unless_it_is_pinned_or_may_be_an_upload() {
         let (keeper, me, dir) = (NodeId(1), NodeId(2), tempfile::tempdir().unwrap());
         let catalog = Handle::in_memory(me);
         let blobs = Store::open(dir.path().join("blobs")).unwrap();
@@ -389,8 +389,12 @@ mod tests {
         let job = catalog.read(|all| all.jobs_of_video(video).next().unwrap().id);
         fixture::propose(&catalog, Command::CancelJob { job }).await;
         let (_, [open, _]) = fixture::upload(2, hash, 1, me);
-        for upload in [None, Some(open)] {
-            let is_kept = upload.is_some();
+        for (pin, upload) in [
+            (Some(blobs.pin(hash)), None),
+            (None, None),
+            (None, Some(open)),
+        ] {
+            let is_kept = pin.is_some() || upload.is_some();
             if let Some(open) = upload {
                 fixture::propose(&catalog, open).await;
             }

@@ -108,6 +108,7 @@ impl Exchange {
         let Some(blob) = file.blob else {
             anyhow::bail!("the upload is unfinished");
         };
+        let _pin = self.originals.store().pin(blob);
         self.originals
             .keep_from(blob, file.size_bytes, from)
             .await?;

@@ -171,7 +171,7 @@ pub(in crate::upload) async fn store_duplicate(
     location: Option<CardLocation>,
 ) -> Result<bool, Error> {
     let store = blobs.clone();
-    // Renewing the blob keeps the garbage collector away until the item refers to it.
+    let _pin = store.pin(blob);
     if !blocking(move || !store.is_damaged(&blob) && store.renew(&blob).is_ok()).await {
         return Ok(false);
     }

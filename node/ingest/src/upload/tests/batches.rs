@@ -1,5 +1,7 @@
 //! Tests of batches of small files.
 
+use std::time::Duration;
+
 use catalog::Command;
 use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
@@ -87,6 +89,27 @@ async fn a_batch_stores_new_files_and_never_replaces_one() {
 
     node.blobs.report_damage(&BlobHash::of(b"why"));
     assert_eq!(send(&node, None, &card).await, "kept kept declined");
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn the_files_of_a_batch_are_pinned_until_they_are_recorded() {
+    let world = World::new();
+    let node = world.start();
+    let hash = BlobHash::of(b"a");
+    let delay_recording = node.handle.inner().opening.lock().await;
+
+    let check = async {
+        while !node.blobs.stores(&hash) {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        assert!(node.blobs.is_in_use(&hash));
+        drop(delay_recording);
+    };
+    let (outcome, ()) = tokio::join!(send(&node, None, &[("A.XML", "a")]), check);
+
+    assert_eq!(outcome, "stored");
+    assert!(!node.blobs.is_in_use(&hash));
     node.stop().await;
 }
 

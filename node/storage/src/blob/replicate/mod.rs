@@ -30,7 +30,7 @@ use node_base::runtime::{blocking, now};
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast::error::TryRecvError;
-use tokio::sync::{RwLock, watch};
+use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
@@ -86,9 +86,6 @@ impl Options {
         tokio::time::sleep(START_AFTER).await;
         let mut effects = self.catalog.effects();
         let mut tracker = Tracker::default();
-        // Shared while a copy is recorded, and exclusive while a retired file is deleted. Several
-        // videos can have the same file.
-        let recording = RwLock::new(());
         let mut running = FuturesUnordered::new();
         let mut polls = tokio::time::interval(POLL_EVERY);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -128,7 +125,7 @@ impl Options {
             if self.catalog.has_majority() && self.catalog.has_caught_up() {
                 let tasks = self.catalog.read(|catalog| tracker.start(catalog, &view));
                 for task in tasks {
-                    running.push(Box::pin(self.perform(task, &recording)));
+                    running.push(Box::pin(self.perform(task)));
                 }
             }
         }
@@ -158,10 +155,10 @@ impl Options {
     }
 
     /// Runs a task, and returns its video and whether it succeeded.
-    async fn perform(&self, task: Task, recording: &RwLock<()>) -> (VideoId, bool) {
+    async fn perform(&self, task: Task) -> (VideoId, bool) {
         let result = match &task.work {
-            Work::Fetch { .. } | Work::Rebalance => self.add_copy(&task, recording).await,
-            Work::Retire { keepers } => self.retire_copy(&task, keepers, recording).await,
+            Work::Fetch { .. } | Work::Rebalance => self.add_copy(&task).await,
+            Work::Retire { keepers } => self.retire_copy(&task, keepers).await,
         };
         if let Err(error) = &result {
             debug!(video = %task.video, work = ?task.work, %error, "replication will be retried");
@@ -169,7 +166,7 @@ impl Options {
         (task.video, result.is_ok())
     }
 
-    async fn add_copy(&self, task: &Task, recording: &RwLock<()>) -> anyhow::Result<()> {
+    async fn add_copy(&self, task: &Task) -> anyhow::Result<()> {
         let (video, blob, node) = (task.video, task.blob, self.catalog.node());
         // The file may be left from a job or an earlier copy. If it is damaged, `keep` repairs it.
         let store = self.fetcher.store().clone();
@@ -189,9 +186,9 @@ impl Options {
             let is_intact = blocking(move || verify::verify(&store, &blob)).await;
             ensure!(is_intact, "the file on this node's disk can't be verified");
         }
-        let _recording = recording.read().await;
-        // Reset the file's age, so that the sweep can't delete it before the copy is recorded.
+        // Another video with the same file may be retired or archived before the copy is recorded.
         let store = self.fetcher.store().clone();
+        let _pin = store.pin(blob);
         blocking(move || store.renew(&blob)).await?;
         let command = Command::Cluster(ClusterCommand::AddCopy(AddCopy { video, blob, node }));
         self.catalog.propose(Caller::Node, command).await?;
@@ -199,12 +196,7 @@ impl Options {
         Ok(())
     }
 
-    async fn retire_copy(
-        &self,
-        task: &Task,
-        keepers: &BTreeSet<NodeId>,
-        recording: &RwLock<()>,
-    ) -> anyhow::Result<()> {
+    async fn retire_copy(&self, task: &Task, keepers: &BTreeSet<NodeId>) -> anyhow::Result<()> {
         let (video, blob) = (task.video, task.blob);
         let requests = keepers
             .iter()
@@ -220,7 +212,6 @@ impl Options {
         let command = Command::Cluster(retire);
         self.catalog.propose(Caller::Node, command).await?;
         info!(%video, %blob, ?keepers, "removed a surplus copy of an original");
-        let _exclusive = recording.write().await;
         let store = self.fetcher.store();
         let urgency = crate::archive::urgency(&self.statuses.borrow(), self.catalog.node());
         sweep::remove_now(

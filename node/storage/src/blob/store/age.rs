@@ -1,6 +1,6 @@
 //! Tracks when blobs were added, so that the garbage collector leaves new ones alone.
 //!
-//! A blob is stored before the catalogue refers to it, and only its age protects it until then. The
+//! A blob is stored before the catalogue refers to it, so the sweep removes only old ones. The
 //! file's timestamp isn't enough, because the file system's clock can differ from the node's, and
 //! either can jump. So this process also measures the age with the monotonic clock.
 

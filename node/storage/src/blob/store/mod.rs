@@ -9,6 +9,7 @@
 mod add;
 mod age;
 mod capacity;
+mod pin;
 mod verified;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +43,7 @@ use crate::gate::Permit;
 use crate::mount::Mount;
 use crate::origin::Origin;
 pub use capacity::{AtCapacity, Claim};
+pub use pin::Pin;
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
@@ -109,6 +111,7 @@ pub struct Store {
     unlabelled: Arc<Mutex<BTreeSet<BlobHash>>>,
     /// When this process last added or renewed each recent blob.
     additions: Arc<Mutex<BTreeMap<BlobHash, Instant>>>,
+    pins: pin::Pins,
 }
 
 #[derive(Debug)]
@@ -148,6 +151,7 @@ impl Store {
             labelling: Arc::default(),
             unlabelled: Arc::default(),
             additions: Arc::default(),
+            pins: pin::Pins::default(),
         })
     }
 

@@ -1,0 +1,57 @@
+//! Pins keep a blob on disk until the catalogue refers to it.
+//!
+//! A blob's age protects it only from the regular sweep. An archived or retired original is deleted
+//! at once, and a new video with the same content shares its file.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use protocol::id::BlobHash;
+
+use super::Store;
+
+/// The number of pins on each blob. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Pins(Arc<Mutex<BTreeMap<BlobHash, usize>>>);
+
+impl Pins {
+    fn counts(&self) -> MutexGuard<'_, BTreeMap<BlobHash, usize>> {
+        self.0.lock().expect("no holder panics")
+    }
+}
+
+/// Keeps a blob from being deleted until this is dropped.
+#[derive(Debug)]
+#[must_use = "the blob is unpinned when this is dropped"]
+pub struct Pin {
+    pins: Pins,
+    hash: BlobHash,
+}
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        let mut counts = self.pins.counts();
+        let count = counts.remove(&self.hash).unwrap_or_default();
+        if count > 1 {
+            counts.insert(self.hash, count - 1);
+        }
+    }
+}
+
+impl Store {
+    /// Pins a blob, which doesn't have to exist yet. Call this before adding or renewing the blob,
+    /// and hold the pin until the local catalogue has the record that refers to it.
+    pub fn pin(&self, hash: BlobHash) -> Pin {
+        let pins = self.pins.clone();
+        *pins.counts().entry(hash).or_default() += 1;
+        Pin { pins, hash }
+    }
+
+    /// Whether the blob is pinned, or is a frame list that a caller holds.
+    ///
+    /// Check this before reading the catalogue. Otherwise, the blob could be recorded and unpinned
+    /// between the two checks.
+    pub fn is_in_use(&self, hash: &BlobHash) -> bool {
+        self.pins.counts().contains_key(hash) || self.frame_lists.is_in_use(hash)
+    }
+}
