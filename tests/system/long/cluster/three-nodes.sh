@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Follows the three-node guide in booted Debian 13 containers, with a shared folder and then with a mock of S3.
+# Follows the three-node guide in booted Debian 13 containers: without shared storage, with a shared folder, and with
+# a mock of S3.
 #
 # @root
 # @setup media package moto
 # @build release
 # @required
-# @seconds 300
+# @seconds 450
 # @covers node/src/commands/setup node/cluster/src/membership/config_file.rs docs/guides/three-node-cluster.md
 # @covers packaging/reelmesh.service packaging/reelmesh.sysusers packaging/postinst tests/support/guides
 set -euo pipefail
@@ -38,7 +39,7 @@ create_cgroups() {
     echo "$mount$own/$1"
   done <"/proc/$$/cgroup" >"$work/cgroups"
 }
-create_cgroups "reelmesh-share-$$"
+create_cgroups "reelmesh-disk-$$"
 
 PACKAGE_XZ_LEVEL=0 PACKAGE_FORMATS=deb \
   scripts/package.sh "$REELMESH" "$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)" "$work"
@@ -60,7 +61,33 @@ for number in 1 2 3 4; do echo "10.0.0.$number node-$number.studio.example node-
 mkdir -p "$root/etc/systemd/system/reelmesh.service.d"
 printf '[Service]\nEnvironment=REELMESH_TEST_SHARED_MACHINE=1\n' >"$root/etc/systemd/system/reelmesh.service.d/test.conf"
 
-node tests/system/guides.mjs "$REELMESH" --guide three-node-cluster --containers "$work"
+guide=docs/guides/three-node-cluster.md
+
+# follow NAME [OPTION...]: follows the version of the guide in $work/NAME.md.
+follow() {
+  local name
+  name=$(realpath --relative-to=docs/guides "$work")/$1
+  node tests/system/guides.mjs "$REELMESH" --guide "$name" --containers "$work" "${@:2}"
+}
+
+# The guide stops the origin's node, and loads a video and its proxy from the others. The containers always mount the
+# share, so check that it stays unused.
+cat "$guide" - >"$work/disk.md" <<'END'
+<!-- test: run sudo test -d /var/lib/reelmesh/origin/hls -->
+<!-- test: on node-2 node-3 -->
+<!-- test: run sudo test ! -e /var/lib/reelmesh/origin; test -z "$(ls -A /mnt/reelmesh)" -->
+END
+# With no --origin to replace, --bucket only skips the checks of `setup` that need a share.
+follow disk --bucket
+
+# With shared storage there are no second copies, and a new video becomes ready while node-1 is down.
+sed -e 's|reelmesh setup --admin|reelmesh setup --origin /mnt/reelmesh --admin|' \
+  -e '/^Rendered files are stored on/d' -e '/second_copies_bytes/d' \
+  -e 's|^reelmesh upload trailer|reelmesh upload --wait trailer|' "$guide" >"$work/shared.md"
+grep -q -e '--origin /mnt/reelmesh' "$work/shared.md"
+
+create_cgroups "reelmesh-share-$$"
+follow shared
 
 create_cgroups "reelmesh-bucket-$$"
-node tests/system/guides.mjs "$REELMESH" --guide three-node-cluster --containers "$work" --bucket
+follow shared --bucket
