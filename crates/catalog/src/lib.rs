@@ -125,6 +125,7 @@ pub struct Catalog {
     nodes: Shared<BTreeMap<NodeId, Arc<Node>>>,
     pools: Shared<PoolTables>,
     ca: Shared<CaState>,
+    origin: Shared<cluster::origin::OriginState>,
     /// Edit proxies, presets and LUTs.
     proxy_tables: Shared<ProxyTables>,
     /// Join tokens. There are few, so they have no index.

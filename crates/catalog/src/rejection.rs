@@ -241,6 +241,11 @@ pub enum Reason {
         "the original can't be decoded, and the video plays from its camera proxy; download the whole original instead"
     )]
     OnlyCameraProxy = 61,
+    #[since(6)]
+    #[error(
+        "the cluster already uses the new origin, and is still adding its missing files; wait until that has finished"
+    )]
+    OriginIsFilling = 62,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

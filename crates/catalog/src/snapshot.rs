@@ -141,6 +141,8 @@ pub enum Record {
     Manifest(ManifestRecord) = 44,
     #[since(5)]
     Folder(Folder) = 45,
+    #[since(6)]
+    Origin(Box<crate::cluster::origin::OriginState>) = 46,
 }
 
 impl Catalog {
@@ -220,6 +222,7 @@ impl Catalog {
                 .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())
+        .chain(self.origin.record())
         .chain(self.usage_history().cloned().map(Record::UsageSample))
         .chain(self.archive.records().map(Record::Archive))
         .chain(self.deletions.records().map(Record::Deletion))
@@ -335,6 +338,7 @@ impl Catalog {
             Record::Recognition(record) => self.recognition.load(record),
             Record::Deletion(record) => self.deletions.load(record),
             Record::Ca(state) => *self.ca = state,
+            Record::Origin(state) => *self.origin = *state,
             Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
             Record::Folder(folder) => self.folder_table.load(folder),

@@ -26,7 +26,7 @@ use crate::access::{
 };
 use crate::cluster::{
     alerts, backup, ca, connection, format_level, health, load, membership, metrics, node,
-    origin_sweep, pool, sites,
+    origin_move, origin_sweep, pool, sites,
 };
 use crate::editing::grade;
 use crate::editing::timeline_import::one_step;
@@ -510,6 +510,9 @@ fn operations() -> Vec<Route> {
         route!(accept::accept_archive, Admin, Repeatable("an archive with its marker is left as it is")),
         route!(retire::remove_archive, Admin, Ignored("repeating it finds no such archive")),
         route!(import::import_archive, Admin, Steps("files that the library has are skipped")),
+        route!(origin_move::origin_status, Machine, Safe),
+        route!(origin_move::move_origin, Machine, Ignored("a repeated request resumes the move")),
+        route!(origin_move::cancel_origin_move, Machine, Ignored("a repeated request changes nothing")),
         route!(origin_sweep::progress, Machine, Safe),
         route!(origin_sweep::begin, Machine, Ignored("each request starts a sweep")),
     ]

@@ -9,6 +9,7 @@ pub mod folder_delivery;
 mod growing_playlists;
 pub mod missing;
 pub mod origin_marker;
+pub mod origin_move;
 pub mod orphans;
 pub mod plan;
 mod presence;

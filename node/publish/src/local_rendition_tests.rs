@@ -108,7 +108,7 @@ impl Site {
     /// Starts a keeper as after a restart, and stops it when it has had time to finish.
     async fn keep(&self, origin: &Origin, reserve_bytes: u64) {
         let (renditions, link) = (self.renditions.clone(), Link::unlimited());
-        let keeper = keeper::Service::new(renditions, origin, link, reserve_bytes);
+        let keeper = keeper::Service::new(renditions, &origin.clone().into(), link, reserve_bytes);
         let shutdown = CancellationToken::new();
         let running = tokio::spawn(keeper.run(shutdown.clone()));
         sleep(SETTLE).await;

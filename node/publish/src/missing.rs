@@ -1,23 +1,27 @@
-//! Finds published generations that are missing from the origin, and renders them again.
+//! Finds published generations that are missing from the origin, and restores them from their
+//! second copies or renders them again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::library::video::Video;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
+use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use futures::stream::{self, StreamExt as _};
 use media::hls::{names, waveform};
 use node_storage::origin::{self, Origin};
 use node_storage::playlists;
+use node_storage::renditions::Renditions;
 use protocol::id::GenerationId;
 use protocol::media::manifest::Object;
-use tracing::info;
+use tracing::{info, warn};
 
-use super::growing_playlists;
+use super::origin_move::copy::{self, Source};
 use super::service::Error;
+use super::{growing_playlists, origin_marker};
 
 /// Number of published videos that are checked concurrently in a newly accepted origin.
 const CHECKS_AT_ONCE: usize = 16;
@@ -26,7 +30,11 @@ const CHECKS_AT_ONCE: usize = 16;
 ///
 /// # Errors
 /// The store or the catalogue fails.
-pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<(), Error> {
+pub(super) async fn render_missing(
+    catalog: &Handle,
+    origin: &Origin,
+    renditions: Option<&Renditions>,
+) -> Result<(), Error> {
     let Some(cluster) = catalog.cluster() else {
         return Ok(());
     };
@@ -39,7 +47,7 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
     });
     let checks: Vec<_> = published
         .iter()
-        .map(|generation| check_complete(origin, generation))
+        .map(|generation| check_complete(origin, renditions, generation))
         .collect();
     let mut checks = stream::iter(checks).buffer_unordered(CHECKS_AT_ONCE);
     let mut lost = 0;
@@ -64,12 +72,107 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
     Ok(())
 }
 
-/// Like [`is_whole`], but also returns the generation's id, for concurrent checks.
+/// Returns the generation's id, and whether it is whole once its second copy has been used.
 async fn check_complete(
     origin: &Origin,
+    renditions: Option<&Renditions>,
     generation: &Generation,
-) -> Result<(GenerationId, bool), origin::Error> {
-    Ok((generation.id, is_whole(origin, generation).await?))
+) -> Result<(GenerationId, bool), Error> {
+    let is_whole =
+        is_whole(origin, generation).await? || restore(origin, renditions, generation).await?;
+    Ok((generation.id, is_whole))
+}
+
+/// Makes sure that a new origin has the files of `generation`, or will get them.
+///
+/// # Errors
+/// The store, the catalogue or a node with second copies fails.
+pub(super) async fn repair(
+    catalog: &Handle,
+    origin: &Origin,
+    renditions: Option<&Renditions>,
+    generation: &Generation,
+) -> Result<(), Error> {
+    // The publisher finds the lost units of an unfinished generation when it writes the playlists.
+    if generation.stage == Stage::Building {
+        let found = origin.list(&origin::folder_of(generation)).await?;
+        let has =
+            |unit| found.contains_key(&origin::key_of(generation, &names::unit_manifest(unit)));
+        let mut units = generation.units.keys().copied();
+        if units.any(|unit| playlists::is_published(generation, unit) && !has(unit)) {
+            restore(origin, renditions, generation).await?;
+        }
+        return Ok(());
+    }
+    if !is_missing(origin, generation, true).await? {
+        return Ok(());
+    }
+
+    // The generation may have been deleted or rendered again since the move listed it.
+    let (video, id) = (generation.video, generation.id);
+    let (is_unchanged, is_trashed) = catalog.read(|catalog| {
+        let is_unchanged = catalog.generation(id).is_some_and(|it| **it == *generation);
+        (is_unchanged, catalog.is_in_trash(video, id))
+    });
+    if !(is_unchanged || is_trashed) || restore(origin, renditions, generation).await? {
+        return Ok(());
+    }
+    if !origin_marker::is_mounted(catalog, origin).await? {
+        return Err(Error::Unmounted);
+    }
+    if !catalog.read(|catalog| is_replaceable(catalog, generation)) {
+        return Ok(());
+    }
+
+    warn!(%video, generation = %id, "the new origin lacks the files of a video, re-rendering it");
+    let lose = Command::Delivery(DeliveryCommand::LoseGeneration { generation: id });
+    match catalog.propose(Caller::Node, lose).await {
+        Ok(_) | Err(raft::Error::Rejected(_)) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Copies the second copy of `generation` into the origin. Returns false if there is no complete one.
+pub(super) async fn restore(
+    origin: &Origin,
+    renditions: Option<&Renditions>,
+    generation: &Generation,
+) -> Result<bool, Error> {
+    let Some(renditions) = renditions.filter(|it| it.has_second_copies()) else {
+        return Ok(false);
+    };
+
+    let copied = copy::generation(Source::SecondCopies(renditions), origin, generation);
+    let is_restored = Box::pin(copied).await?;
+    if is_restored {
+        info!(video = %generation.video, generation = %generation.id, "restored files from their second copy");
+    }
+    Ok(is_restored)
+}
+
+/// Whether `generation` is published and can be rendered again. Without an original, its remaining
+/// files are all that is left of the video. On-demand renders are checked when they are requested.
+pub(super) fn is_replaceable(catalog: &Catalog, generation: &Generation) -> bool {
+    let is_readable = |video: &Video| {
+        let mut files = catalog.sources(video);
+        files.all(|file| !catalog.intact_holders(file).is_empty())
+            && catalog.cold_source(video).is_none()
+    };
+    generation.stage == Stage::Published
+        && !generation.is_on_demand()
+        && catalog
+            .video(generation.video)
+            .is_some_and(|it| is_readable(it))
+}
+
+/// Whether the origin lacks the last file of a published generation, or with `is_thorough`, any.
+pub(super) async fn is_missing(
+    origin: &Origin,
+    generation: &Generation,
+    is_thorough: bool,
+) -> Result<bool, origin::Error> {
+    let last = origin.size(&origin::last_written(generation)).await?;
+    Ok(last.is_none() || (is_thorough && !has_media(origin, generation).await?))
 }
 
 /// Whether the origin has every file and playlist of a published generation.
@@ -82,10 +185,7 @@ pub async fn is_whole(origin: &Origin, generation: &Generation) -> Result<bool, 
 
 /// Whether the origin has the files that the manifests list. Unlike [`is_whole`], it doesn't expect
 /// playlists that an older version may not have written.
-pub(super) async fn has_media(
-    origin: &Origin,
-    generation: &Generation,
-) -> Result<bool, origin::Error> {
+async fn has_media(origin: &Origin, generation: &Generation) -> Result<bool, origin::Error> {
     has_files(origin, generation, false).await
 }
 

@@ -4,6 +4,9 @@
 //! would be hidden by the next mount. If the origin is another cluster's, a sweep would delete all
 //! its files. The result is recorded on the [`Origin`], which refuses changes accordingly.
 
+use std::collections::BTreeSet;
+
+use catalog::cluster::node::Role;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
 use media::hls::names;
@@ -11,8 +14,6 @@ use node_storage::origin::{self, Origin};
 use node_storage::playlists;
 use protocol::id::{ClusterId, NodeId};
 use uuid::Uuid;
-
-use super::presence;
 
 /// Number of published videos to look up if the origin has no marker.
 const SAMPLE: usize = 32;
@@ -100,6 +101,10 @@ pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origi
     if is_known && origin.doubt().is_none() && origin.is_recently_verified() {
         return Ok(true);
     }
+    if origin.is_forwarded() {
+        return follow_server(catalog, origin, cluster, evidence).await;
+    }
+
     let mut others = origin.clusters().await?;
     evidence.has_node_marker = others.remove(&cluster);
     evidence.other = others.first().copied();
@@ -125,6 +130,41 @@ pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origi
     };
     origin.set_doubt(Some(reason));
     Ok(false)
+}
+
+/// The node that serves the origin has checked the markers, and refuses all requests unless the
+/// origin is the cluster's. It may have been unmounted since then.
+async fn follow_server(
+    catalog: &Handle,
+    origin: &Origin,
+    cluster: ClusterId,
+    evidence: Evidence,
+) -> Result<bool, origin::Error> {
+    let is_ours = classify(evidence) == OriginStatus::Ours;
+    let Some(mark) = evidence.mark.filter(|_| is_ours) else {
+        return Ok(false);
+    };
+
+    let mut others = BTreeSet::new();
+    if can_list(catalog, origin) {
+        others = origin.clusters().await?;
+        others.remove(&cluster);
+    }
+    origin.set_verified(others);
+    origin.remember(cluster, mark);
+    Ok(true)
+}
+
+/// Whether this node can list the origin. Other nodes don't let a worker do that.
+pub(super) fn can_list(catalog: &Handle, origin: &Origin) -> bool {
+    let role = catalog.read(|all| all.node(catalog.node()).map(|node| node.role));
+    !origin.is_forwarded() || role.is_some_and(|role| role != Role::Worker)
+}
+
+/// Whether the catalogue lets nodes change `origin`. It doesn't while a move copies the last
+/// changes, or once the cluster uses another origin.
+pub(super) fn is_open(catalog: &Handle, origin: &Origin) -> bool {
+    catalog.read(|catalog| catalog.origin().is_open(origin.version()))
 }
 
 fn taken_warning(url: &str, other: ClusterId) -> String {
@@ -158,7 +198,9 @@ async fn sample_published(
 ) -> Result<(usize, usize), origin::Error> {
     let keys: Vec<String> = catalog.read(|catalog| {
         let sample = catalog.sample_of(Stage::Published, SAMPLE);
-        let keys: Vec<String> = sample.map(|generation| last_written(generation)).collect();
+        let keys: Vec<String> = sample
+            .map(|generation| origin::last_written(generation))
+            .collect();
         if !keys.is_empty() {
             return keys;
         }
@@ -189,23 +231,30 @@ async fn is_leaders(
     origin: &Origin,
 ) -> Result<bool, origin::Error> {
     let is_there = async |node: NodeId| {
-        let mark = presence::mark(cluster, node);
+        let mark = origin::presence_key(cluster, node);
         Ok(origin.size(&mark).await?.is_some())
     };
-    match catalog.leader() {
+    match first_to_mark(catalog, origin) {
         None => Ok(false),
-        Some(leader) if leader == catalog.node() => Ok(true),
-        Some(leader) => is_there(leader).await,
+        Some(first) if first == catalog.node() => Ok(true),
+        Some(first) => is_there(first).await,
     }
 }
 
-/// Key of the last object that is written when a generation is published.
-pub fn last_written(generation: &Generation) -> String {
-    let name = match generation.units.keys().next() {
-        Some(&unit) if !generation.has_playlists() => names::unit_manifest(unit),
-        _ => names::MASTER.to_owned(),
-    };
-    origin::key_of(generation, &name)
+/// The node that marks the origin of a new cluster: the leader, or if that has no direct access, the
+/// first member that has.
+fn first_to_mark(catalog: &Handle, origin: &Origin) -> Option<NodeId> {
+    let (leader, location) = (catalog.leader()?, origin.location());
+    if location.nodes.is_empty() {
+        return Some(leader);
+    }
+
+    catalog.read(|catalog| {
+        let direct = catalog.voters_and_learners();
+        let direct = direct.filter(|node| location.is_direct_on(&node.name));
+        let first = direct.min_by_key(|node| (node.id != leader, node.id));
+        Some(first.map_or(leader, |node| node.id))
+    })
 }
 
 #[cfg(test)]

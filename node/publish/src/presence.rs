@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use coordinator::raft::Handle;
-use node_storage::origin::{self, Headers, Origin};
-use protocol::id::{ClusterId, NodeId};
+use node_storage::origin::{self, Headers, Origin, presence_key as mark};
+use protocol::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::warn;
@@ -51,6 +51,12 @@ impl Presence {
         }
     }
 
+    /// Forgets the checks of an origin that has been replaced.
+    pub(super) fn reset(&mut self) {
+        (self.checks, self.at) = (0, None);
+        self.nodes_with_other_origin.send_replace(Vec::new());
+    }
+
     /// Members of the cluster without a marker in this node's origin.
     pub(super) fn nodes_with_other_origin(&self) -> watch::Receiver<Vec<NodeId>> {
         self.nodes_with_other_origin.subscribe()
@@ -88,6 +94,10 @@ impl Presence {
         origin
             .put_with(&mark(cluster, me), Bytes::from(text), HEADERS)
             .await?;
+        if !crate::origin_marker::can_list(catalog, origin) {
+            return Ok(());
+        }
+
         let there = origin.list(&format!("{FOLDER}/{cluster}")).await?;
         let missing: Vec<NodeId> = catalog.read(|catalog| {
             let members = catalog.permanent_members().map(|node| node.id);
@@ -109,11 +119,6 @@ impl Presence {
         });
         Ok(())
     }
-}
-
-/// Key of a node's marker.
-pub(super) fn mark(cluster: ClusterId, node: NodeId) -> String {
-    format!("{FOLDER}/{cluster}/{node}.txt")
 }
 
 #[cfg(test)]

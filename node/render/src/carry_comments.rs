@@ -22,7 +22,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
-use node_storage::origin::Origin;
+use node_storage::origin;
 use pixels::shot_match::{self, MatchedRange, VideoVersion};
 use pixels::signature::{Bars, Signatures};
 use protocol::cluster::node_status::PauseReason;
@@ -53,7 +53,7 @@ const PART_BYTES: usize = 32 << 20;
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
-    origin: Origin,
+    origin: origin::Handle,
     launcher: Launcher,
     /// Folder for the parts that workers decode.
     scratch: PathBuf,
@@ -127,7 +127,7 @@ impl Service {
     pub fn new(
         options: &super::Options,
         catalog: Handle,
-        origin: Origin,
+        origin: origin::Handle,
     ) -> Result<Self, process::Error> {
         let scratch = options.data_dir.join("scratch").join("notes");
         Ok(Self {
@@ -202,7 +202,7 @@ impl Service {
         let (video, id) = (generation.video, generation.id);
         let object = async |name: &str, max_bytes| {
             let key = names::key(video, id, name);
-            self.origin.get(&key, max_bytes).await
+            self.origin.current().get(&key, max_bytes).await
         };
         let mut frame_signatures = Signatures::default();
         let mut part = Part::default();

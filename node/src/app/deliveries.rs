@@ -8,7 +8,7 @@ use node_cluster::node_status::Table;
 use node_publish::folder_delivery::folder::Location;
 use node_publish::folder_delivery::{Options, Service};
 use node_storage::blob;
-use node_storage::origin::Origin;
+use node_storage::edge::Edge;
 use protocol::id::{BlobHash, ClusterId};
 use tokio::sync::watch;
 
@@ -17,7 +17,7 @@ pub(super) struct Parts<'a> {
     pub(super) data_dir: &'a Path,
     pub(super) cluster: ClusterId,
     pub(super) catalog: &'a Handle,
-    pub(super) origin: &'a Origin,
+    pub(super) edge: &'a Edge,
     pub(super) originals: &'a blob::Fetcher,
     pub(super) statuses: watch::Receiver<Table>,
 }
@@ -36,7 +36,7 @@ pub(super) fn open(
         Service::new(
             options(config, node, folder, parts),
             parts.catalog.clone(),
-            parts.origin.clone(),
+            parts.edge.clone(),
             parts.originals.clone(),
         )
     };

@@ -403,8 +403,10 @@ mod tests {
         assert_eq!(start("disk").await.unwrap().cluster(), cluster);
 
         for (name, failures) in [("mount-point", 1), ("disk", 0)] {
-            let (data_dir, page) = (dir.path().join(name), "https://player.example");
-            let report = crate::app::check_origin(&config, &data_dir, &environment, page).await;
+            let mut node = config.nodes[0].clone();
+            node.data_dir = dir.path().join(name);
+            let page = "https://player.example";
+            let report = crate::app::check_origin(&config, &node, &environment, page).await;
             assert_eq!(report.failures(), failures, "{report:?}");
         }
     }

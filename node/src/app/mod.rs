@@ -12,6 +12,7 @@ mod identity;
 mod in_place;
 mod keys;
 mod net;
+pub(crate) mod origin;
 pub(crate) mod pause;
 pub(crate) mod pool_worker;
 mod preview;

@@ -12,8 +12,10 @@ use node_cluster::node_status;
 use node_ingest::upload;
 use node_storage::bandwidth::Link;
 use node_storage::blob;
-use node_storage::origin::Origin;
-use protocol::cluster::alpn::{BANDWIDTH, CA, CHECK, CONFIG, OFFLINE, Protocol, RENDITION, VERIFY};
+use node_storage::origin;
+use protocol::cluster::alpn::{
+    BANDWIDTH, CA, CHECK, CONFIG, OFFLINE, ORIGIN, Protocol, RENDITION, VERIFY,
+};
 use transport::Threads;
 
 /// Maximum concurrent upload connections; each client has one.
@@ -54,7 +56,7 @@ impl Net {
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
-            OFFLINE, CA, CHECK, CONFIG,
+            OFFLINE, CA, CHECK, CONFIG, ORIGIN,
         ]
         .map(Protocol::names);
         let mut tls = identity
@@ -118,7 +120,7 @@ impl Net {
         vitals: &node_status::Handle,
         (blobs, link): (&blob::Store, &Link),
         runner: &node_render::Handle,
-        origin: &Origin,
+        origin: &origin::Handle,
     ) -> transport::Router {
         use protocol::cluster::alpn::{BLOB, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
         let admit = || {
@@ -142,8 +144,13 @@ impl Net {
         if !peers.catalog.has_no_replica() {
             let arbiter = node_cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
             router = router.route(BANDWIDTH.names(), arbiter, PEERS_MAX);
+            let (catalog, cluster) = (peers.catalog.clone(), peers.cluster);
+            let server =
+                origin::peer::Server::new(origin.clone(), catalog, cluster, link.clone(), admit());
+            router = router.route(ORIGIN.names(), Arc::new(server), PEERS_MAX);
+
             let origin = origin.clone();
-            let can_publish = Reading::new(move || origin.publish_problem().is_none());
+            let can_publish = Reading::new(move || origin.current().publish_problem().is_none());
             let receiver = runner.receiver(can_publish, admit_with_pool_workers());
             let receiver = receiver.with_link(link.clone());
             router = router.route(RESULT.names(), Arc::new(receiver), PEERS_MAX);

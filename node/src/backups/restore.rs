@@ -22,7 +22,6 @@ use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::{now, try_blocking};
 use node_cluster::totp_secrets;
-use node_publish::origin_marker::last_written;
 use node_storage::blob;
 use node_storage::origin::{self, Origin};
 use protocol::id::{BlobHash, ClusterId, GenerationId};
@@ -133,9 +132,20 @@ pub(crate) async fn restore(
     let (catalog, _service) = raft::open(options, NoPeers)
         .await
         .context("cannot open the restored catalogue")?;
-    let gone = requeue_missing_renders(&catalog, config, &data_dir).await;
+    let moved = catalog.read(|catalog| catalog.origin().moved.clone());
+    let section = config.configured_origin().after(&moved);
+    let section = section.context("cannot use the origin's location in the backup")?;
+    let gone = if section.location().is_direct_on(&node.name) {
+        requeue_missing_renders(&catalog, &section, &data_dir).await
+    } else {
+        Err(format!(
+            "this node uses it through {}. If that node is lost, start this one and run `reelmesh origin move {} --lost`",
+            section.nodes.join(", "),
+            node.name
+        ))
+    };
     let restored = count(&catalog, &data_dir, identity.cluster()).map(|restored| Restored {
-        origin: config.origin.url.clone(),
+        origin: section.url.clone(),
         gone,
         ..restored
     });
@@ -148,7 +158,7 @@ pub(crate) async fn restore(
         .archives
         .extend(config.archives.iter().map(|section| section.name.clone()));
     if restored.gone.is_ok() {
-        let marked = Box::pin(mark_origin(config, &data_dir, restored.cluster, replaced));
+        let marked = Box::pin(mark_origin(&section, &data_dir, restored.cluster, replaced));
         // After a failure, the running node reports what to do.
         restored.is_origin_shared = marked.await.unwrap_or(true);
     }
@@ -159,12 +169,12 @@ pub(crate) async fn restore(
 /// Otherwise it would recognise that origin only by published videos. Returns whether the origin
 /// had any marker.
 async fn mark_origin(
-    config: &Config,
+    section: &config::Origin,
     data_dir: &Path,
     cluster: ClusterId,
     replaced: Option<ClusterId>,
 ) -> Result<bool, origin::Error> {
-    let origin = Origin::from_section(&config.origin, data_dir, &crate::app::environment)?;
+    let origin = Origin::from_section(section, data_dir, &crate::app::environment)?;
     let clusters = origin.clusters().await?;
     if replaced.is_some_and(|replaced| clusters.contains(&replaced)) {
         origin.write_mark(cluster).await?;
@@ -255,11 +265,11 @@ async fn check_empty(data_dir: &Path) -> Result<(), Error> {
 /// the error if the origin is unavailable.
 async fn requeue_missing_renders(
     catalog: &raft::Handle,
-    config: &Config,
+    section: &config::Origin,
     data_dir: &Path,
 ) -> Result<usize, String> {
     let environment = |name: &str| std::env::var(name).ok();
-    let origin = Origin::from_section(&config.origin, data_dir, &environment);
+    let origin = Origin::from_section(section, data_dir, &environment);
     let origin = origin.map_err(|error| error.to_string())?;
     let published: Vec<Arc<Generation>> = catalog.read(|catalog| {
         let published = catalog.generations_in(Stage::Published);
@@ -288,7 +298,7 @@ async fn is_gone(
     origin: &Origin,
     generation: &Generation,
 ) -> Result<Option<GenerationId>, origin::Error> {
-    let key = last_written(generation);
+    let key = origin::last_written(generation);
     Ok(origin.size(&key).await?.is_none().then_some(generation.id))
 }
 

@@ -29,8 +29,12 @@ impl Args {
             return self.load();
         }
         let config = Config::load(self.config.as_deref()).map_err(usage)?;
-        // Use the first node's section. Any would do, because a cluster's origin does not depend on
-        // a node's data folder.
+        if !config.origin.nodes.is_empty() {
+            return self.load();
+        }
+
+        // Use the first node's section. Any would do, because an origin that all nodes access does
+        // not depend on a node's data folder.
         let node = config.nodes[0].clone();
         Ok((config, node))
     }

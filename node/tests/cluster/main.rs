@@ -10,6 +10,7 @@ mod folders;
 mod found;
 mod https;
 mod keys;
+mod origin;
 mod pool;
 mod recovery;
 mod sequences;

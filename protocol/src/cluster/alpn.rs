@@ -29,6 +29,8 @@ pub const RESULT: Protocol = Protocol("reelmesh-result");
 pub const OFFLINE: Protocol = Protocol("reelmesh-offline");
 /// Renditions that another node at the same site stores.
 pub const RENDITION: Protocol = Protocol("reelmesh-rendition");
+/// The origin, for nodes that have no access of their own.
+pub const ORIGIN: Protocol = Protocol("reelmesh-origin");
 /// Shares of a site's bandwidth limit.
 pub const BANDWIDTH: Protocol = Protocol("reelmesh-bandwidth");
 /// Requests to verify a copy of an original.

@@ -8,6 +8,8 @@ pub mod check;
 pub mod config_file;
 pub mod join;
 pub mod node_status;
+pub mod origin;
+pub mod origin_peer;
 pub mod raft;
 pub mod rendezvous;
 pub mod rendition;

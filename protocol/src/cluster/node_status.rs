@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Record;
 use crate::cluster::alert::Condition;
+use crate::cluster::origin::OriginReport;
 use crate::cluster::throughput::Throughput;
 use crate::gpu::GpuStatus;
 use crate::id::{BlobHash, NodeId};
@@ -90,6 +91,9 @@ pub struct StatusReport {
     #[since(6)]
     #[serde(default)]
     pub shares_originals_with: Vec<NodeId>,
+    #[since(6)]
+    #[serde(default)]
+    pub origin: OriginReport,
 }
 
 /// A task or an ability of a node that keeps failing.

@@ -312,6 +312,9 @@ rules! {
     spreads_audio = 6,
     /// Only a proxy with its rule's current preset replaces the rule's other proxies.
     keeps_current_proxies = 6,
+    /// The origin can be moved, any voter or learner can serve it to workers, and results play from
+    /// their outboxes while its node is down.
+    manages_origin = 6,
 }
 
 impl FormatLevel {

@@ -1,5 +1,7 @@
 //! Checks the encoding of every inter-process message at every format level. See [`Golden`].
 
+mod origin;
+
 use protocol::api_token::Secret;
 use protocol::blob::{Credit, Pacing, RangeResponse, ReadRange};
 use protocol::cluster::node_status::{
@@ -428,6 +430,7 @@ fn reports(golden: &mut Golden) {
         ..vitals.clone()
     };
     golden.check("vitals_problems", &failing);
+    origin::check(golden, &vitals);
     let gpu = GpuStatus {
         id: "nvidia0".to_owned(),
         name: "GPU".to_owned(),

@@ -115,6 +115,7 @@ function Nodes({ nodes }: { nodes: readonly Node[] }) {
     if (disk && disk.free_bytes <= disk.reserve_bytes) return <span className="bad">{S.fullNow}</span>;
     return full_at && growth ? S.fullAt(dayText(full_at), bytes(growth)) : S.noEstimate;
   };
+  const secondCopies = ({ disk }: Node) => disk?.second_copies_bytes ?? null;
   return (
     <Section title={S.nodes} hint={S.otherHint}>
       <Table<Node>
@@ -126,6 +127,7 @@ function Nodes({ nodes }: { nodes: readonly Node[] }) {
           sizeColumn<Node>(S.kinds.originals, (node) => node.originals_bytes),
           sizeColumn<Node>(S.kinds.trash, (node) => node.trash_bytes),
           sizeColumn<Node>(S.kinds.cache, ({ disk }) => disk?.cache_bytes ?? null),
+          ...(nodes.some(secondCopies) ? [sizeColumn<Node>(S.kinds.secondCopies, secondCopies)] : []),
           sizeColumn<Node>(S.kinds.other, ({ disk }) =>
             disk ? disk.scratch_bytes + disk.other_bytes : null,
           ),

@@ -15,6 +15,7 @@ export const STORAGE = texts("STORAGE", {
     renditions: "Renditions",
     proxies: "Proxies",
     cache: "Cache",
+    secondCopies: "Second copies",
     other: "Other",
   },
   growth: "Growth",

@@ -1,5 +1,8 @@
 //! Pure: HTTP bodies for the origin, the store of rendered files.
 
+use std::collections::BTreeMap;
+
+use protocol::cluster::origin::Location;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -81,4 +84,80 @@ pub struct Orphan {
     pub size_bytes: u64,
     /// One of the reasons in `gone`.
     pub reason: String,
+}
+
+/// Where an origin is. The fields are the keys of `[origin]` in `cluster.toml`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OriginLocation {
+    pub url: String,
+    /// Whether a folder is a network share.
+    #[serde(default)]
+    pub shared: bool,
+    /// The nodes that access it directly; empty for all nodes.
+    #[serde(default)]
+    pub nodes: Vec<String>,
+    /// The keys that describe a bucket, such as `endpoint` and `region`.
+    #[serde(default)]
+    pub options: BTreeMap<String, String>,
+}
+
+/// A request to move the origin.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct MoveOrigin {
+    pub to: OriginLocation,
+    /// The current origin is permanently lost. The new one gets the second copies, and the other
+    /// files are rendered again.
+    #[serde(default)]
+    pub lost: bool,
+}
+
+/// The origin that the responding node uses.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OriginStatus {
+    pub location: OriginLocation,
+    /// The move in progress; `null` if there is none.
+    pub moving: Option<OriginMove>,
+}
+
+/// A move of the origin that is in progress.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OriginMove {
+    pub to: OriginLocation,
+    /// `copying` while the cluster uses the old origin, `closing` while publishing is paused, and
+    /// `filling` once it uses the new one.
+    pub step: String,
+    /// The node that copies the files.
+    pub node: String,
+    /// The progress of the step.
+    pub done_bytes: u64,
+    pub total_bytes: u64,
+    /// Why the move isn't progressing, as full sentences.
+    pub problems: Vec<String>,
+}
+
+impl From<Location> for OriginLocation {
+    fn from(location: Location) -> Self {
+        Self {
+            url: location.url,
+            shared: location.is_shared,
+            nodes: location.nodes,
+            options: location.options,
+        }
+    }
+}
+
+impl From<OriginLocation> for Location {
+    fn from(location: OriginLocation) -> Self {
+        Self {
+            url: location.url,
+            is_shared: location.shared,
+            nodes: location.nodes,
+            options: location.options,
+        }
+    }
 }

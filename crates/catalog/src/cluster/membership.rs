@@ -10,6 +10,7 @@ use protocol::time::{Span, Timestamp};
 use super::ca::{CaCommand, HoldsCaKey};
 use super::node::{Node, Role};
 use super::open_names::OpenNames;
+use super::origin::OriginCommand;
 use super::pool::Departure;
 use crate::Catalog;
 use crate::context::Context;
@@ -63,6 +64,9 @@ pub enum ClusterCommand {
     /// Sets the names under which a machine can join with a join secret.
     #[since(5)]
     OpenNames(OpenNames) = 13,
+    /// Moves the origin, or records its outage.
+    #[since(6)]
+    Origin(OriginCommand) = 14,
 }
 
 impl ClusterCommand {
@@ -250,7 +254,7 @@ impl Catalog {
             .filter(|node| node.removed_at.is_none())
     }
 
-    pub(crate) fn voters_and_learners(&self) -> impl Iterator<Item = &Arc<Node>> {
+    pub fn voters_and_learners(&self) -> impl Iterator<Item = &Arc<Node>> {
         let ids = self.index.voters_and_learners.iter();
         ids.filter_map(|id| self.nodes.get(id))
     }
@@ -275,6 +279,7 @@ impl Catalog {
             ClusterCommand::RetireCopy(command) => self.retire_copy(context, &command),
             ClusterCommand::HoldsCaKey(report) => self.report_ca_key(report),
             ClusterCommand::Ca(command) => self.change_ca(context, command),
+            ClusterCommand::Origin(command) => self.change_origin(command),
             ClusterCommand::OpenNames(command) => self.open_names(context, command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),

@@ -5,6 +5,7 @@ pub mod format_level;
 pub mod membership;
 pub mod node;
 pub mod open_names;
+pub mod origin;
 pub mod pool;
 mod removal;
 pub(crate) mod restore;

@@ -137,6 +137,12 @@ impl Record {
                 pool.tokens.clear();
                 Self::Pool(PoolRecord::Pool(pool))
             }
+            // The new cluster uses the same origin.
+            Self::Origin(mut state) => {
+                state.moving = None;
+                state.plays_outboxes = false;
+                Self::Origin(state)
+            }
             Self::UsageSample(mut sample) => {
                 sample.nodes.clear();
                 Self::UsageSample(sample)

@@ -17,6 +17,7 @@ use protocol::time::Timestamp;
 
 use super::ca::CaState;
 use super::node::{Node, Role};
+use super::origin::OriginState;
 use super::pool::{Pool, PoolRecord};
 use crate::Catalog;
 use crate::archive::{Archive, ArchiveRecord};
@@ -56,6 +57,7 @@ pub struct OwnWork {
     speech_model: Option<VideoId>,
     pool: Vec<PoolRecord>,
     ca: CaState,
+    origin: OriginState,
 }
 
 /// A generation with only the units that this node is rendering or holds. Other nodes' units are
@@ -141,6 +143,7 @@ impl OwnWork {
             .chain(model.map(Record::Recognition))
             .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
+            .chain(self.origin.record())
             .collect()
     }
 
@@ -369,6 +372,14 @@ impl Catalog {
             .extend(voters.map(|voter| (voter.id, Arc::clone(voter))));
         let known: Vec<NodeId> = own.nodes.keys().copied().collect();
         own.ca = self.ca.subset(&known);
+
+        own.origin.clone_from(&self.origin);
+        if self.level.manages_origin() {
+            // Any of them may serve the origin.
+            let servers = self.voters_and_learners();
+            own.nodes
+                .extend(servers.map(|server| (server.id, Arc::clone(server))));
+        }
         for job in self.jobs_running_on(node) {
             own.take_job(self, job);
         }

@@ -149,6 +149,7 @@ impl ClusterCommand {
             | Self::UpdateNode(_)
             | Self::DrainNode(_)
             | Self::HoldsCaKey(_)
+            | Self::Origin(_)
             | Self::Ca(_) => Loss::Nothing,
         }
     }

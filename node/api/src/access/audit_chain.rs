@@ -36,7 +36,7 @@ pub(crate) async fn verify_audit_log(
     Query(query): Query<VerifyQuery>,
 ) -> Result<Json<AuditVerification>, Error> {
     let checkpoint = query.checkpoint.as_deref().map(parse).transpose()?;
-    let report = verify::run(&api.catalog, api.edge.origin(), checkpoint).await?;
+    let report = verify::run(&api.catalog, &api.edge.origin(), checkpoint).await?;
 
     Ok(Json(AuditVerification {
         is_intact: report.breaks.is_empty(),

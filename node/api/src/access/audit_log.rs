@@ -126,7 +126,7 @@ pub(crate) async fn list(
         Some(after) => Start::After(cursor.unwrap_or(after)),
         None => Start::Before(cursor),
     };
-    let found = page::read(&api.catalog, api.edge.origin(), &filter, start, limit).await?;
+    let found = page::read(&api.catalog, &api.edge.origin(), &filter, start, limit).await?;
     Ok(Json(api.catalog.read(|catalog| {
         Page {
             items: found

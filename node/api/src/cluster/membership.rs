@@ -453,6 +453,9 @@ pub(crate) async fn remove(
     // Check before the demotion, which a rejected removal would otherwise leave in place.
     api.catalog
         .read(|catalog| catalog.check_removal(node, is_lost))?;
+    if !is_lost && let Some(reason) = super::origin_move::needed_because(&api, &name) {
+        return Err(Error::conflict("node_has_origin", reason));
+    }
     // The node stops voting first, so that the remaining voters keep a majority at every moment.
     let members = api.catalog.members();
     if members.iter().any(|member| member.node == node) {

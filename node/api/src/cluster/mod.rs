@@ -11,6 +11,7 @@ pub mod membership;
 pub(crate) mod metrics;
 pub(crate) mod node;
 pub(crate) mod node_urls;
+pub(crate) mod origin_move;
 pub mod origin_sweep;
 pub(crate) mod pool;
 pub(crate) mod sites;

@@ -137,6 +137,12 @@ pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Erro
             .warnings
             .extend(others.filter_map(|other| copy_obstacle(&other)));
     }
+    if let Some(removal) = &mut node.removal
+        && let Some(reason) = super::origin_move::needed_because(api, name)
+    {
+        removal.is_safe = false;
+        removal.warnings.push(reason);
+    }
     Ok(FileNames::of(api).shown(node, &access.0))
 }
 

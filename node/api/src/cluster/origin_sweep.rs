@@ -46,7 +46,7 @@ pub(crate) async fn begin(
         every: None,
     };
     let sweeper = &api.sweeping.sweeper;
-    let origin = api.edge.origin().clone();
+    let origin = api.edge.origin();
     if !sweeper.begin(origin, api.catalog.clone(), options) {
         return Err(Error::conflict(
             "sweep_running",

@@ -482,10 +482,7 @@ impl Content {
             Self::Folder => Ok(stream::empty().boxed()),
             Self::Text(text) => Ok(stream::iter([Ok(text.clone())]).boxed()),
             Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
-            Self::Proxy(key) => {
-                let reading = api.edge.origin().open_object(key, None).await?;
-                Ok(reading.stream.map_err(io::Error::other).boxed())
-            }
+            Self::Proxy(key) => Ok(api.edge.stream(key, 0..size_bytes).await?),
         }
     }
 }

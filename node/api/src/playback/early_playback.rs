@@ -10,7 +10,7 @@ use catalog::render::generation::Generation;
 use coordinator::raft::Handle;
 use media::hls::names;
 use node_storage::playlists;
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -74,7 +74,7 @@ where
         }
         tokio::time::sleep(POLL_INTERVAL).await;
         let current =
-            handle.read(|catalog| catalog.generation(generation.id).map(with_adopted_units));
+            handle.read(|catalog| Some(as_served(catalog, catalog.generation(generation.id)?)));
         let Some(current) = current else {
             return Ok(EarlyPlaylist::Missing);
         };

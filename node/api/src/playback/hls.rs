@@ -19,7 +19,7 @@ use media::hls::names::{self, Kind};
 use media::hls::subclip::{self, FileRequest, List};
 use node_storage::edge;
 use node_storage::playlists::{self, Building};
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -207,7 +207,7 @@ pub(super) async fn file(
         let generation = generation.filter(|g| !g.counts_as_original);
         // Recognised words are served only as subtitles, with their corrections.
         let generation = generation.filter(|g| g.speech.is_none());
-        generation.map(with_adopted_units)
+        generation.map(|generation| as_served(catalog, generation))
     });
     let Some(generation) = generation else {
         return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;

@@ -17,7 +17,7 @@ use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
 use media::hls::{full, shifted_waveform, waveform};
 use node_storage::playlists::{has_waveform, is_finished};
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track};
@@ -53,7 +53,7 @@ pub(crate) fn peaks_url(
     if let Some(placed) = placed {
         return Some(placed.peaks_url(video, generation));
     }
-    has_waveform(&with_adopted_units(found)).then(|| names::peaks_url(video, generation))
+    has_waveform(&as_served(catalog, found)).then(|| names::peaks_url(video, generation))
 }
 
 /// The audio recording that is synced to a generation, and its offset.

@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage};
-use node_storage::renditions::{is_offline_render, with_adopted_units};
+use node_storage::renditions::{as_served, is_offline_render};
 use protocol::id::{NodeId, VideoId};
 
 /// The node that answers a request, which decides whether its players bypass the CDN.
@@ -33,7 +33,7 @@ impl Location {
     }
 }
 
-/// Whether nodes have all units of an offline render. `served` comes from `with_adopted_units`.
+/// Whether nodes have all units of an offline render. `served` comes from `as_served`.
 pub(super) fn is_whole(served: &Generation) -> bool {
     served.stage == Stage::Building && served.rendered_offline_on.is_some() && served.is_whole()
 }
@@ -43,7 +43,7 @@ pub(crate) fn is_seekable(catalog: &Catalog, video: VideoId) -> bool {
     let building = catalog
         .video(video)
         .and_then(|video| catalog.generation(video.building?));
-    building.is_some_and(|generation| is_whole(&with_adopted_units(generation)))
+    building.is_some_and(|generation| is_whole(&as_served(catalog, generation)))
 }
 
 /// The CDN's URL for `video`. It is empty for an offline render, which only nodes can serve.

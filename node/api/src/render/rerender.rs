@@ -56,7 +56,7 @@ pub(crate) async fn again(
             ..RenderedAgain::default()
         }));
     }
-    let origin = api.edge.origin();
+    let origin = &api.edge.origin();
     let chosen = if request.missing {
         // An unmounted folder looks empty, as if everything were missing.
         if !origin_marker::is_mounted(&api.catalog, origin).await? {

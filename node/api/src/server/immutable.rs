@@ -120,8 +120,7 @@ pub(crate) async fn file(
     let mut response = match answer(headers, &meta) {
         Answer::Ready(response) => return Ok(response),
         Answer::Body(mut response, range) => {
-            let reading = api.edge.origin().open_object(key, Some(range)).await?;
-            *response.body_mut() = Body::from_stream(reading.stream);
+            *response.body_mut() = Body::from_stream(api.edge.stream(key, range).await?);
             response
         }
     };

@@ -104,8 +104,16 @@ fn nodes(
 }
 
 fn disk(report: &StatusReport, used: &StorageBytes) -> DiskStorage {
-    let known = [report.disk_free_bytes, report.scratch_bytes, used.sum()];
+    let second_copies_bytes = report.origin.second_copies_bytes;
+    let known = [
+        report.disk_free_bytes,
+        report.scratch_bytes,
+        second_copies_bytes,
+        used.sum(),
+    ];
     DiskStorage {
+        second_copies_bytes,
+        missing_copies_bytes: report.origin.missing_copies_bytes,
         cache_bytes: report.cache_bytes,
         scratch_bytes: report.scratch_bytes,
         other_bytes: known

@@ -181,11 +181,8 @@ impl Node {
             keep: node_publish::OnWritten::default(),
             statuses: self.api.live.vitals.clone(),
         };
-        let service = node_publish::Service::new(
-            options,
-            self.catalog.clone(),
-            self.api.edge.origin().clone(),
-        );
+        let service =
+            node_publish::Service::new(options, self.catalog.clone(), self.api.edge.origin());
         let shutdown = CancellationToken::new();
         let running = tokio::spawn(service.run(shutdown.clone()));
         let mut changes = self.catalog.changes();

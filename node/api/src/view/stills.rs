@@ -4,7 +4,7 @@ use api_types as body;
 use catalog::Catalog;
 use catalog::library::video::Video;
 use node_storage::playlists::is_published;
-use node_storage::renditions::is_adopted;
+use node_storage::renditions::is_served_early;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::{Resolution, poster};
@@ -72,9 +72,9 @@ pub(crate) fn thumbnail_url(
 /// The generation whose posters can be served, preferring the published one.
 pub(crate) fn stills(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     let has_stills = |id: &GenerationId| {
-        catalog
-            .generation(*id)
-            .is_some_and(|it| is_published(it, Unit::Stills) || is_adopted(it, Unit::Stills))
+        catalog.generation(*id).is_some_and(|it| {
+            is_published(it, Unit::Stills) || is_served_early(catalog, it, Unit::Stills)
+        })
     };
     [video.published, video.building]
         .into_iter()

@@ -12,7 +12,7 @@ use catalog::render::job::{Kind, State};
 use media::hls::names;
 use node_render::preview::uploading::EarlyRender;
 use node_storage::playlists::{playable, published_audio};
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use protocol::failure::Failure;
 use protocol::id::{FolderId, GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
@@ -75,7 +75,7 @@ pub(crate) fn cdn_prefix<'a>(catalog: &'a Catalog, location: Location, video: &V
 pub(crate) fn stored(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     video.published.or_else(|| {
         let building = catalog.generation(video.building?)?;
-        (!playable(&with_adopted_units(building)).is_empty()).then_some(building.id)
+        (!playable(&as_served(catalog, building)).is_empty()).then_some(building.id)
     })
 }
 

@@ -263,16 +263,51 @@ impl Archive {
             let path = std::path::absolute(&node.data_dir);
             places.extend(path.ok().map(|path| ("a node's data folder", path)));
         }
-        let watches = config.watches.iter();
-        places.extend(watches.map(|it| ("a watched folder", it.path.clone())));
-        let deliveries = config.delivery_folders.iter();
-        places.extend(deliveries.map(|it| ("a delivery folder", it.path.clone())));
-        for section in &config.in_place {
-            let bucket = section.bucket.as_ref().map(|it| location(&it.store()));
-            let place = section.path.clone().or(bucket);
-            places.extend(place.map(|place| ("in-place storage", place)));
-        }
+        places.extend(users_places(config));
         places
+    }
+}
+
+/// The folders and buckets that have users' own files.
+fn users_places(config: &Config) -> Vec<(&'static str, PathBuf)> {
+    let mut places = Vec::new();
+    let watches = config.watches.iter();
+    places.extend(watches.map(|it| ("a watched folder", it.path.clone())));
+    let deliveries = config.delivery_folders.iter();
+    places.extend(deliveries.map(|it| ("a delivery folder", it.path.clone())));
+    for section in &config.in_place {
+        let bucket = section.bucket.as_ref().map(|it| location(&it.store()));
+        let place = section.path.clone().or(bucket);
+        places.extend(place.map(|place| ("in-place storage", place)));
+    }
+    places
+}
+
+impl Config {
+    /// The kind of storage that an origin at `to` would overlap with, on a node with the data folder
+    /// `data_dir`.
+    pub fn overlaps_with_origin(&self, to: &Origin, data_dir: &Path) -> Option<&'static str> {
+        if to.is_in_data_folder() {
+            return None;
+        }
+
+        let mut places = users_places(self);
+        let archives = self.archives.iter();
+        places.extend(archives.map(|it| ("an archive", location(&it.store()))));
+        let data_dir = std::path::absolute(data_dir).ok();
+        places.extend(data_dir.map(|path| ("the node's data folder", path)));
+
+        let here = location(to);
+        let found = places.into_iter().find(|(_, there)| overlap(&here, there));
+        found.map(|(kind, _)| kind)
+    }
+}
+
+impl Origin {
+    /// Whether the folder or prefix of one origin is inside the other's.
+    pub fn is_nested_with(&self, other: &Self) -> bool {
+        let [here, there] = [self, other].map(location);
+        here != there && overlap(&here, &there)
     }
 }
 

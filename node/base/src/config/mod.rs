@@ -58,7 +58,7 @@ pub use provider::Provider;
 pub use render::{Hardware, Render, Sandbox};
 pub use rule::Rule;
 pub use site::{Bandwidth, Days, Hours, Period, Site};
-pub use store::{S3, Store};
+pub use store::{S3, Store, origin_lines};
 pub use units::{BitRate, ByteSize, Span};
 pub use watch::{After, Watch};
 
@@ -290,6 +290,7 @@ impl Config {
             self.check_cluster()?;
         }
         self.origin.check()?;
+        self.origin.check_nodes(&self.nodes)?;
         archive::check(self)?;
         self.render.check()?;
         self.ingest.check()?;
@@ -351,8 +352,7 @@ impl Config {
                 ),
             ));
         }
-        let one_machine = self.nodes.iter().all(Node::is_loopback);
-        self.origin.check_reach(one_machine)
+        self.origin.check_reach(&self.nodes)
     }
 }
 

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Error;
+use super::node::{Node, Role};
 use super::provider::Provider;
 use super::units::{ByteSize, Span};
 
@@ -13,6 +14,8 @@ pub struct Origin {
     pub url: String,
     /// Whether a `file://` origin is one folder that all machines can access.
     pub shared: bool,
+    /// The nodes that access the origin directly, and serve it to the others. Empty: all nodes.
+    pub nodes: Vec<String>,
     pub provider: Provider,
     /// Address of the store, or `auto`.
     pub endpoint: String,
@@ -78,6 +81,7 @@ impl Default for Origin {
         Self {
             url: "file://./origin".to_owned(),
             shared: false,
+            nodes: Vec::new(),
             provider: Provider::Auto,
             endpoint: "auto".to_owned(),
             region: "auto".to_owned(),
@@ -144,28 +148,61 @@ pub(super) fn refuse_secrets(file: &toml::Table) -> Result<(), Error> {
 }
 
 impl Origin {
-    /// Checks that all nodes can access the origin: each reads what the others have published.
-    pub(super) fn check_reach(&self, one_machine: bool) -> Result<(), Error> {
-        let invalid = |problem: &str| Err(Error::invalid("origin.url", problem));
-        let Some(path) = self.url.strip_prefix("file://") else {
+    /// Checks that the nodes with direct access all get the same origin: each reads what the others
+    /// have published.
+    pub(super) fn check_reach(&self, nodes: &[Node]) -> Result<(), Error> {
+        let invalid = |problem: String| Err(Error::invalid("origin.url", problem));
+        let location = self.location();
+        let mut direct = nodes.iter().filter(|it| location.is_direct_on(&it.name));
+        if !self.url.starts_with("file://") || self.nodes.len() == 1 {
             return Ok(());
-        };
-        if path.starts_with("./") {
-            return invalid(
-                "a relative path gives each node a separate origin in its data folder; use a location that all nodes can access, such as file:///srv/reelmesh/origin",
-            );
         }
-        if !one_machine && !self.shared {
+
+        let on_one_node = format!(
+            "To keep the origin on one node's disk, set nodes = [{:?}] in [origin]",
+            direct.clone().next().map_or("", |node| &node.name)
+        );
+        if self.is_in_data_folder() {
+            return invalid(format!(
+                "a relative path gives each node a separate origin in its data folder; use a location that all nodes can access, such as file:///srv/reelmesh/origin. {on_one_node}"
+            ));
+        }
+        if !self.shared && !direct.all(Node::is_loopback) {
+            return invalid(format!(
+                "the nodes run on several machines, which cannot share a local folder; use an object store, or set origin.shared = true if every machine mounts this folder over the network. {on_one_node}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks that `origin.nodes` names nodes of the file, and one that can serve the others.
+    pub(super) fn check_nodes(&self, nodes: &[Node]) -> Result<(), Error> {
+        let invalid = |problem: String| Err(Error::invalid("origin.nodes", problem));
+        let role = |name: &String| Some(nodes.iter().find(|it| it.name == *name)?.role);
+
+        if let Some(name) = self.nodes.iter().find(|name| role(name).is_none()) {
+            return invalid(format!(
+                "there is no node {name:?} in this file; if the origin has moved, name its new node"
+            ));
+        }
+        let mut roles = self.nodes.iter().filter_map(role);
+        if !self.nodes.is_empty() && roles.all(|role| role == Role::Worker) {
             return invalid(
-                "the nodes run on several machines, which cannot share a local folder; use an object store, or set origin.shared = true if every machine mounts this folder over the network",
+                "workers don't serve the origin to other nodes; name a voter or learner".to_owned(),
             );
         }
         Ok(())
     }
 
-    /// Whether the origin is a folder on a disk of this machine.
-    pub fn is_near(&self) -> bool {
-        self.url.starts_with("file://") && !self.shared
+    /// Whether the origin is a folder inside a node's data folder.
+    pub fn is_in_data_folder(&self) -> bool {
+        let path = self.url.strip_prefix("file://");
+        path.is_some_and(|path| path.starts_with("./"))
+    }
+
+    /// Whether the origin is a folder on a disk of the node `name`.
+    pub fn is_near(&self, name: &str) -> bool {
+        self.url.starts_with("file://") && !self.shared && self.location().is_direct_on(name)
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {

@@ -117,6 +117,11 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
     }
     values.retain(|key, _| !shared::KEYS.iter().chain(&APPLIED).any(|live| live == key));
 
+    // A single node already serves the origin in its data folder.
+    if origin.is_in_data_folder() && origin.nodes == [node.name.as_str()] {
+        values.remove("origin.nodes");
+    }
+
     let watches: Vec<_> = watches.iter().filter(|it| it.node == node.name).collect();
     let own_in_place: Vec<_> = in_place.iter().filter(|it| it.is_on(node)).collect();
     let storage_names: BTreeSet<String> = in_place.iter().map(InPlace::name).collect();

@@ -311,7 +311,7 @@ impl Client {
         Ok(self.parse::<SkippedVideos>(&body)?.skipped)
     }
 
-    pub(crate) async fn delete(&self, path: &str) -> Result<(), Error> {
+    pub async fn delete(&self, path: &str) -> Result<(), Error> {
         let request = self.mutating_request(Method::DELETE, path, None);
         self.exchange(&request).await.map(drop)
     }

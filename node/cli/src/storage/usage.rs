@@ -80,6 +80,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let rows: Vec<_> = report.nodes.iter().map(node_row).collect();
         table::print(NODE_HEAD, &rows);
     }
+    let rows: Vec<_> = report.nodes.iter().filter_map(second_copies_row).collect();
+    if !rows.is_empty() {
+        println!();
+        table::print(["NODE", "SECOND COPIES", "TO FETCH"], &rows);
+    }
     if !report.archives.is_empty() {
         println!();
         let rows: Vec<_> = report.archives.iter().map(archive_row).collect();
@@ -126,6 +131,13 @@ fn node_row(node: &NodeStorage) -> [String; NODE_HEAD.len()] {
             None => "-".to_owned(),
         },
     ]
+}
+
+fn second_copies_row(node: &NodeStorage) -> Option<[String; 3]> {
+    let disk = node.disk?;
+    let sizes = [disk.second_copies_bytes, disk.missing_copies_bytes];
+    let [stored, missing] = sizes.map(table::bytes);
+    (sizes != [0, 0]).then(|| [node.name.clone(), stored, missing])
 }
 
 fn archive_row(archive: &ArchiveStorage) -> [String; 4] {

@@ -33,6 +33,7 @@ use protocol::cluster::node_status::{
     ArchiveReport, Fingerprints, Hold, PauseReason, SiteTraffic, SpeechEngine, StatusReport,
     VitalsReply, WrongPasswords,
 };
+use protocol::cluster::origin::OriginReport;
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
@@ -144,6 +145,7 @@ pub struct Service {
     started_with: Option<Fingerprints>,
     archives: Reading<Vec<ArchiveReport>>,
     sharers: Reading<Vec<NodeId>>,
+    origin: Reading<OriginReport>,
     began: Timestamp,
 }
 
@@ -282,6 +284,7 @@ impl Service {
             started_with: None,
             archives: Reading::new(Vec::new),
             sharers: Reading::new(Vec::new),
+            origin: Reading::new(OriginReport::default),
             began: now(),
         };
         Ok((service, handle))
@@ -300,6 +303,11 @@ impl Service {
     /// Adds the nodes that share this node's folder of originals to its reports.
     pub fn report_sharers(&mut self, sharers: Reading<Vec<NodeId>>) {
         self.sharers = sharers;
+    }
+
+    /// Adds this node's second copies, and its part in a move of the origin, to its reports.
+    pub fn report_origin(&mut self, origin: Reading<OriginReport>) {
+        self.origin = origin;
     }
 
     /// Limits the reported disk space to this node's capacity, if it has one.
@@ -406,6 +414,7 @@ impl Service {
             .missing_elements
             .clone_from(&self.rendering.missing_elements.borrow());
         vitals.shares_originals_with = self.sharers.read();
+        vitals.origin = self.origin.read();
         vitals.started_with.clone_from(&self.started_with);
         vitals.archives = size_limit::fit_archives(self.archives.read());
         vitals

@@ -23,6 +23,7 @@ pub(super) fn restrict(report: &mut StatusReport) {
         report.conditions = Vec::new();
         report.problems = Vec::new();
         report.shares_originals_with = Vec::new();
+        report.origin = protocol::cluster::origin::OriginReport::default();
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Each file has one JSON line per entry.
 
+pub mod copies;
 pub mod page;
 pub mod verify;
 
@@ -15,7 +16,8 @@ use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
-use node_storage::origin::{self, Origin};
+use node_storage::origin::{self, AUDIT_FOLDER as FOLDER, Origin};
+use node_storage::renditions::Renditions;
 use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ReviewLinkId, VideoId};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -29,8 +31,14 @@ const EVERY: Duration = Duration::from_mins(1);
 /// Entries to keep in the catalogue, and entries per file. The catalogue only starts dropping
 /// entries above 50 000, which leaves headroom while the origin is unavailable.
 const SIZES: (usize, usize) = (30_000, 10_000);
-/// Folder of the files in the origin.
-const FOLDER: &str = "trail";
+/// A file's entries stay in the catalogue until another node has a copy of it, unless the catalogue
+/// has grown this much beyond its usual maximum and would soon drop them.
+const ENTRIES_WAITING_MAX: usize = 8_000;
+
+/// How long one run waits for that copy, and how often it checks.
+const COPY_WITHIN: Duration = Duration::from_secs(15);
+const COPY_POLL_EVERY: Duration = Duration::from_millis(500);
+
 /// Maximum file size. Each entry takes a few hundred bytes.
 const FILE_MAX_BYTES: u64 = 64 << 20;
 
@@ -225,15 +233,22 @@ pub async fn after(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::E
 /// On the leader, archives the oldest entries and deletes those older than `kept_for`.
 pub async fn run(
     catalog: Handle,
-    origin: Origin,
+    origin: origin::Handle,
+    renditions: Renditions,
     kept_for: Option<Span>,
     shutdown: CancellationToken,
 ) {
-    leader_task::run(catalog, Archiver { origin, kept_for }, shutdown).await;
+    let archiver = Archiver {
+        origin,
+        renditions,
+        kept_for,
+    };
+    leader_task::run(catalog, archiver, shutdown).await;
 }
 
 struct Archiver {
-    origin: Origin,
+    origin: origin::Handle,
+    renditions: Renditions,
     kept_for: Option<Span>,
 }
 
@@ -257,7 +272,8 @@ impl LeaderTask for Archiver {
         if !catalog.is_clock_confirmed() {
             return Ok(());
         }
-        tidy(catalog, &self.origin, self.kept_for, SIZES).await
+        let (origin, renditions) = (self.origin.current(), Some(&self.renditions));
+        tidy(catalog, &origin, renditions, self.kept_for, SIZES).await
     }
 }
 
@@ -270,13 +286,14 @@ fn is_full(catalog: &Catalog, (kept, in_one_file): (usize, usize)) -> bool {
 pub async fn tidy(
     catalog: &Handle,
     origin: &Origin,
+    renditions: Option<&Renditions>,
     kept_for: Option<Span>,
     sizes: (usize, usize),
 ) -> anyhow::Result<()> {
     if let Some(kept_for) = kept_for {
         delete_old(catalog, origin, kept_for).await?;
     }
-    while archive(catalog, origin, sizes).await? {}
+    while archive(catalog, origin, renditions, sizes).await? {}
     Ok(())
 }
 
@@ -307,11 +324,12 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
     Ok(())
 }
 
-/// Moves the oldest entries into a file. Returns `false` if there are too few or the origin is not
-/// mounted.
+/// Moves the oldest entries into a file. Returns `false` if there are too few, or if the file isn't
+/// safe yet.
 async fn archive(
     catalog: &Handle,
     origin: &Origin,
+    renditions: Option<&Renditions>,
     (kept, in_one_file): (usize, usize),
 ) -> anyhow::Result<bool> {
     let oldest = |catalog: &Catalog| -> Vec<Entry> {
@@ -335,6 +353,19 @@ async fn archive(
         text.push('\n');
     }
     origin.put(&file.key, Bytes::from(text)).await?;
+
+    let can_wait = catalog.read(Catalog::audit_log_len) < kept + in_one_file + ENTRIES_WAITING_MAX;
+    if let Some(renditions) = renditions.filter(|it| can_wait && it.origin_host().is_some())
+        && !is_copied(renditions, &file).await
+    {
+        return Ok(false);
+    }
+    // A move may have copied the archive for the last time.
+    catalog.linearize().await?;
+    if !origin_marker::is_open(catalog, origin) {
+        return Ok(false);
+    }
+
     forget(catalog, file.last).await?;
     info!(
         first = file.first,
@@ -342,6 +373,16 @@ async fn archive(
         "archived audit log entries"
     );
     Ok(true)
+}
+
+/// Waits for a second copy of `file`.
+async fn is_copied(renditions: &Renditions, file: &Archived) -> bool {
+    let copied = async {
+        while !renditions.has_audit_copy(&file.key).await {
+            tokio::time::sleep(COPY_POLL_EVERY).await;
+        }
+    };
+    tokio::time::timeout(COPY_WITHIN, copied).await.is_ok()
 }
 
 /// Lets the catalogue drop the entries up to `last`.
@@ -384,6 +425,38 @@ mod tests {
         entries.iter().map(|entry| entry.number).collect()
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn entries_stay_until_their_file_has_a_copy_which_a_new_origin_gets_back() {
+        let (catalog, data) = (with_entries(9).await, tempfile::tempdir().unwrap());
+        let section = node_base::config::Origin {
+            nodes: vec!["another".to_owned()],
+            ..Default::default()
+        };
+        let hosted = Origin::from_section(&section, data.path(), &|_| None).unwrap();
+        let guard = node_storage::folders::Guard::default();
+        let store = node_storage::renditions::Store::open(data.path(), guard).unwrap();
+        let copies = copies::Service {
+            catalog: catalog.clone(),
+            origin: hosted.clone().into(),
+            renditions: Renditions::alone(store, &catalog).with_origin(hosted.into()),
+            kept_for: None,
+        };
+        let (origin, new_origin) = (Origin::in_memory(), Origin::in_memory());
+        let archive = || tidy(&catalog, &origin, Some(&copies.renditions), None, (4, 4));
+        let entries = catalog.read(Catalog::audit_log_len);
+
+        archive().await.unwrap();
+        assert_eq!(catalog.read(Catalog::audit_log_len), entries);
+        copies.synchronise(&origin).await.unwrap();
+        archive().await.unwrap();
+        assert_eq!(catalog.read(Catalog::audit_log_len), entries - 4);
+
+        copies.synchronise(&new_origin).await.unwrap();
+        let archived = after(&origin, 0).await.unwrap();
+        assert_eq!(archived.len(), 4);
+        assert_eq!(after(&new_origin, 0).await.unwrap(), archived);
+    }
+
     #[tokio::test]
     async fn old_entries_move_into_files_and_are_found_there() {
         let (catalog, origin) = (with_entries(13).await, Origin::in_memory());
@@ -391,7 +464,7 @@ mod tests {
             catalog.read(|catalog| (**catalog.audit_entries_after(0).next().unwrap()).clone());
         // One call archives all excess entries, because they can arrive faster than one file per
         // minute.
-        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, None, (4, 4)).await.unwrap();
         assert_eq!(catalog.read(Catalog::audit_log_len), 5);
         assert_eq!(numbers(&before(&origin, 9).await.unwrap()), [8, 7, 6, 5]);
         assert_eq!(numbers(&before(&origin, 3).await.unwrap()), [2, 1]);
@@ -411,7 +484,7 @@ mod tests {
     #[tokio::test]
     async fn verification_finds_altered_and_deleted_files() {
         let (catalog, origin) = (with_entries(13).await, Origin::in_memory());
-        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, None, (4, 4)).await.unwrap();
         let report = verify::run(&catalog, &origin, None).await.unwrap();
         assert_eq!((report.entries, report.breaks.len()), (13, 0));
 
@@ -431,13 +504,15 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn entries_are_deleted_when_their_time_is_over() {
         let (catalog, origin) = (with_entries(9).await, Origin::in_memory());
-        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, None, (4, 4)).await.unwrap();
         let forever = Some(Span::from_secs(1 << 40));
-        tidy(&catalog, &origin, forever, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, forever, (4, 4))
+            .await
+            .unwrap();
         assert_eq!(files(&origin).await.unwrap().len(), 1);
         tokio::time::sleep(Duration::from_millis(5)).await;
         let over = Some(Span::from_millis(1));
-        tidy(&catalog, &origin, over, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, over, (4, 4)).await.unwrap();
         assert_eq!(files(&origin).await.unwrap(), []);
         assert_eq!(
             catalog.read(Catalog::audit_log_len),
@@ -445,7 +520,7 @@ mod tests {
             "the newest seal stays"
         );
         let written = *catalog.changes().borrow();
-        tidy(&catalog, &origin, over, (4, 4)).await.unwrap();
+        tidy(&catalog, &origin, None, over, (4, 4)).await.unwrap();
         assert_eq!(
             *catalog.changes().borrow(),
             written,

@@ -1,4 +1,4 @@
-//! Copies a finished file from the origin into a delivery folder.
+//! Copies a finished file from the origin, or from a node's copy, into a delivery folder.
 
 use std::ops::Range;
 
@@ -7,7 +7,8 @@ use catalog::render::generation::Generation;
 use futures::StreamExt as _;
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
-use node_storage::origin::{self, Origin, key_of};
+use node_storage::edge::{self, Edge};
+use node_storage::origin::key_of;
 use protocol::job::Unit;
 use protocol::media::manifest::Object;
 
@@ -30,12 +31,12 @@ impl RenderedFile {
     /// # Errors
     /// The origin cannot be read.
     pub(super) async fn find(
-        origin: &Origin,
+        edge: &Edge,
         generation: &Generation,
         unit: Unit,
     ) -> Result<Self, Error> {
         let key = key_of(generation, &names::unit_manifest(unit));
-        let bytes = origin.get(&key, manifest::BYTES_MAX).await?;
+        let bytes = edge.get_uncached(&key, manifest::BYTES_MAX).await?;
         let manifest =
             manifest::parse(unit, &bytes).map_err(|error| Error::Origin(error.to_string()))?;
         let object = match unit {
@@ -57,13 +58,13 @@ impl RenderedFile {
     /// progress.
     pub(super) async fn copy(
         &self,
-        origin: &Origin,
+        edge: &Edge,
         mut writing: PartialFile,
     ) -> (PartialFile, Result<(), Error>) {
         let end = self.object.size_bytes;
         while writing.length() < end {
             let from = writing.length();
-            let (back, copied) = copy_range(origin, &self.key, from..end, writing).await;
+            let (back, copied) = copy_range(edge, &self.key, from..end, writing).await;
             writing = back;
             match copied {
                 Err(Error::Origin(_)) | Ok(()) if writing.length() > from => {}
@@ -76,13 +77,13 @@ impl RenderedFile {
 }
 
 async fn copy_range(
-    origin: &Origin,
+    edge: &Edge,
     key: &str,
     range: Range<u64>,
     mut writing: PartialFile,
 ) -> (PartialFile, Result<(), Error>) {
-    let mut stream = match origin.open_object(key, Some(range)).await {
-        Ok(reading) => reading.stream,
+    let mut stream = match edge.stream(key, range).await {
+        Ok(stream) => stream,
         Err(error) => return (writing, Err(error.into())),
     };
     let (mut pieces, mut collected): (Vec<Bytes>, usize) = (Vec::new(), 0);
@@ -116,8 +117,8 @@ async fn copy_range(
     }
 }
 
-impl From<origin::Error> for Error {
-    fn from(error: origin::Error) -> Self {
+impl From<edge::Error> for Error {
+    fn from(error: edge::Error) -> Self {
         Self::Origin(error.to_string())
     }
 }

@@ -38,8 +38,8 @@ use node_base::delivery_journal::record::{Entry, File, Source, Subject, original
 use node_base::runtime::{blocking, now};
 use node_cluster::node_status::Table;
 use node_storage::blob;
+use node_storage::edge::Edge;
 use node_storage::mount::Mount;
-use node_storage::origin::Origin;
 use plan::{Plan, Write};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
@@ -123,7 +123,7 @@ impl From<io::Error> for Error {
 pub struct Service {
     options: Options,
     catalog: Handle,
-    origin: Origin,
+    edge: Edge,
     originals: blob::Fetcher,
     news: ChangeTracker,
     rules: Option<Rules>,
@@ -157,7 +157,7 @@ impl Service {
     pub fn new(
         options: Options,
         catalog: Handle,
-        origin: Origin,
+        edge: Edge,
         originals: blob::Fetcher,
     ) -> (Self, watch::Receiver<Vec<String>>) {
         let (troubles, warnings) = Problems::new(&options.location.path);
@@ -171,7 +171,7 @@ impl Service {
             began_at: None,
             options,
             catalog,
-            origin,
+            edge,
             originals,
             rules: None,
             desired: DesiredFiles::default(),
@@ -461,14 +461,14 @@ impl Service {
         let Some(generation) = generation.filter(|_| !is_excluded) else {
             return Ok(true);
         };
-        let made = RenderedFile::find(&self.origin, &generation, unit).await?;
+        let made = RenderedFile::find(&self.edge, &generation, unit).await?;
         let path = format!("{}.{}", write.path_stem, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);
         let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
         let Some(writing) = begun else {
             return Ok(true);
         };
-        let (writing, copied) = made.copy(&self.origin, writing).await;
+        let (writing, copied) = made.copy(&self.edge, writing).await;
         self.finish(writing, copied).await?;
         info!(path, size_bytes, "file delivered");
         Ok(true)

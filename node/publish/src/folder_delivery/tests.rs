@@ -77,7 +77,12 @@ impl World {
             ..
         } = &self.cluster;
         let originals = Fetcher::alone(blobs.clone(), catalog.clone());
-        let (service, warnings) = Service::new(options, catalog.clone(), origin.clone(), originals);
+        let (service, warnings) = Service::new(
+            options,
+            catalog.clone(),
+            node_storage::edge::Edge::in_memory(origin.clone(), 1 << 20),
+            originals,
+        );
         Node { service, warnings }
     }
 

@@ -57,7 +57,7 @@ impl Cleanup {
         let mut check_at = Instant::now();
         loop {
             let began = Instant::now();
-            let can_change = *is_ours.borrow();
+            let can_change = context.can_change(&is_ours);
             if began >= check_at {
                 check_at = began + CHECK_EVERY;
                 let cleaned = clean_outbox(context).await;
@@ -153,7 +153,12 @@ impl Cleanup {
 /// false after a failure.
 pub(super) async fn render_missing(context: &Context) -> bool {
     if context.is_writer()
-        && let Err(error) = missing::render_missing(&context.catalog, &context.origin).await
+        && let Err(error) = missing::render_missing(
+            &context.catalog,
+            &context.origin,
+            context.renditions.as_ref(),
+        )
+        .await
     {
         warn!(%error, "cannot check for files missing from the origin");
         return false;

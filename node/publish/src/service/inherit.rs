@@ -47,7 +47,7 @@ pub(super) async fn run(context: &Context, is_ours: watch::Receiver<bool>) {
     let mut running = FuturesUnordered::new();
     loop {
         let began = Instant::now();
-        let can_start = *is_ours.borrow() && context.origin.read_problem().is_none();
+        let can_start = context.can_change(&is_ours) && context.origin.read_problem().is_none();
         if can_start {
             for batch in batches(context, &busy) {
                 busy.insert(batch.generation);

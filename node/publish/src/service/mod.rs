@@ -14,6 +14,7 @@ mod units;
 #[cfg(test)]
 mod tests;
 
+use std::mem::take;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 use self::cleanup::Cleanup;
 use self::monitor::Monitor;
 use self::playlists::Writer;
+pub(crate) use self::playlists::write_playlists;
 use self::scrub::Scrub;
 use super::origin_marker;
 use super::uploader::{self, OnWritten};
@@ -79,6 +81,10 @@ pub(super) enum Error {
     Upload(#[from] uploader::Error),
     #[error("the origin has been unmounted or replaced")]
     Unmounted,
+    #[error("the origin is being moved")]
+    Moving,
+    #[error("cannot read {key}: {source}")]
+    Read { key: String, source: std::io::Error },
     #[error("invalid manifest of {unit} in the origin: {source}")]
     Manifest { unit: Unit, source: manifest::Error },
     #[error(transparent)]
@@ -94,6 +100,7 @@ pub(super) enum Error {
 #[derive(Debug)]
 pub struct Service {
     pub(super) context: Context,
+    origins: origin::Handle,
     monitor: Monitor,
     writer: Writer,
     cleanup: Cleanup,
@@ -122,17 +129,19 @@ pub(super) struct Round {
 }
 
 impl Service {
-    pub fn new(options: Options, catalog: Handle, origin: Origin) -> Self {
+    pub fn new(options: Options, catalog: Handle, origin: impl Into<origin::Handle>) -> Self {
+        let origins = origin.into();
         Self {
             context: Context {
                 options,
                 catalog,
-                origin,
+                origin: origins.current(),
                 link: Link::unlimited(),
                 renditions: None,
                 failure: Notify::new(),
                 writing: watch::Sender::default(),
             },
+            origins,
             monitor: Monitor::new(),
             writer: Writer::default(),
             cleanup: Cleanup::default(),
@@ -153,24 +162,35 @@ impl Service {
     }
 
     /// Publishes until `shutdown`. Requests that are stuck then are abandoned.
-    pub async fn run(self, shutdown: CancellationToken) {
-        let Self {
-            context,
-            monitor,
-            writer,
-            cleanup,
-        } = self;
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let work = async {
+            loop {
+                self.publish_until_moved().await;
+                self.context.origin = self.origins.current();
+                self.monitor.reset();
+            }
+        };
+        shutdown.run_until_cancelled(work).await;
+    }
+
+    /// After a move, the loops start again, so that no unit is written partly to each origin.
+    async fn publish_until_moved(&mut self) {
+        let context = &self.context;
+        let (writer, cleanup) = (take(&mut self.writer), take(&mut self.cleanup));
         let (sender, is_ours) = watch::channel(false);
+
         let loops = futures::future::join5(
-            Box::pin(monitor.run(&context, sender)),
-            Box::pin(units::run(&context, is_ours.clone())),
-            Box::pin(inherit::run(&context, is_ours.clone())),
-            Box::pin(writer.run(&context, is_ours.clone())),
-            Box::pin(cleanup.run(&context, is_ours.clone())),
+            Box::pin(self.monitor.run(context, sender)),
+            Box::pin(units::run(context, is_ours.clone())),
+            Box::pin(inherit::run(context, is_ours.clone())),
+            Box::pin(writer.run(context, is_ours.clone())),
+            Box::pin(cleanup.run(context, is_ours.clone())),
         );
-        let scrub = Box::pin(Scrub::default().run(&context, is_ours));
-        let loops = futures::future::join(loops, scrub);
-        shutdown.run_until_cancelled(loops).await;
+        let scrub = Box::pin(Scrub::default().run(context, is_ours));
+        tokio::select! {
+            _ = futures::future::join(loops, scrub) => {}
+            () = self.origins.replaced(&context.origin) => {}
+        }
     }
 }
 
@@ -187,11 +207,22 @@ impl Context {
         writer == Some(self.catalog.node())
     }
 
+    /// Whether the loops can change the origin. `is_ours` comes from the monitor.
+    fn can_change(&self, is_ours: &watch::Receiver<bool>) -> bool {
+        *is_ours.borrow() && self.confirm_open().is_ok()
+    }
+
+    fn confirm_open(&self) -> Result<(), Error> {
+        let is_open = origin_marker::is_open(&self.catalog, &self.origin);
+        is_open.then_some(()).ok_or(Error::Moving)
+    }
+
     /// Checks that the data just written is in the cluster's origin, which may have been unmounted
     /// since the last check. Call this before the catalogue is updated.
     async fn confirm_mounted(&self) -> Result<(), Error> {
         let is_mounted = origin_marker::is_mounted(&self.catalog, &self.origin).await?;
-        is_mounted.then_some(()).ok_or(Error::Unmounted)
+        is_mounted.then_some(()).ok_or(Error::Unmounted)?;
+        self.confirm_open()
     }
 
     /// Checks the marker of a folder origin before a write. Files in a bare mount point are hidden

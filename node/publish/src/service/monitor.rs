@@ -63,13 +63,19 @@ impl Monitor {
         self.presence.nodes_with_other_origin()
     }
 
+    /// Forgets the checks of an origin that has been replaced.
+    pub(super) fn reset(&mut self) {
+        self.presence.reset();
+        (self.failures, self.written_at, self.unmarked_since) = (0, None, None);
+    }
+
     pub(super) const fn is_healthy(&self) -> bool {
         self.failures == 0 && self.written_at.is_some()
     }
 
     /// Keeps `is_ours` up to date, and notifies its receivers when the origin recovers. Never
     /// returns.
-    pub(super) async fn run(mut self, context: &Context, is_ours: watch::Sender<bool>) {
+    pub(super) async fn run(&mut self, context: &Context, is_ours: watch::Sender<bool>) {
         let is_folder = context.origin.is_folder();
         let mut must_write = true;
         loop {
@@ -144,6 +150,11 @@ impl Monitor {
         let origin = &context.origin;
         self.written_at = None;
         if origin.doubt().is_some() {
+            self.fail(context, Problem::Foreign);
+            return;
+        }
+        // The serving node reports the cause as soon as it has noticed it.
+        if origin.is_forwarded() {
             self.fail(context, Problem::Foreign);
             return;
         }

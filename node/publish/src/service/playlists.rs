@@ -53,7 +53,7 @@ impl Writer {
         let mut changes = context.catalog.changes();
         loop {
             let began = Instant::now();
-            let can_write = *is_ours.borrow() && context.origin.read_problem().is_none();
+            let can_write = context.can_change(&is_ours) && context.origin.read_problem().is_none();
             let mut longest = TICK;
             if can_write {
                 let round = Box::pin(self.step(context)).await;
@@ -304,6 +304,11 @@ async fn render_again(
         }
     }
     Ok(())
+}
+
+/// Writes all playlists of a generation whose units are in `origin`.
+pub(crate) async fn write_playlists(origin: &Origin, generation: &Generation) -> Result<(), Error> {
+    write(origin, generation, BTreeMap::new(), true).await
 }
 
 /// Writes the playlists of a complete generation: all of them, or only those that differ.

@@ -8,19 +8,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
-use catalog::library::video::Video;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use node_storage::origin::{self, Origin};
 use protocol::id::{GenerationId, VideoId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use super::{Context, Error};
-use crate::{missing, origin_marker};
+use crate::missing::{self, is_missing, is_replaceable};
 
 /// Time between two steps, and the number of videos in one.
 const STEP_EVERY: Duration = Duration::from_secs(10);
@@ -51,8 +49,10 @@ impl Scrub {
     pub(super) async fn run(mut self, context: &Context, is_ours: watch::Receiver<bool>) {
         loop {
             sleep(STEP_EVERY).await;
-            let can_check = *is_ours.borrow();
-            if !can_check || !context.is_writer() || self.is_busy(context) {
+            let can_check = context.can_change(&is_ours);
+            // A move checks all files itself.
+            let is_moving = context.catalog.read(|it| it.origin().moving.is_some());
+            if !can_check || is_moving || !context.is_writer() || self.is_busy(context) {
                 continue;
             }
             let checked = Box::pin(self.step(context)).await;
@@ -126,7 +126,8 @@ impl Scrub {
             let current = catalog.generation(id);
             current.is_some_and(|it| **it == *generation && is_replaceable(catalog, it))
         });
-        if !is_unchanged {
+        let renditions = context.renditions.as_ref();
+        if !is_unchanged || missing::restore(&context.origin, renditions, generation).await? {
             return Ok(());
         }
         let lose = DeliveryCommand::LoseGeneration { generation: id };
@@ -140,30 +141,4 @@ impl Scrub {
         }
         Ok(())
     }
-}
-
-/// Whether `generation` is published and can be rendered again. Without an original, its remaining
-/// files are all that is left of the video. On-demand renders are checked when they are requested.
-fn is_replaceable(catalog: &Catalog, generation: &Generation) -> bool {
-    let is_readable = |video: &Video| {
-        let mut files = catalog.sources(video);
-        files.all(|file| !catalog.intact_holders(file).is_empty())
-            && catalog.cold_source(video).is_none()
-    };
-    generation.stage == Stage::Published
-        && !generation.is_on_demand()
-        && catalog
-            .video(generation.video)
-            .is_some_and(|it| is_readable(it))
-}
-
-async fn is_missing(
-    origin: &Origin,
-    generation: &Generation,
-    is_thorough: bool,
-) -> Result<bool, origin::Error> {
-    let last = origin
-        .size(&origin_marker::last_written(generation))
-        .await?;
-    Ok(last.is_none() || (is_thorough && !missing::has_media(origin, generation).await?))
 }

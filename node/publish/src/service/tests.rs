@@ -377,7 +377,7 @@ async fn an_on_demand_render_has_no_playlists_and_is_removed_soon() {
     let render = catalog.read(|c| Arc::clone(c.generation(id).unwrap()));
     let folder = names::folder(video, id);
     let keys = origin.list(&folder).await.unwrap();
-    assert!(keys.contains_key(&origin_marker::last_written(&render)));
+    assert!(keys.contains_key(&origin::last_written(&render)));
     assert!(keys.keys().all(|key| !key.contains(".m3u8")), "{keys:?}");
     assert!(crate::missing::is_whole(origin, &render).await.unwrap());
 

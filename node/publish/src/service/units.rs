@@ -32,7 +32,7 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
     let mut queue = Queue::default();
     let mut running = FuturesUnordered::new();
     loop {
-        let can_start = *is_ours.borrow();
+        let can_start = context.can_change(&is_ours);
         while can_start && let Some(unit) = queue.start(Instant::now()) {
             running.push(publish(context, unit));
         }
@@ -94,7 +94,7 @@ pub(super) async fn publish(context: &Context, finished: Finished) -> (Finished,
     metrics::publish_failed();
     warn!(video = %finished.video, generation = %finished.generation, unit = %finished.unit, %error, "cannot publish a unit, trying again");
     let is_outage = match &error {
-        Error::Catalog(_) => return (finished, Outcome::Failed),
+        Error::Catalog(_) | Error::Moving => return (finished, Outcome::Failed),
         Error::Origin(error) | Error::Upload(uploader::Error::Origin(error)) => error.is_outage(),
         Error::Unmounted => true,
         _ => false,
@@ -209,6 +209,9 @@ async fn upload(
     if !is_current {
         return Ok(None);
     }
+    // The catalogue is up to date now. If no move has paused publishing yet, its last pass finds
+    // the files.
+    context.confirm_open()?;
     context.confirm_before_write().await?;
     uploader::write_manifest(origin, &key, bytes, standing).await?;
     context.confirm_mounted().await?;

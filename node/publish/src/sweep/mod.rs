@@ -110,17 +110,7 @@ pub async fn run(origin: &Origin, catalog: &Handle, options: Options) -> Result<
     if let Some(warning) = origin.shared_warning() {
         return Err(Error::Unmounted(warning));
     }
-    let mut sweep = Sweep {
-        origin,
-        catalog,
-        options,
-        now_ms: catalog.time_of_day().as_millis(),
-        report: Report {
-            dry_run: options.dry_run,
-            ..Report::default()
-        },
-        needed: None,
-    };
+    let mut sweep = Sweep::new(origin, catalog, options);
     for folder in ["hls", "pulls", origin::check::FOLDER] {
         let mut found = origin.walk(folder)?.chunks(BATCH);
         while let Some(batch) = found.next().await {
@@ -130,6 +120,15 @@ pub async fn run(origin: &Origin, catalog: &Handle, options: Options) -> Result<
     }
     sweep.unfinished().await?;
     Ok(sweep.report)
+}
+
+/// The last part of a sweep alone.
+async fn abort_unfinished(
+    origin: &Origin,
+    catalog: &Handle,
+    options: Options,
+) -> Result<(), Error> {
+    Sweep::new(origin, catalog, options).unfinished().await
 }
 
 struct Sweep<'a> {
@@ -143,7 +142,21 @@ struct Sweep<'a> {
     needed: Option<(GenerationId, Option<BTreeSet<String>>)>,
 }
 
-impl Sweep<'_> {
+impl<'a> Sweep<'a> {
+    fn new(origin: &'a Origin, catalog: &'a Handle, options: Options) -> Self {
+        Self {
+            origin,
+            catalog,
+            options,
+            now_ms: catalog.time_of_day().as_millis(),
+            report: Report {
+                dry_run: options.dry_run,
+                ..Report::default()
+            },
+            needed: None,
+        }
+    }
+
     async fn batch(&mut self, batch: Vec<Found>) -> Result<(), Error> {
         self.catalog.linearize().await?;
         let check = origin::check::FOLDER;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::{now, spawn};
-use node_storage::origin::Origin;
+use node_storage::origin::{self, Origin};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -105,7 +105,7 @@ fn log(result: &Result<Report, Error>) {
 /// Sweeps at regular intervals while this node leads.
 pub async fn regularly(
     sweeper: Sweeper,
-    origin: Origin,
+    origin: origin::Handle,
     catalog: Handle,
     every: Duration,
     grace: Duration,
@@ -115,6 +115,7 @@ pub async fn regularly(
         shutdown.cancelled().await;
         return;
     }
+    let served = abort_served_uploads(origin.clone(), catalog.clone(), every, grace);
     let task = Periodic {
         sweeper,
         origin,
@@ -122,12 +123,45 @@ pub async fn regularly(
         grace,
         due_in: FIRST_AFTER.min(every),
     };
-    leader_task::run(catalog, task, shutdown).await;
+    tokio::select! {
+        () = leader_task::run(catalog, task, shutdown) => {}
+        () = served => {}
+    }
+}
+
+/// Aborts old unfinished uploads on a node that serves the origin, because a leader that uses it
+/// through this node can't list them. Never returns.
+async fn abort_served_uploads(
+    origin: origin::Handle,
+    catalog: Handle,
+    every: Duration,
+    grace: Duration,
+) {
+    let options = Options {
+        grace,
+        dry_run: false,
+        retired: false,
+        list_max: 0,
+        every: Some(every),
+    };
+
+    tokio::time::sleep(FIRST_AFTER.min(every)).await;
+    loop {
+        let origin = origin.current();
+        let is_served = !origin.is_forwarded() && !origin.location().nodes.is_empty();
+        if is_served
+            && !catalog.is_leader()
+            && let Err(error) = super::abort_unfinished(&origin, &catalog, options).await
+        {
+            warn!(%error, "cannot remove unfinished uploads from the origin");
+        }
+        tokio::time::sleep(every).await;
+    }
 }
 
 struct Periodic {
     sweeper: Sweeper,
-    origin: Origin,
+    origin: origin::Handle,
     every: Duration,
     grace: Duration,
     due_in: Duration,
@@ -154,7 +188,7 @@ impl LeaderTask for Periodic {
                 every: Some(self.every),
             };
             self.sweeper
-                .begin(self.origin.clone(), catalog.clone(), options);
+                .begin(self.origin.current(), catalog.clone(), options);
         }
         ready(Ok(()))
     }

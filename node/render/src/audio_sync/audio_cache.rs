@@ -14,7 +14,7 @@ use audio_sync::{BandAnalyser, Bands};
 use catalog::render::generation::Generation;
 use media::hls::{manifest, names, playlist};
 use node_base::runtime::blocking;
-use node_storage::origin::Origin;
+use node_storage::origin;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -40,7 +40,7 @@ const _: () = assert!(protocol::worker::PCM_SAMPLE_RATE == audio_sync::RATE);
 /// Decodes audio, with an LRU cache of the results.
 #[derive(Debug)]
 pub(super) struct AudioCache {
-    origin: Origin,
+    origin: origin::Handle,
     launcher: Launcher,
     folder: PathBuf,
     /// The cache entries, most recently used last. The audio is `None` if a video has none that is
@@ -75,7 +75,10 @@ impl Drop for DecodedAudio {
 }
 
 impl AudioCache {
-    pub(super) fn new(options: &crate::Options, origin: Origin) -> Result<Self, process::Error> {
+    pub(super) fn new(
+        options: &crate::Options,
+        origin: origin::Handle,
+    ) -> Result<Self, process::Error> {
         let folder = options.data_dir.join("scratch").join("sound");
         Ok(Self {
             origin,
@@ -130,7 +133,11 @@ impl AudioCache {
         let mut segments = segments.into_iter().peekable();
         while let Some(name) = segments.next() {
             let key = names::key(generation.video, generation.id, &name);
-            let bytes = self.origin.get(&key, manifest::OBJECT_MAX_BYTES).await?;
+            let bytes = self
+                .origin
+                .current()
+                .get(&key, manifest::OBJECT_MAX_BYTES)
+                .await?;
             part.extend_from_slice(&bytes);
             if part.len() < PART_BYTES && segments.peek().is_some() {
                 continue;
@@ -151,7 +158,7 @@ impl AudioCache {
             if matches!(unit, Unit::Audio(_)) {
                 let name = names::unit_manifest(unit);
                 let key = names::key(generation.video, generation.id, &name);
-                let text = self.origin.get(&key, manifest::BYTES_MAX).await?;
+                let text = self.origin.current().get(&key, manifest::BYTES_MAX).await?;
                 let read: Manifest = manifest::parse(unit, &text)?;
                 manifests.insert(unit, read);
             }

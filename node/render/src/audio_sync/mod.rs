@@ -20,7 +20,7 @@ use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
-use node_storage::origin::Origin;
+use node_storage::origin;
 use protocol::cluster::node_status::PauseReason;
 use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
@@ -98,7 +98,7 @@ impl Service {
     pub fn new(
         options: &super::Options,
         catalog: Handle,
-        origin: Origin,
+        origin: origin::Handle,
     ) -> Result<Self, process::Error> {
         Ok(Self {
             catalog,

@@ -11,7 +11,7 @@ use coordinator::raft;
 use media::verify;
 use node_base::runtime::try_blocking;
 use node_storage::blob;
-use node_storage::origin::Origin;
+use node_storage::origin;
 use node_storage::sequence;
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass, FailureCode};
@@ -50,7 +50,7 @@ pub(super) struct AttemptContext {
     pub(super) outbox: Outbox,
     /// Set on a pool worker, whose results go to another node's outbox.
     pub(super) handover: Option<handover::Sender>,
-    pub(super) origin: Option<Origin>,
+    pub(super) origin: Option<origin::Handle>,
     pub(super) transcripts: Option<node_transcripts::Handle>,
     pub(super) engine: speech_engine::Options,
     pub(super) speech_gpus: speech_engine::SharedGpuUse,
@@ -345,7 +345,8 @@ impl AttemptContext {
             return Ok(None);
         };
         self.log_line(attempt.job, "Fetching the audio of the pieces.");
-        let (origin, inputs) = (self.origin.as_ref(), &attempt.audio_inputs);
+        let origin = self.origin.as_ref().map(origin::Handle::current);
+        let (origin, inputs) = (origin.as_ref(), &attempt.audio_inputs);
         let written = joined_pcm::write(&self.catalogue, origin, inputs, task.samples(), folder);
         let written = stop.run_until_cancelled(Box::pin(written)).await;
         written.ok_or(StopReason::Stopped)??;

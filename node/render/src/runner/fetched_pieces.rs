@@ -74,7 +74,8 @@ impl AttemptContext {
         report: &mut impl FnMut(Progress),
     ) -> Result<(), StopReason> {
         self.log_line(join.attempt.job, "Fetching the pieces from the origin.");
-        let origin = self.origin.as_ref();
+        let origin = self.origin.as_ref().map(origin::Handle::current);
+        let origin = origin.as_ref();
         let reader = Reader {
             origin: origin.ok_or_else(|| unreadable("this node has no origin"))?,
             pieces: join.pieces,

@@ -40,7 +40,7 @@ use node_base::config::YieldPolicy;
 use node_base::runtime::Reading;
 use node_cluster::node_status;
 use node_storage::blob;
-use node_storage::origin::Origin;
+use node_storage::origin;
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::id::JobId;
@@ -101,7 +101,7 @@ pub struct Options {
     /// Set on a pool worker, which sends its results and job logs to other nodes.
     pub handover: Option<handover::Sender>,
     /// Where the pieces of string-outs are read from. A pool worker has no origin.
-    pub origin: Option<Origin>,
+    pub origin: Option<origin::Handle>,
     /// Where burned-in subtitles are read from. It needs the whole catalogue.
     pub transcripts: Option<node_transcripts::Handle>,
     /// The configured path of the speech engine.

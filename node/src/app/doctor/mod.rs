@@ -47,7 +47,7 @@ pub(crate) async fn examine(
     mut tell: impl FnMut(Step),
 ) {
     let runs = node_warnings.is_some();
-    let mut folders = match config.origin.store() {
+    let mut folders = match super::origin::section(config, node).store() {
         Ok(config::Store::Folder(path)) => vec![node.data_dir.join(path)],
         _ => Vec::new(),
     };
@@ -149,7 +149,7 @@ pub(crate) async fn examine(
         tell(step);
     }
     let page = "https://player.example";
-    let report = check_origin(config, &node.data_dir, environment, page).await;
+    let report = check_origin(config, node, environment, page).await;
     for mut step in report.steps {
         // Skip the CORS checks, which matter only if browsers read the store directly.
         // `origin check` reports them.
@@ -171,11 +171,12 @@ pub(crate) async fn examine(
 /// Tests the origin. Adds the failed step `data_folder` if a first start would refuse that origin.
 pub(crate) async fn check_origin(
     config: &Config,
-    data_dir: &Path,
+    node: &config::Node,
     environment: node_storage::origin::Environment<'_>,
     page: &str,
 ) -> check::Report {
-    let mut report = Box::pin(check::run(&config.origin, data_dir, environment, page)).await;
+    let data_dir = &node.data_dir;
+    let mut report = Box::pin(super::origin::check(config, node, environment, page)).await;
     let has_keys = on_mount(data_dir, |path| path.join("tls").try_exists()).await;
     if report.failures() == 0
         && config.nodes.len() == 1

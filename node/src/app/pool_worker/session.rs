@@ -103,7 +103,7 @@ impl Session {
             cluster,
             pool: pool(alpn::BANDWIDTH)?,
         };
-        let link = Link::start(bandwidth, false);
+        let link = Link::start(bandwidth);
         let originals = originals.with_link(link.clone());
         let sender = handover::Sender::new(catalog.clone(), cluster, pool(alpn::RESULT)?)
             .with_link(link.clone());

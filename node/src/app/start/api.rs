@@ -283,6 +283,11 @@ fn route_renditions(
     let server = node_storage::renditions::Server {
         store: core.renditions.store().clone(),
         link: core.link.clone(),
+        is_allowed: node_storage::renditions::access_as_origin(
+            core.origin.clone(),
+            core.catalog.clone(),
+            peers.cluster,
+        ),
         admit: Box::new(move |connection| peers.admit(connection)),
     };
     let names = alpn::RENDITION.names();

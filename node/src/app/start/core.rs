@@ -15,9 +15,10 @@ use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::edge::{self, Edge};
 use node_storage::folders::Folders;
-use node_storage::origin::Origin;
+use node_storage::origin::{self, peer::Route};
 use node_storage::renditions::{self, Renditions};
 use protocol::cluster::alpn;
+use protocol::cluster::origin::{MoveReport, OriginReport};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tracing::error;
@@ -30,6 +31,7 @@ use crate::app::{archives, binary_upgrade, contacts, environment, slots};
 
 /// The configuration and handles that services share.
 pub(crate) struct Core {
+    /// The configuration, with the origin where it was when the node started.
     pub(crate) config: Config,
     /// This machine's section of the configuration, with the slots that its hardware allows.
     pub(crate) node: config::Node,
@@ -44,7 +46,11 @@ pub(crate) struct Core {
     pub(crate) refusal: node_cluster::RefusalReason,
     pub(crate) originals: blob::Fetcher,
     pub(crate) link: Link,
-    pub(crate) origin: Origin,
+    pub(crate) origin: origin::Handle,
+    pub(crate) origin_opener: origin::Opener,
+    pub(crate) origin_warnings: super::Warnings,
+    /// This node's part in a move of the origin.
+    pub(crate) origin_move: watch::Sender<Option<MoveReport>>,
     /// Empty on a worker.
     pub(crate) archives: Archives,
     pub(crate) edge: Edge,
@@ -58,7 +64,7 @@ pub(crate) struct Core {
 }
 
 pub(crate) async fn start(
-    config: Config,
+    mut config: Config,
     node: config::Node,
     folder: &DataFolder,
     identity: Arc<Identity>,
@@ -69,6 +75,14 @@ pub(crate) async fn start(
     let (catalog, refusal) =
         start_catalogue(&config, &node, folder, &identity, &net, services).await?;
 
+    let fingerprints = config.fingerprints(&node.name).unwrap_or_default();
+    let opener = origin_opener(&config, &node, &data_dir, &catalog, &identity, &net)?;
+    let (link, moved) = (
+        opener.link.clone(),
+        catalog.read(|all| all.origin().moved.clone()),
+    );
+    config.origin = opener.configured.after(&moved)?;
+
     let folders = Folders::open(
         &config,
         &node,
@@ -77,14 +91,6 @@ pub(crate) async fn start(
         identity.cluster(),
     );
     let folders = Arc::new(Box::pin(folders).await?);
-
-    let bandwidth = node_cluster::rpc::Client {
-        catalog: catalog.clone(),
-        cluster: identity.cluster(),
-        pool: net.pool(alpn::BANDWIDTH)?,
-    };
-    let link = Link::start(bandwidth, config.origin.is_near());
-
     let reserve_bytes = config.limits.disk_reserve.as_bytes();
     let originals = blob::Fetcher::new(
         open_blobs(&node, &data_dir, &folders)?,
@@ -98,12 +104,11 @@ pub(crate) async fn start(
     let archives = archives::open(&config, &node, &catalog, &link)?;
     originals.store().read_archives(archives.clone());
     let capacity = super::storage::limit(&node, &originals).await?;
-    let origin = Origin::from_section(&config.origin, &data_dir, &environment)
-        .context("cannot open the origin")?
-        .unverified()
-        .with_link(link.clone());
-    let origin = folders.guard_origin(origin);
-    let edge = Edge::open(origin.clone(), edge_options(&config, &data_dir))
+    let origin = folders.guard_origin(opener.current(&moved).context("cannot open the origin")?);
+    let (follower, origin) = origin::Follower::new(opener.clone(), catalog.clone(), origin);
+    let origin_warnings = follower.warnings();
+    services.add("origin", |stop| follower.run(stop));
+    let edge = Edge::open(origin.clone(), edge_options(&config, &node, &data_dir))
         .context("cannot open the cache")?;
     let (replaced, installed) = watch::channel(None);
     let passwords = Passwords::default();
@@ -128,14 +133,17 @@ pub(crate) async fn start(
             let passwords = passwords.clone();
             Reading::new(move || passwords.wrong())
         },
-        publish_problem: Reading::new(move || publisher.publish_problem()),
+        publish_problem: Reading::new(move || publisher.current().publish_problem()),
         share,
     })?;
     let local = renditions::Store::open(&data_dir, folders.guard(&data_dir.join("renditions")))
         .context("cannot open the local renditions")?;
     let renditions = open_renditions(local, &catalog, &identity, &net, &link, &statuses)?;
+    let renditions = renditions.with_origin(origin.clone());
     let edge = edge.with_renditions(renditions.clone());
-    status_service.report_settings(config.fingerprints(&node.name).unwrap_or_default());
+    let (origin_move, moving) = watch::channel(None);
+    status_service.report_origin(origin_report(renditions.clone(), moving));
+    status_service.report_settings(fingerprints);
     status_service.report_archives(archives::reports(&config, archives.clone()));
     let guard = folders.guard(originals.store().root());
     status_service.report_sharers(Reading::new(move || guard.sharers()));
@@ -169,6 +177,9 @@ pub(crate) async fn start(
         originals,
         link,
         origin,
+        origin_opener: opener,
+        origin_warnings,
+        origin_move,
         archives,
         edge,
         renditions,
@@ -213,6 +224,47 @@ async fn start_catalogue(
     );
     services.add("removal check", |stop| exclusion.run(stop));
     Ok((catalog, refusal))
+}
+
+/// Also starts the site's link, which all transfers share.
+fn origin_opener(
+    config: &Config,
+    node: &config::Node,
+    data_dir: &Path,
+    catalog: &raft::Handle,
+    identity: &Identity,
+    net: &Net,
+) -> anyhow::Result<origin::Opener> {
+    let link = Link::start(node_cluster::rpc::Client {
+        catalog: catalog.clone(),
+        cluster: identity.cluster(),
+        pool: net.pool(alpn::BANDWIDTH)?,
+    });
+    let peers = Route::members(catalog.clone(), identity.cluster());
+    let pools = [net.pool(alpn::ORIGIN)?, net.pool(alpn::ORIGIN)?];
+
+    Ok(origin::Opener {
+        configured: config.configured_origin(),
+        node: node.name.clone(),
+        data_dir: data_dir.to_owned(),
+        environment,
+        route: Route::new(peers, pools, &link),
+        link,
+    })
+}
+
+fn origin_report(
+    renditions: Renditions,
+    moving: watch::Receiver<Option<MoveReport>>,
+) -> Reading<OriginReport> {
+    Reading::new(move || {
+        let copies = renditions.second_copies();
+        OriginReport {
+            second_copies_bytes: copies.stored_bytes,
+            missing_copies_bytes: copies.missing_bytes,
+            moving: moving.borrow().clone(),
+        }
+    })
 }
 
 fn open_blobs(
@@ -286,9 +338,9 @@ async fn open_replica(
 }
 
 /// An origin in a local folder needs neither a disk cache nor prefetching.
-fn edge_options(config: &Config, data_dir: &Path) -> edge::Options {
+fn edge_options(config: &Config, node: &config::Node, data_dir: &Path) -> edge::Options {
     let delivery = &config.delivery;
-    let near = config.origin.is_near();
+    let near = config.origin.is_near(&node.name);
     let budget_bytes = delivery.cache_disk.as_bytes();
     edge::Options {
         memory_bytes: delivery.cache_memory.as_bytes(),

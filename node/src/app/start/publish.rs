@@ -5,7 +5,8 @@ use node_auth::signed_url::key_derivation::{self, Seed};
 use node_auth::signed_url::key_rotation;
 use node_base::runtime::{Reading, now};
 use node_publish::sweep::{self, Sweeper};
-use node_publish::{audit_archive, cdn_purge};
+use node_publish::{audit_archive, cdn_purge, origin_move};
+use node_storage::bandwidth::Class;
 use protocol::id::NodeId;
 use protocol::time::Span;
 use tokio::sync::watch;
@@ -40,16 +41,16 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         origin,
         ..
     } = core;
-    let origin = &origin.as_class(node_storage::bandwidth::Class::Proxy);
+    let origin = &origin.as_class(Class::Proxy);
     let parts = deliveries::Parts {
         data_dir: &core.data_dir,
         cluster: core.identity.cluster(),
         catalog,
-        origin,
+        edge: &core.edge.as_class(Class::Proxy),
         originals: &core.originals,
         statuses: core.statuses.watch(),
     };
-    let mut warnings = Vec::new();
+    let mut warnings = vec![core.origin_warnings.clone()];
     for (service, warning) in deliveries::open(config, &core.node, &parts) {
         services.add_on_replica("delivery folder", |stop| service.run(stop));
         warnings.push(warning);
@@ -77,10 +78,9 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     );
     services.add_on_replica("local renditions", |stop| keeper.run(stop));
 
-    let retention = Some(config.limits.history.into()).filter(|span: &Span| span.as_millis() > 0);
-    services.add_on_replica("audit archive", |stop| {
-        audit_archive::run(catalog.clone(), origin.clone(), retention, stop)
-    });
+    start_audit_archive(core, origin, services);
+    start_moves(core, services);
+
     let sweeper = Sweeper::default();
     let (every, grace) = (
         config.origin.sweep_every.into(),
@@ -116,4 +116,50 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         signing,
         warnings,
     }
+}
+
+fn start_audit_archive(
+    core: &Core,
+    origin: &node_storage::origin::Handle,
+    services: &mut Services,
+) {
+    let (catalog, renditions) = (&core.catalog, &core.renditions);
+    let kept_for = Some(core.config.limits.history.into());
+    let kept_for = kept_for.filter(|span: &Span| span.as_millis() > 0);
+    services.add_on_replica("audit archive", |stop| {
+        audit_archive::run(
+            catalog.clone(),
+            origin.clone(),
+            renditions.clone(),
+            kept_for,
+            stop,
+        )
+    });
+
+    let copies = audit_archive::copies::Service {
+        catalog: catalog.clone(),
+        origin: origin.clone(),
+        renditions: renditions.clone(),
+        kept_for,
+    };
+    services.add_on_replica("audit archive copies", |stop| copies.run(stop));
+}
+
+fn start_moves(core: &Core, services: &mut Services) {
+    let (opener, config) = (core.origin_opener.clone(), core.config.clone());
+    let moves = origin_move::Service {
+        catalog: core.catalog.clone(),
+        cluster: core.identity.cluster(),
+        origin: core.origin.clone(),
+        open: std::sync::Arc::new(move |location| opener.destination(location, &config)),
+        renditions: core.renditions.clone(),
+        statuses: core.statuses.watch(),
+        report: core.origin_move.clone(),
+    };
+    services.add_on_replica("origin move", |stop| moves.run(stop));
+
+    let (catalog, origin) = (core.catalog.clone(), core.origin.clone());
+    services.add_on_replica("origin supervisor", |stop| {
+        origin_move::supervisor::run(catalog, origin, core.statuses.watch(), stop)
+    });
 }

@@ -87,6 +87,11 @@ async fn examine(
         return Ok(ExitCode::FAILURE);
     }
 
+    // Such a node can reach the origin only once it has joined.
+    if !config.origin.location().is_direct_on(&node.name) {
+        return Ok(ExitCode::SUCCESS);
+    }
+
     // Unlike a node's first start, this never continues without the markers.
     let store = Origin::from_section(&config.origin, &node.data_dir, &environment)
         .map_err(|error| failed(error.to_string()))?;
@@ -95,5 +100,8 @@ async fn examine(
         .map_err(|_| failed("the origin is not responding"))?
         .map_err(|error| failed(error.to_string()))?;
 
+    // The only node with access marks the origin itself, after it has joined.
+    let cluster =
+        cluster.filter(|_| config.origin.nodes != [node.name.as_str()] || !owners.is_empty());
     plan::check_origin(&owners, cluster).map(|()| ExitCode::SUCCESS)
 }

@@ -95,6 +95,8 @@ pub(super) fn cluster(args: &Args, needs_ipv6: bool) -> Result<String, Error> {
                 set(&mut text, key, value);
             }
         }
+    } else if let [first, _, ..] = args.nodes.as_slice() {
+        text = with_origin_host(&text, &first.name);
     }
     if let Some(url) = &args.public_url {
         text.push_str("\n[http]\n");
@@ -144,17 +146,68 @@ pub(super) fn added_node(
         .hint("set `quic` in its [[node]] section of cluster.toml, and restart it"));
     }
 
-    let is_worker = args.role.as_deref() == Some("worker");
     let node = Node {
         site: args.site.as_ref().unwrap_or(&own.site).clone(),
-        role: if is_worker {
-            Role::Worker
-        } else {
-            Role::Learner
+        role: match args.role.as_deref() {
+            Some("voter") => Role::Voter,
+            Some("worker") => Role::Worker,
+            _ => Role::Learner,
         },
         ..own.clone()
     };
     Ok(section(machine, &node, needs_ipv6 || own.quic.is_ipv6()))
+}
+
+/// The file with `name` as the only node that has the origin. Comments and other lines stay.
+pub(super) fn with_origin_host(text: &str, name: &str) -> String {
+    let nodes = format!("nodes = [{}]\n", serde_json::Value::from(name));
+    let mut tables = tables(text);
+    match tables.iter_mut().find(|lines| header(lines) == "[origin]") {
+        Some(lines) => {
+            lines.retain(|line| key(line) != "nodes");
+            lines.insert(1, nodes);
+        }
+        None => tables.push(vec!["\n[origin]\n".to_owned(), nodes]),
+    }
+    tables.concat().concat()
+}
+
+pub(super) fn origin_host_notice(name: &str) -> String {
+    format!("Rendered files are stored on {name}, with second copies on the other nodes.")
+}
+
+/// The file without the role of the node `name`, which makes it a voter.
+pub(super) fn with_voter(text: &str, name: &str) -> String {
+    let mut tables = tables(text);
+    for lines in tables.iter_mut().filter(|it| header(it) == "[[node]]") {
+        let keys: toml::Table = toml::from_str(&lines[1..].concat()).unwrap_or_default();
+        if keys.get("name").and_then(toml::Value::as_str) == Some(name) {
+            lines.retain(|line| key(line) != "role");
+        }
+    }
+    tables.concat().concat()
+}
+
+/// The lines of each table, starting with its header.
+fn tables(text: &str) -> Vec<Vec<String>> {
+    let mut tables = vec![Vec::new()];
+    for line in text.lines() {
+        if line.trim_start().starts_with('[') {
+            tables.push(Vec::new());
+        }
+        let table = tables.last_mut().expect("there is a first table");
+        table.push(format!("{line}\n"));
+    }
+    tables
+}
+
+fn header(lines: &[String]) -> &str {
+    let line = lines.first().map_or("", String::as_str);
+    line.split('#').next().unwrap_or_default().trim()
+}
+
+fn key(line: &str) -> &str {
+    line.split('=').next().unwrap_or_default().trim()
 }
 
 fn section(machine: &Machine, node: &Node, needs_ipv6: bool) -> String {

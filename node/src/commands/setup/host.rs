@@ -347,6 +347,23 @@ pub(super) fn output(command: &mut Command, purpose: &str) -> Result<String, Err
     )))
 }
 
+/// Replaces the text of an existing file atomically, and keeps its owner and permissions.
+pub(super) fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
+    let write = || -> io::Result<()> {
+        let path = path.canonicalize()?;
+        let before = path.metadata()?;
+
+        let mut file = NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
+        file.write_all(text.as_bytes())?;
+        std::os::unix::fs::fchown(file.as_file(), Some(before.uid()), Some(before.gid()))?;
+        file.as_file().set_permissions(before.permissions())?;
+        file.as_file().sync_all()?;
+        file.persist(&path)?;
+        durable::sync_parent(&path)
+    };
+    write().map_err(|error| cannot("write", path, &error))
+}
+
 /// Appends lines in place, which keeps the file's owner, mode and links. A new file is private.
 pub(super) fn append(path: &Path, lines: &str) -> Result<(), Error> {
     // An unreadable file is reported below.

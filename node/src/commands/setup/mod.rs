@@ -3,6 +3,7 @@
 //! Nothing is saved until the checks have passed. From then on, a marker file records that the
 //! setup is unfinished, and every step can be repeated.
 
+mod add;
 pub(super) mod check;
 mod file;
 pub(super) mod host;
@@ -12,10 +13,10 @@ mod running;
 #[cfg(test)]
 mod tests;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use node_base::authority::Identity;
-use node_base::config::{Config, Node, Role, Store};
+use node_base::config::{Config, Node, Store};
 use node_cli::{Error, Kind, Shared};
 use node_cluster::membership::config_file;
 use protocol::cluster::join::Token;
@@ -33,12 +34,18 @@ pub(crate) struct Args {
     /// Join a cluster with this token, and fetch its configuration.
     #[arg(long, value_name = "TOKEN", conflicts_with_all = ["add", "new", "site"])]
     join: Option<String>,
-    /// Print the command that joins another machine, and add it to cluster.toml if it isn't listed.
-    /// Run this on a voter.
-    #[arg(long, value_name = "HOST", conflicts_with = "new")]
-    add: Option<Machine>,
-    /// Role of the machine in --add [default: learner].
-    #[arg(long, requires = "add", value_parser = ["learner", "worker"])]
+    /// Print the commands that join other machines, and add them to cluster.toml if they aren't
+    /// listed. Separate several with commas. Run this on a voter.
+    #[arg(
+        long,
+        value_name = "HOST",
+        value_delimiter = ',',
+        conflicts_with = "new"
+    )]
+    add: Vec<Machine>,
+    /// Role of the machines in --add [default: learner]. Add voters two at a time; they can be
+    /// existing learners.
+    #[arg(long, requires = "add", value_parser = ["voter", "learner", "worker"])]
     role: Option<String>,
     /// Site of the new nodes [default: `studio`, or with --add, this node's site].
     #[arg(long, value_name = "NAME")]
@@ -51,7 +58,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "HOSTS", value_delimiter = ',', group = "new", help_heading = NEW_CLUSTER)]
     nodes: Vec<Machine>,
     /// Storage for rendered files: a folder that all machines mount, or a bucket such as
-    /// `s3://videos`.
+    /// `s3://videos` [default: the first machine's disk, with second copies on the others].
     #[arg(long, value_name = "PATH_OR_URL", group = "new", help_heading = NEW_CLUSTER)]
     origin: Option<String>,
     /// URL of the object store, unless it is AWS, Google Cloud Storage or Azure.
@@ -102,8 +109,8 @@ pub(crate) async fn run(shared: &Shared, mut args: Args) -> Result<(), Error> {
     let config = config.unwrap_or_default();
     let node = plan::own_node(&config, args.node.as_deref(), host::is_local)?;
 
-    if let Some(machine) = &args.add {
-        return Box::pin(add(shared, &host, &args, machine, &config, node)).await;
+    if action == Action::Add {
+        return Box::pin(add::run(shared, &host, &args, &config, node)).await;
     }
     if action == Action::Report {
         return Box::pin(running::report(
@@ -144,13 +151,12 @@ fn create(
 
     let admin = args.admin.take().or_else(|| state.pending.clone());
     let admin = questions::admin(shared, admin)?;
-    if let Ok(Store::Folder(path)) = config.origin.store()
-        && path.is_absolute()
-    {
-        if config.nodes.len() > 1 {
+    if let Some(path) = origin_folder(config, node) {
+        let is_share = config.nodes.len() > 1 && config.origin.location().host().is_none();
+        if is_share {
             host::check_share(&path, host::FSTAB)?;
         }
-        host::prepare_folder(&path, config.nodes.len() > 1)?;
+        host::prepare_folder(&path, is_share)?;
     }
 
     check_machine(shared, host, &draft, node, None)?;
@@ -159,6 +165,9 @@ fn create(
         host.reelmesh().args(["cluster", "init"]),
         "create the cluster",
     )?;
+    if let Some(name) = config.origin.location().host() {
+        say(shared, &file::origin_host_notice(name));
+    }
     Ok(())
 }
 
@@ -183,10 +192,12 @@ async fn join(
         draft = Draft::new(host.config_text()?)?;
     }
 
-    if let Ok(Store::Folder(path)) = draft.config.origin.store()
-        && path.is_absolute()
-    {
-        host::check_share(&path, host::FSTAB)?;
+    match origin_folder(&draft.config, &node) {
+        Some(path) if draft.config.origin.location().host().is_some() => {
+            host::prepare_folder(&path, false)?;
+        }
+        Some(path) => host::check_share(&path, host::FSTAB)?,
+        None => {}
     }
     check_machine(shared, host, &draft, &node, Some(fetched.cluster))?;
     host.save(&draft, "")?;
@@ -200,6 +211,15 @@ async fn join(
     Ok(())
 }
 
+/// The origin's folder, if `node` accesses it directly and it is outside the data folder.
+fn origin_folder(config: &Config, node: &Node) -> Option<PathBuf> {
+    let is_direct = config.origin.location().is_direct_on(&node.name);
+    match config.origin.store() {
+        Ok(Store::Folder(path)) if is_direct && path.is_absolute() => Some(path),
+        _ => None,
+    }
+}
+
 /// Runs the checks as the service's user. `cluster` is the one to join.
 fn check_machine(
     shared: &Shared,
@@ -210,7 +230,9 @@ fn check_machine(
 ) -> Result<(), Error> {
     let config = &draft.config;
     host.set_default(host::NODE, &node.name)?;
-    questions::credentials(shared, host, &config.origin.url)?;
+    if config.origin.location().is_direct_on(&node.name) {
+        questions::credentials(shared, host, &config.origin.url)?;
+    }
 
     host::prepare_folder(
         &host.data_dir,
@@ -235,60 +257,6 @@ fn check_machine(
             .hint("fix the problems above, and run the command again"));
     }
     Ok(())
-}
-
-async fn add(
-    shared: &Shared,
-    host: &Host,
-    args: &Args,
-    machine: &Machine,
-    config: &Config,
-    own: &Node,
-) -> Result<(), Error> {
-    // A token lists only voters, so the machine would fetch another node's file.
-    if own.role != Role::Voter {
-        return Err(
-            usage(format!("{} is not a voter", own.name)).hint("run this command on a voter")
-        );
-    }
-
-    let client = running::client(shared, own)?;
-    let listed = plan::listed(config, machine, args)?;
-    let name = listed.map_or(&machine.name, |node| &node.name);
-    if running::members(&client)
-        .await?
-        .iter()
-        .any(|node| node.name == *name)
-    {
-        return Err(usage(format!("{name} has already joined")).hint(format!(
-            "to replace its machine, first run `sudo reelmesh nodes rm {name}`"
-        )));
-    }
-    if let Some(node) = listed {
-        return running::print_join_command(shared, &client, node).await;
-    }
-
-    host::resolve(&machine.host)?;
-    // A listed name that no longer resolves can't be the same machine.
-    plan::check_new_address(config, machine, |name| {
-        host::resolve(name).unwrap_or_default()
-    })?;
-    // The new machine's name may not be in DNS yet.
-    let needs_ipv6 = host::needs_ipv6(std::slice::from_ref(machine)).unwrap_or(false);
-    let block = file::added_node(args, machine, own, needs_ipv6)?;
-    let draft = Draft::new(format!("{}{block}", host.config_text()?))?;
-    let node = plan::own_node(&draft.config, Some(name.as_str()), |_| false)?;
-    host::append(&host.config, &block)?;
-
-    let path = host.config.display();
-    say(
-        shared,
-        &format!("Added {name} to {path}. Copy its [[node]] section to the other nodes' files."),
-    );
-    if let Some(notice) = plan::notice_for_added(config, node) {
-        say(shared, notice);
-    }
-    running::print_join_command(shared, &client, node).await
 }
 
 /// An empty token is an error, so that an unset shell variable doesn't create a second cluster.

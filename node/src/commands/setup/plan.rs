@@ -53,7 +53,7 @@ pub(super) enum Action {
 
 pub(super) fn decide(args: &Args, state: &State) -> Result<Action, Error> {
     let is_member = state.data == Data::Member;
-    if args.add.is_some() {
+    if !args.add.is_empty() {
         if !is_member {
             return Err(usage("this machine does not belong to a cluster")
                 .hint("run this command on a voter"));
@@ -229,7 +229,7 @@ pub(super) fn listed<'a>(
         && (args
             .role
             .as_deref()
-            .is_some_and(|role| role != file::role_name(node.role))
+            .is_some_and(|role| role != file::role_name(node.role) && !is_promotion(node, args))
             || args.site.as_ref().is_some_and(|site| *site != node.site))
     {
         return Err(usage(format!(
@@ -239,6 +239,29 @@ pub(super) fn listed<'a>(
         .hint("edit the file, or omit --role and --site"));
     }
     Ok(found)
+}
+
+/// Whether `--add` makes the listed `node` a voter.
+pub(super) fn is_promotion(node: &Node, args: &Args) -> bool {
+    node.role == Role::Learner && args.role.as_deref() == Some("voter")
+}
+
+/// Refuses to add `count` voters unless the cluster then has three or five.
+pub(super) fn check_voters(config: &Config, args: &Args, count: usize) -> Result<(), Error> {
+    let voters = config.nodes.iter().filter(|it| it.role == Role::Voter);
+    let total = voters.count() + count;
+    if args.role.as_deref() != Some("voter") || count == 0 || matches!(total, 3 | 5) {
+        return Ok(());
+    }
+    Err(usage(format!(
+        "the cluster would have {total} voters, but needs 1, 3 or 5; nothing was changed"
+    ))
+    .hint("add two voters at once, as in `--add HOST,HOST --role voter`, or omit --role to add a learner"))
+}
+
+/// Whether a single node's origin is in its data folder, so that a second node needs `origin.nodes`.
+pub(super) fn needs_origin_host(config: &Config) -> bool {
+    config.origin.is_in_data_folder() && config.origin.nodes.is_empty()
 }
 
 /// Refuses a machine that is listed under another host name or address.

@@ -44,12 +44,22 @@ pub(super) fn cluster(shared: &Shared, args: &mut Args) -> Result<(), Error> {
         return Ok(());
     }
 
-    let question =
-        "Shared folder or bucket for rendered files, such as /mnt/reelmesh or s3://videos";
+    if let [first, _, ..] = args.nodes.as_slice()
+        && can_ask(shared)
+    {
+        let name = &first.name;
+        say(
+            shared,
+            &format!(
+                "Without shared storage, rendered files use disk space twice, on {name} and on another machine, and new proxies can't be downloaded while {name} is down."
+            ),
+        );
+    }
+    let question = "Shared folder or bucket for rendered files, such as /mnt/reelmesh or s3://videos (empty for none)";
     args.origin = answer(shared, question, "")?;
     let has_details = args.endpoint.is_some() || args.region.is_some();
     match &args.origin {
-        None if args.nodes.len() > 1 || has_details => return Err(missing("--origin")),
+        None if has_details => return Err(missing("--origin")),
         Some(url) if url.starts_with("s3://") && !has_details => {
             args.endpoint = answer(shared, "URL of the object store (empty for AWS)", "")?;
             args.region = answer(shared, "Region (empty for the default)", "")?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 
+use node_base::config::Role;
 use protocol::time::Timestamp;
 
 use super::plan::{Data, State};
@@ -43,6 +44,51 @@ fn decide(line: &str, file: Option<&str>, data: Data, pending: Option<&str>) -> 
         pending: pending.map(str::to_owned),
     };
     plan::decide(&parse(line).unwrap(), &state).ok()
+}
+
+#[test]
+fn without_shared_storage_the_first_node_has_the_origin() {
+    let host = |line: &str| config(line).origin.location().host().map(str::to_owned);
+
+    assert_eq!(host("--nodes a.example,b,c").as_deref(), Some("a"));
+    assert_eq!(host(THREE), None);
+}
+
+#[test]
+fn a_single_node_grows_to_three_voters() {
+    let add = |text: &str, line: &str| {
+        let (args, before) = (parse(line).unwrap(), load(text));
+        let mut text = text.to_owned();
+        for machine in &args.add {
+            match plan::listed(&before, machine, &args).unwrap() {
+                Some(node) => text = file::with_voter(&text, &node.name),
+                None => text += &file::added_node(&args, machine, &before.nodes[0], false).unwrap(),
+            }
+        }
+        plan::check_voters(&before, &args, args.add.len()).ok()?;
+        if plan::needs_origin_host(&before) {
+            text = file::with_origin_host(&text, "a");
+        }
+        Some(text)
+    };
+    let single = text("--nodes a").unwrap();
+    let tuned = format!("[origin] # tuned\nnodes = []\nretries = 5\n{single}");
+
+    for single in [single, tuned] {
+        assert_eq!(add(&single, "--add b --role voter"), None);
+        let with_learner = add(&single, "--add b").unwrap();
+        for text in [&single, &with_learner] {
+            let grown = load(&add(text, "--add b,c --role voter").unwrap());
+            assert!(
+                grown
+                    .nodes
+                    .iter()
+                    .map(|node| node.role)
+                    .eq([Role::Voter; 3])
+            );
+            assert_eq!(grown.origin, load(&single).configured_origin());
+        }
+    }
 }
 
 #[test]
@@ -169,7 +215,7 @@ fn a_machine_is_added_once_and_a_worker_serves_only_localhost() {
         ("--add d.example --role worker", "http://127.0.0.1:8080"),
     ] {
         let args = parse(line).unwrap();
-        let machine = args.add.as_ref().unwrap();
+        let machine = &args.add[0];
         assert_eq!(plan::listed(&before, machine, &args).unwrap(), None);
 
         let section = file::added_node(&args, machine, &before.nodes[0], false).unwrap();

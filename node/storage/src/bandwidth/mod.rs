@@ -14,7 +14,7 @@ mod sharing;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use coordinator::raft;
@@ -45,6 +45,18 @@ pub enum Queue {
     RenditionsOut,
 }
 
+/// Where this node's requests to the origin go.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum OriginSite {
+    /// To a share or a bucket, which is at this site if the site's settings say so.
+    #[default]
+    AsConfigured,
+    /// To its own disk, or to a node at its site.
+    Own,
+    /// To a node at another site.
+    Other,
+}
+
 /// This node's use of its site's link. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Link {
@@ -54,7 +66,7 @@ pub struct Link {
 #[derive(Debug, Default)]
 struct Inner {
     sharing: Option<Sharing>,
-    has_own_origin: bool,
+    origin_site: Mutex<OriginSite>,
     origin_is_remote: AtomicBool,
     /// Current limit in bytes per second; 0 is unlimited.
     limit: AtomicU64,
@@ -67,11 +79,10 @@ struct Inner {
 
 impl Link {
     /// Follows the settings of this node's site until the last clone is dropped. `client` must use
-    /// the `BANDWIDTH` protocol. `has_own_origin` says that the origin is this node's own folder.
-    pub fn start(client: rpc::Client, has_own_origin: bool) -> Self {
+    /// the `BANDWIDTH` protocol.
+    pub fn start(client: rpc::Client) -> Self {
         let inner = Arc::new(Inner {
             sharing: Some(Sharing::start(client)),
-            has_own_origin,
             ..Inner::default()
         });
         inner.refresh();
@@ -84,6 +95,13 @@ impl Link {
     pub fn unlimited() -> Self {
         Self {
             inner: Arc::default(),
+        }
+    }
+
+    pub fn set_origin_site(&self, site: OriginSite) {
+        let before = std::mem::replace(&mut *self.inner.origin_site(), site);
+        if before != site {
+            self.inner.refresh();
         }
     }
 
@@ -161,6 +179,10 @@ impl Link {
 }
 
 impl Inner {
+    fn origin_site(&self) -> MutexGuard<'_, OriginSite> {
+        self.origin_site.lock().expect("no holder panics")
+    }
+
     /// Reads the site's settings from the catalogue.
     fn refresh(&self) {
         let Some(sharing) = &self.sharing else { return };
@@ -171,7 +193,11 @@ impl Inner {
         });
         let (site, members) = found.unzip();
         sharing.set_members(members.unwrap_or_default());
-        let is_local = self.has_own_origin || site.as_ref().is_some_and(|site| site.has_origin);
+        let is_local = match *self.origin_site() {
+            OriginSite::AsConfigured => site.as_ref().is_some_and(|site| site.has_origin),
+            OriginSite::Own => true,
+            OriginSite::Other => false,
+        };
         self.origin_is_remote.store(!is_local, Ordering::Relaxed);
         let limit = site.and_then(|site| limit_at(&site, handle.time_of_day()));
         self.limit.store(limit.unwrap_or(0), Ordering::Relaxed);

@@ -78,7 +78,7 @@ impl World {
             cluster: self.identity.cluster(),
             pool: self.pool(BANDWIDTH),
         };
-        (catalog, Link::start(client, false))
+        (catalog, Link::start(client))
     }
 
     fn serve(&self, router: Router) -> CancellationToken {

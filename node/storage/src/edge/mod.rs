@@ -102,13 +102,13 @@ impl From<origin::Error> for Error {
 #[derive(Debug, Clone)]
 pub struct Edge {
     inner: Arc<Inner>,
+    origin: origin::Handle,
     renditions: Option<Arc<Renditions>>,
 }
 
 type Read = Shared<BoxFuture<'static, Result<Bytes, Error>>>;
 
 struct Inner {
-    origin: Origin,
     ahead: usize,
     object_max_bytes: u64,
     /// S3-FIFO-like: objects that are requested once do not evict those that are requested
@@ -165,7 +165,7 @@ impl Edge {
     ///
     /// # Errors
     /// The cache folder cannot be created.
-    pub fn open(origin: Origin, options: Options) -> io::Result<Self> {
+    pub fn open(origin: impl Into<origin::Handle>, options: Options) -> io::Result<Self> {
         let disk_tier = options.disk.map(DiskCache::open).transpose()?;
         let memory = OptionsBuilder::new()
             .estimated_items_capacity(4096)
@@ -175,9 +175,9 @@ impl Edge {
             .expect("both capacities are given");
         let playlists = Cache::with_weighter(256, PLAYLIST_CACHE_BYTES, Weight);
         Ok(Self {
+            origin: origin.into(),
             renditions: None,
             inner: Arc::new(Inner {
-                origin,
                 ahead: options.ahead,
                 object_max_bytes: options.memory_bytes / OBJECT_SHARE,
                 memory: Cache::with_options(
@@ -198,7 +198,7 @@ impl Edge {
     }
 
     /// Creates a cache without a disk.
-    pub fn in_memory(origin: Origin, memory_bytes: u64) -> Self {
+    pub fn in_memory(origin: impl Into<origin::Handle>, memory_bytes: u64) -> Self {
         let options = Options {
             memory_bytes,
             disk: None,
@@ -215,8 +215,17 @@ impl Edge {
     }
 
     /// The origin behind the cache.
-    pub fn origin(&self) -> &Origin {
-        &self.inner.origin
+    pub fn origin(&self) -> Origin {
+        self.origin.current()
+    }
+
+    /// A handle whose reads from the origin have this priority on a limited link.
+    #[must_use]
+    pub fn as_class(&self, class: bandwidth::Class) -> Self {
+        Self {
+            origin: self.origin.as_class(class),
+            ..self.clone()
+        }
     }
 
     /// Returns the whole object under `key`.
@@ -255,7 +264,7 @@ impl Edge {
     }
 
     fn sources<'a>(&'a self, key: &'a str) -> Sources<'a> {
-        Sources::of(&self.inner, self.renditions.as_deref(), key)
+        Sources::of(&self.inner, self.origin(), self.renditions.as_deref(), key)
     }
 
     /// As [`Edge::get`], for a segment; also prefetches the segments that follow it.

@@ -12,18 +12,21 @@ use futures::future::{Either, select};
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 
 use super::{Error, Inner};
-use crate::origin;
-use crate::renditions::{Lookup, OpenFile, Order, Renditions, WHOLE};
+use crate::origin::{self, Origin};
+use crate::renditions::{Lookup, OpenFile, Renditions, WHOLE};
 use node_telemetry::metrics::{self, EdgeSource};
+use protocol::id::NodeId;
 
-/// If the origin takes longer than this, the rendering node at another site is asked too. That
-/// leaves the node most of the edge's deadline.
+/// If the origin takes longer than this, the nodes with a copy are asked too. That
+/// leaves them most of the edge's deadline.
 const HEDGE_AFTER: Duration = Duration::from_secs(5);
 
 /// The places that can have one object.
 pub(super) struct Sources<'a> {
     edge: &'a Inner,
-    local: Option<(&'a Renditions, Lookup)>,
+    origin: Origin,
+    renditions: Option<&'a Renditions>,
+    lookup: Lookup,
     key: &'a str,
 }
 
@@ -42,13 +45,23 @@ pub(super) enum Caching {
 }
 
 impl<'a> Sources<'a> {
-    pub(super) fn of(edge: &'a Inner, renditions: Option<&'a Renditions>, key: &'a str) -> Self {
-        let local = renditions.and_then(|it| Some((it, it.lookup(key)?)));
-        Self { edge, local, key }
+    pub(super) fn of(
+        edge: &'a Inner,
+        origin: Origin,
+        renditions: Option<&'a Renditions>,
+        key: &'a str,
+    ) -> Self {
+        Self {
+            edge,
+            origin,
+            renditions,
+            lookup: renditions.and_then(|it| it.lookup(key)).unwrap_or_default(),
+            key,
+        }
     }
 
     pub(super) async fn get(&self, max_bytes: u64) -> Result<Loaded, Error> {
-        let local = Box::pin(self.get_local(max_bytes));
+        let local = |nodes| Box::pin(self.get_local(nodes, max_bytes));
         let origin = Box::pin(self.get_from_origin(max_bytes));
         self.first(local, origin).await
     }
@@ -57,46 +70,60 @@ impl<'a> Sources<'a> {
         &self,
         range: Range<u64>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
-        let local = Box::pin(async { Ok(self.open_local(range.clone()).await?.stream) });
+        let local = |nodes| {
+            let range = range.clone();
+            Box::pin(async move { Ok(self.open_local(nodes, range).await?.stream) })
+        };
         let origin = Box::pin(async {
-            let object = self.edge.origin.open_object(self.key, Some(range.clone()));
+            let object = self.origin.open_object(self.key, Some(range.clone()));
             Ok(object.await?.stream.map_err(io::Error::other).boxed())
         });
         self.first(local, origin).await
     }
 
-    /// Tries the two reads in order. The object counts as missing only if both say so.
-    async fn first<T>(
-        &self,
-        local: impl Future<Output = Result<T, Error>>,
+    /// Tries the reads in the lookup's order. The object counts as missing only if all say so.
+    async fn first<'s, T, F>(
+        &'s self,
+        local: impl Fn(&'s [NodeId]) -> F,
         origin: impl Future<Output = Result<T, Error>>,
-    ) -> Result<T, Error> {
-        match self.local.as_ref().map(|(_, lookup)| lookup.order) {
-            None => origin.await,
-            Some(Order::LocalOnly) => local.await,
-            Some(Order::LocalFirst) => or_else(local, origin).await,
-            Some(Order::OriginFirst) => hedged(origin, local).await,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        let Lookup { before, after, .. } = &self.lookup;
+        if self.lookup.skips_origin {
+            return local(before).await;
         }
+
+        let rest = async {
+            if after.is_empty() {
+                origin.await
+            } else {
+                hedged(origin, local(after)).await
+            }
+        };
+        or_else(local(before), rest).await
     }
 
-    async fn open_local(&self, range: Range<u64>) -> Result<OpenFile, Error> {
-        let (renditions, lookup) = self.local.as_ref().ok_or(Error::NotFound)?;
-        let file = renditions.open(lookup, self.key, range).await;
-        file.map_err(|error| unavailable(&error))?
-            .ok_or(Error::NotFound)
+    async fn open_local(&self, nodes: &[NodeId], range: Range<u64>) -> Result<OpenFile, Error> {
+        let renditions = self.renditions.ok_or(Error::NotFound)?;
+        let file = renditions.open(nodes, self.key, self.lookup.fingerprint, range);
+        let file = file.await.map_err(|error| unavailable(&error))?;
+        file.ok_or(Error::NotFound)
     }
 
-    async fn get_local(&self, max_bytes: u64) -> Result<Loaded, Error> {
-        let file = self.open_local(WHOLE).await?;
+    async fn get_local(&self, nodes: &[NodeId], max_bytes: u64) -> Result<Loaded, Error> {
+        let file = self.open_local(nodes, WHOLE).await?;
         let size_bytes = file.size_bytes;
         if size_bytes > max_bytes {
             return Err(Error::TooLarge { size_bytes });
         }
         let bytes = file.bytes().await.map_err(|error| unavailable(&error))?;
         metrics::edge_read(EdgeSource::Renditions);
-        let caching = match &self.local {
-            Some((_, lookup)) if lookup.can_cache => Caching::Memory,
-            _ => Caching::Never,
+        let caching = if self.lookup.can_cache {
+            Caching::Memory
+        } else {
+            Caching::Never
         };
         Ok(Loaded { bytes, caching })
     }
@@ -106,7 +133,7 @@ impl<'a> Sources<'a> {
         let _permit = permit.expect("the semaphore is never closed");
         metrics::edge_read(EdgeSource::Origin);
         self.edge.origin_read_count.fetch_add(1, Ordering::Relaxed);
-        match self.edge.origin.get(self.key, max_bytes).await {
+        match self.origin.get(self.key, max_bytes).await {
             Ok(bytes) => {
                 // A delayed write has replaced the final playlist, which will be restored.
                 let caching = if is_growing_playlist(&bytes) {
@@ -117,7 +144,7 @@ impl<'a> Sources<'a> {
                 Ok(Loaded { bytes, caching })
             }
             Err(origin::Error::NotFound { .. }) => {
-                let doubt = self.edge.origin.reason_to_doubt_missing().await;
+                let doubt = self.origin.reason_to_doubt_missing().await;
                 Err(doubt.map_or(Error::NotFound, |why| Error::Unavailable(why.into())))
             }
             Err(error) => Err(error.into()),

@@ -47,7 +47,7 @@ impl Origin {
     }
 
     /// Returns false if the store can't copy the object itself.
-    async fn copy_in_store(&self, from: &str, to: &str) -> Result<bool, Error> {
+    pub(super) async fn copy_in_store(&self, from: &str, to: &str) -> Result<bool, Error> {
         let (source, target) = (self.path(from)?, self.path(to)?);
         if let Some(mount) = &self.inner.folder {
             let file = mount.path().join(from);

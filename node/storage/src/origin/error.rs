@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use super::explain;
 use super::explain::Class;
+use super::peer::Forwarded;
 
 /// Why an operation on the origin failed.
 #[derive(Debug, thiserror::Error)]
@@ -155,7 +156,8 @@ impl Error {
                 chain.push(inner.to_string());
                 source = inner.source();
             }
-            let explained = explain::explain(&chain);
+            let explained = Forwarded::inside(&error)
+                .map_or_else(|| explain::explain(&chain), Forwarded::explanation);
             // Stores also answer "not found" if the bucket does not exist. Do not report that as a
             // missing object.
             let missing = matches!(error, object_store::Error::NotFound { .. });

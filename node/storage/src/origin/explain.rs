@@ -238,6 +238,12 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
     }
 }
 
+/// The remedy with this text, which another node has sent.
+pub(super) fn known_remedy(text: &str) -> Option<&'static str> {
+    let mut remedies = KNOWN.iter().map(|(.., remedy)| *remedy);
+    remedies.find(|remedy| *remedy == text)
+}
+
 /// Rewords a remedy for an archive, which has the origin's keys for the connection.
 pub(super) fn for_archive(remedy: &str) -> String {
     let renamed = remedy.replace("origin.", "archive.");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use object_store::{ObjectStoreExt as _, PutPayload};
 use protocol::id::NodeId;
 
-use super::{Change, Class, Error, Origin};
+use super::{Change, Class, Error, Origin, keys};
 
 /// Timeout of a write probe in a folder. A bucket's client has its own timeouts.
 const FOLDER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -78,7 +78,7 @@ impl Origin {
     /// The object cannot be written.
     pub async fn probe_write(&self, node: NodeId) -> Result<(), Error> {
         self.admit(Change::Write)?;
-        let key = format!("nodes/probe-{node}");
+        let key = keys::probe(node);
         let path = self.path(&key)?;
         let rejected_bytes = &self.inner.health.rejected_bytes;
         // Use bytes that a file system can't compress.
@@ -115,7 +115,7 @@ impl Origin {
     /// Whether the store responds at all within `time_limit`. The request doesn't wait for the
     /// concurrency or bandwidth limits, so a busy link doesn't count as an outage.
     pub async fn responds_within(&self, time_limit: Duration) -> bool {
-        let Ok(path) = self.path("nodes/ping") else {
+        let Ok(path) = self.path(keys::PING) else {
             return true;
         };
         let response = tokio::time::timeout(time_limit, self.inner.store.head(&path)).await;

@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use tracing::{info, warn};
 use uuid::Uuid;
 
+use super::keys::mark as key;
 use super::{Error, Headers, Origin, Scope};
 
 /// Maximum size of a mark object.
@@ -248,8 +249,4 @@ impl Origin {
         let mark = self.mark(cluster).await?;
         Ok(Some(mark.is_some_and(|mark| mark >= seen.mark)))
     }
-}
-
-pub(crate) fn key(cluster: ClusterId) -> String {
-    format!("nodes/{cluster}/origin.txt")
 }

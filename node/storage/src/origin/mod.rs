@@ -13,13 +13,16 @@ mod credentials;
 mod error;
 mod explain;
 mod folder;
+mod follower;
+mod handle;
 mod health;
-mod keys;
+pub(crate) mod keys;
 mod listing;
 mod mark;
 mod open;
 mod ownership;
 mod pacing;
+pub mod peer;
 mod read;
 mod unfinished;
 mod upload;
@@ -33,10 +36,12 @@ use std::time::{Duration, Instant};
 pub(crate) use archive::Session;
 pub use error::Error;
 pub use explain::Class;
+pub use follower::{Follower, Opener, saved_moves};
+pub use handle::Handle;
 pub use health::Problem;
-pub use keys::{folder_of, key_of};
+pub(crate) use keys::mark as mark_key;
+pub use keys::{AUDIT_FOLDER, folder_of, key_of, last_written, presence as presence_key};
 pub use listing::Entry;
-pub(crate) use mark::key as mark_key;
 use node_base::config;
 use node_base::config::Provider;
 use object_store::ObjectStore;
@@ -46,6 +51,7 @@ use object_store::signer::Signer;
 pub use open::Environment;
 use open::Opened;
 use ownership::{Change, Ownership, Scope};
+use protocol::cluster::origin::Location;
 pub use read::{Found, ObjectInfo, ObjectStream};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
@@ -71,14 +77,19 @@ pub struct Origin {
     /// See [`Self::as_class`].
     class: Option<bandwidth::Class>,
     scope: Scope,
+    /// See [`Self::version`].
+    version: u32,
 }
 
 struct Inner {
     store: Arc<dyn ObjectStore>,
     /// Prefix of all keys; empty for a folder.
     prefix: Path,
-    /// The configured URL, for messages.
+    /// The configured URL, for messages. Through a peer, it names the node with the folder.
     url: String,
+    location: Location,
+    /// Whether other nodes serve it.
+    is_forwarded: bool,
     signer: Option<Arc<dyn Signer>>,
     client: Option<reqwest::Client>,
     multiparts: Option<Arc<dyn MultipartStore>>,
@@ -140,16 +151,34 @@ impl Origin {
         environment: Environment<'_>,
     ) -> Result<Self, Error> {
         let opened = open::open(section, data_dir, environment)?;
-        let url = section.url.clone();
-        let part_bytes = section.part_size.as_bytes();
-        Ok(Self::new(
+        Ok(Self::of_section(opened, section, data_dir))
+    }
+
+    /// Opens the store that `section` describes through the nodes that it names. `version` is the
+    /// number of the move that put it there.
+    ///
+    /// # Errors
+    /// The section is invalid.
+    pub fn through_peers(
+        section: &config::Origin,
+        data_dir: &FilePath,
+        route: peer::Route,
+        version: u32,
+    ) -> Result<Self, Error> {
+        let store = peer::PeerStore::new(route, section.nodes.clone(), version);
+        let opened = open::through_peers(section, store)?;
+        Ok(Self::of_section(opened, section, data_dir).at_version(version))
+    }
+
+    fn of_section(opened: Opened, section: &config::Origin, data_dir: &FilePath) -> Self {
+        Self::new(
             opened,
-            url,
-            part_bytes,
+            section.location(),
+            section.part_size.as_bytes(),
             section.requests_at_once as usize,
             mark::MarkCache::open(data_dir.join("origin.json")),
             None,
-        ))
+        )
     }
 
     /// An in-memory origin for tests.
@@ -172,14 +201,19 @@ impl Origin {
             provider: None,
             unused_credentials: None,
             link: pacing::SharedLink::default(),
+            is_forwarded: false,
+        };
+        let location = Location {
+            url: "memory".to_owned(),
+            ..Location::default()
         };
         let memory = mark::MarkCache::default();
-        Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory, None)
+        Self::new(opened, location, 8 << 20, 16, memory, None)
     }
 
     fn new(
         opened: Opened,
-        url: String,
+        location: Location,
         part_bytes: u64,
         requests_at_once: usize,
         memory: mark::MarkCache,
@@ -189,10 +223,17 @@ impl Origin {
             is_urgent: false,
             class: None,
             scope: Scope::Any,
+            version: 0,
             inner: Arc::new(Inner {
                 store: opened.store,
                 prefix: opened.prefix,
-                url,
+                url: if opened.is_forwarded {
+                    location.to_string()
+                } else {
+                    location.url.clone()
+                },
+                location,
+                is_forwarded: opened.is_forwarded,
                 signer: opened.signer,
                 client: opened.client,
                 multiparts: opened.multiparts,
@@ -270,6 +311,24 @@ impl Origin {
         &self.inner.url
     }
 
+    pub fn location(&self) -> &Location {
+        &self.inner.location
+    }
+
+    /// The number of the move that put the origin here; 0 if it has never moved.
+    pub const fn version(&self) -> u32 {
+        self.version
+    }
+
+    fn at_version(self, version: u32) -> Self {
+        Self { version, ..self }
+    }
+
+    /// Whether this node uses the origin through other nodes.
+    pub fn is_forwarded(&self) -> bool {
+        self.inner.is_forwarded
+    }
+
     /// Why the store is currently unavailable, according to recent requests.
     pub fn trouble(&self) -> watch::Receiver<Option<String>> {
         self.inner.trouble.subscribe()
@@ -280,9 +339,9 @@ impl Origin {
         self.inner.part_bytes
     }
 
-    /// Whether the origin is a folder, as opposed to a bucket.
+    /// Whether the origin is a folder, on this node or another, as opposed to a bucket.
     pub fn is_folder(&self) -> bool {
-        self.inner.folder.is_some()
+        self.inner.folder.is_some() || self.url().starts_with("file://")
     }
 
     /// Whether the store supports conditional puts.

@@ -23,6 +23,7 @@ use super::credentials::Profile;
 use super::folder::FolderStore;
 use super::listing::exact_path;
 use super::pacing::SharedLink;
+use super::peer::PeerStore;
 use crate::mount::Mount;
 
 /// Initial and maximum delay of the exponential backoff, which has random jitter.
@@ -53,6 +54,7 @@ pub(super) struct Opened {
     /// Why configured credentials are not used.
     pub(super) unused_credentials: Option<String>,
     pub(super) link: SharedLink,
+    pub(super) is_forwarded: bool,
 }
 
 /// Environment variables from which `object_store` reads S3 credentials.
@@ -94,6 +96,37 @@ pub(super) fn open(
     open_as(section, Purpose::Origin { data_dir }, environment)
 }
 
+/// Describes the store of `section` as other nodes serve it. They add the prefix, and the
+/// connections to them apply the sites' limits.
+pub(super) fn through_peers(section: &config::Origin, store: PeerStore) -> Result<Opened, Error> {
+    let described = describe(section)?;
+    Ok(Opened {
+        store: Arc::new(store),
+        prefix: Path::default(),
+        signer: None,
+        client: None,
+        multiparts: None,
+        single_deletes: None,
+        keeps_headers: !matches!(described, config::Store::Folder(_)),
+        conditional_put: match described {
+            config::Store::Folder(_) => false,
+            config::Store::S3(s3) => s3.conditional_put,
+            config::Store::Gcs { .. } | config::Store::Azure { .. } => true,
+        },
+        folder: None,
+        provider: None,
+        unused_credentials: None,
+        link: SharedLink::default(),
+        is_forwarded: true,
+    })
+}
+
+fn describe(section: &config::Origin) -> Result<config::Store, Error> {
+    section.store().map_err(|error| Error::Described {
+        text: error.to_string(),
+    })
+}
+
 /// Opens the store of an archive.
 pub(super) fn archive(
     section: &config::Archive,
@@ -114,10 +147,7 @@ fn open_as(
     purpose: Purpose<'_>,
     environment: Environment<'_>,
 ) -> Result<Opened, Error> {
-    let described = section.store().map_err(|error| Error::Described {
-        text: error.to_string(),
-    })?;
-    match described {
+    match describe(section)? {
         config::Store::Folder(path) => Ok(folder(match purpose {
             Purpose::Origin { data_dir } => FolderStore::open(Mount::new(data_dir.join(path)))?,
             Purpose::Archive { is_tape } => {
@@ -155,6 +185,7 @@ fn folder(store: FolderStore) -> Opened {
         conditional_put: false,
         folder: Some(mount),
         link: SharedLink::default(),
+        is_forwarded: false,
         provider: None,
         unused_credentials: None,
     }
@@ -251,6 +282,7 @@ fn bucket(
         conditional_put: s3.conditional_put,
         folder: None,
         link: connector.link.clone(),
+        is_forwarded: false,
         provider: Some(s3.provider),
         unused_credentials: match profile(environment) {
             Some(Profile::Unsupported(why)) => {
@@ -295,6 +327,7 @@ fn google(
         conditional_put: true,
         folder: None,
         link: connector.link.clone(),
+        is_forwarded: false,
         provider: Some(Provider::Gcs),
         unused_credentials: None,
     })
@@ -342,6 +375,7 @@ fn azure(
         conditional_put: true,
         folder: None,
         link: connector.link.clone(),
+        is_forwarded: false,
         provider: Some(Provider::Azure),
         unused_credentials: None,
     })

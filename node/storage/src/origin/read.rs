@@ -77,7 +77,7 @@ impl Origin {
         let path = self.path(key)?;
         let options = GetOptions {
             range: range.map(GetRange::Bounded),
-            ..GetOptions::default()
+            ..self.get_options()
         };
         // Hold the concurrency permit only for the request, not for the body, which a viewer may
         // take long to read.
@@ -105,7 +105,7 @@ impl Origin {
     pub(super) async fn get_uncached(&self, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
         let path = self.path(key)?;
         let read = self.read_request("read", key, || async {
-            let found = self.inner.store.get(&path).await?;
+            let found = self.inner.store.get_opts(&path, self.get_options()).await?;
             if found.meta.size > max_bytes {
                 return Ok(Err(found.meta.size));
             }
@@ -123,6 +123,13 @@ impl Origin {
             size_bytes,
             max_bytes,
         })
+    }
+
+    fn get_options(&self) -> GetOptions {
+        let mut options = GetOptions::default();
+        // A request through a peer carries its class.
+        options.extensions.insert(self.read_class());
+        options
     }
 
     /// Size of an object in bytes; `None` if it does not exist.

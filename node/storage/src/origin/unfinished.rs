@@ -64,6 +64,7 @@ impl Origin {
         if inner.multiparts.is_none() || inner.signer.is_none() {
             return Ok(UnfinishedList::ByTheStore(match inner.provider {
                 Some(Provider::Azure) => "Azure deletes uncommitted blocks after a week",
+                _ if inner.is_forwarded => "the node that serves the origin removes them",
                 _ => "this store does not use multipart uploads",
             }));
         }

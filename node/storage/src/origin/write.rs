@@ -6,17 +6,18 @@
 //! A `file://` origin is durable when `put` returns: the store writes a temporary file, syncs it,
 //! renames it and syncs the folder, so an object that exists is complete.
 
+use std::io;
 use std::path::Path as FilePath;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use bytes::Bytes;
-use futures::stream::{self, StreamExt as _};
+use futures::stream::{self, BoxStream, StreamExt as _};
 use object_store::path::Path;
 use object_store::{
     Attribute, Attributes, ObjectStore, ObjectStoreExt as _, PutMode, PutOptions, PutPayload,
-    UpdateVersion,
+    PutResult, UpdateVersion,
 };
 use tokio::io::AsyncReadExt as _;
 use tokio_util::io::ReaderStream;
@@ -128,17 +129,29 @@ impl Origin {
         attributes: Attributes,
         mode: PutMode,
     ) -> Result<bool, Error> {
+        let written = self.put_object(key, payload, attributes, mode).await?;
+        Ok(written.is_some())
+    }
+
+    /// Returns `None` if the condition of `mode` is not met.
+    pub(super) async fn put_object(
+        &self,
+        key: &str,
+        payload: PutPayload,
+        attributes: Attributes,
+        mode: PutMode,
+    ) -> Result<Option<PutResult>, Error> {
         let path = self.path(key)?;
         let options = self.put_options(attributes, mode);
         let size_bytes = payload.content_length();
         let written = self.write_request(Change::Write, "write", key, || async {
             self.acquire_write(size_bytes).await;
             match self.inner.store.put_opts(&path, payload, options).await {
-                Ok(_) => Ok(true),
+                Ok(result) => Ok(Some(result)),
                 Err(
                     object_store::Error::Precondition { .. }
                     | object_store::Error::AlreadyExists { .. },
-                ) => Ok(false),
+                ) => Ok(None),
                 Err(error) => Err(error),
             }
         });
@@ -228,6 +241,32 @@ impl Origin {
         Ok(PutReceipt {
             version: finished.into(),
         })
+    }
+
+    /// Writes an object from a stream of `size_bytes`, in parts if it is large; durable once this
+    /// returns. Nothing is written if the stream fails.
+    ///
+    /// # Errors
+    /// The stream fails or has another length, or the store fails.
+    pub async fn put_from(
+        &self,
+        key: &str,
+        stream: BoxStream<'_, io::Result<Bytes>>,
+        size_bytes: u64,
+        headers: Headers,
+    ) -> Result<(), Error> {
+        self.refuse_original(key)?;
+        let mut source = Source::new(stream, size_bytes);
+        let attributes = self.attributes(Some(headers));
+        if size_bytes > self.inner.part_bytes {
+            return Box::pin(self.put_parts(key, source, attributes, true))
+                .await
+                .map(drop);
+        }
+
+        let payload = source.read(size_bytes).await?;
+        source.finish().await?;
+        self.put_with(key, payload.into(), headers).await.map(drop)
     }
 
     /// Turns the file at `source` into an object without copying it, if the origin is a folder on

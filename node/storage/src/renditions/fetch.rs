@@ -16,7 +16,7 @@ use tokio::io::AsyncWriteExt as _;
 use tracing::debug;
 
 use super::placement::room_bytes;
-use super::{Folder, Order, Renditions, WHOLE};
+use super::{Folder, Renditions, WHOLE};
 use crate::origin::{self, Origin};
 
 /// Number of files that are fetched concurrently, which hides the round trips of a long link.
@@ -99,9 +99,11 @@ impl Fetch<'_> {
             return Ok(());
         }
         let key = self.key(&object.name);
-        let lookup = self.renditions.lookup(&key);
-        if let Some(lookup) = lookup.filter(|lookup| lookup.order == Order::LocalFirst)
-            && let Ok(Some(file)) = self.renditions.open(&lookup, &key, WHOLE).await
+        if let Some(lookup) = self.renditions.lookup(&key)
+            && let Ok(Some(file)) = self
+                .renditions
+                .open(&lookup.before, &key, None, WHOLE)
+                .await
         {
             match self.store(object, file.stream).await {
                 Ok(()) => return Ok(()),
@@ -138,7 +140,7 @@ impl Fetch<'_> {
     }
 
     fn key(&self, name: &str) -> String {
-        names::key(self.generation.video, self.generation.id, name)
+        origin::key_of(self.generation, name)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Fetches the renditions that this node's site gets in advance, and removes unneeded local files.
+//! Fetches renditions in advance and second copies, and removes unneeded local files.
 //!
 //! One loop compares the store with the catalogue, video by video, and another works through the
 //! resulting queue. Files are removed only on an up-to-date replica.
@@ -8,11 +8,10 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use catalog::Effect;
 use catalog::render::generation::{Generation, Stage};
 use catalog::upload::offline::ItemId;
-use catalog::{Catalog, Effect};
 use coordinator::raft;
-use media::hls::names;
 use node_base::runtime::{blocking, now};
 use protocol::cluster::rendition::ReadFile;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
@@ -22,11 +21,11 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use super::Renditions;
 use super::fetch::{self, Fetch};
-use super::placement::{self, Rule};
+use super::placement::{self, Duty, Rule};
+use super::{Renditions, SecondCopies, size_bytes};
 use crate::bandwidth::{Class, Link, Queue};
-use crate::origin::Origin;
+use crate::origin;
 
 /// Interval between checks, and the delay after a failed fetch.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -44,7 +43,7 @@ pub struct Service {
     renditions: Renditions,
     /// The replica, without pending items.
     catalog: raft::Handle,
-    origin: Origin,
+    origin: origin::Handle,
     link: Link,
     reserve_bytes: u64,
     began: Timestamp,
@@ -60,8 +59,30 @@ struct State {
     scan: Scan,
     /// The videos to compare with the catalogue.
     unchecked: BTreeSet<VideoId>,
-    /// The videos to fetch, with the bytes that are left.
-    queue: BTreeMap<VideoId, u64>,
+    /// The generations to fetch, by video.
+    queue: BTreeMap<VideoId, Vec<Missing>>,
+    /// The size of this node's second copies, by video.
+    second_copies: BTreeMap<VideoId, u64>,
+    second_copies_bytes: u64,
+}
+
+/// A generation that this node has to fetch.
+#[derive(Debug, Clone, Copy)]
+struct Missing {
+    generation: GenerationId,
+    left_bytes: u64,
+    is_second_copy: bool,
+}
+
+/// What this node does with a published generation. A later variant overrides an earlier one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Action {
+    /// Another node has a complete copy.
+    Surplus,
+    /// Any files stay until another node's copy is complete.
+    Wait,
+    Complete,
+    Fetch,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -73,7 +94,12 @@ enum Scan {
 }
 
 impl Service {
-    pub fn new(renditions: Renditions, origin: &Origin, link: Link, reserve_bytes: u64) -> Self {
+    pub fn new(
+        renditions: Renditions,
+        origin: &origin::Handle,
+        link: Link,
+        reserve_bytes: u64,
+    ) -> Self {
         Self {
             catalog: renditions.catalog.without_local_view(),
             renditions,
@@ -103,10 +129,24 @@ impl Service {
                 warn!(%error, "cannot read the folder of local renditions");
             }
             health::report("local renditions", checked);
-            let is_remote = self.link.origin_is_remote();
-            let left_bytes = self.state().queue.values().filter(|_| is_remote).sum();
-            self.link.set_backlog(Queue::RenditionsIn, left_bytes);
+            self.report_sizes();
         }
+    }
+
+    fn report_sizes(&self) {
+        let state = self.state();
+        let left_bytes = |counts: fn(&&Missing) -> bool| {
+            let missing = state.queue.values().flatten().filter(counts);
+            missing.map(|missing| missing.left_bytes).sum()
+        };
+
+        let is_remote = self.link.origin_is_remote();
+        let backlog_bytes = if is_remote { left_bytes(|_| true) } else { 0 };
+        self.link.set_backlog(Queue::RenditionsIn, backlog_bytes);
+        self.renditions.second_copies.send_replace(SecondCopies {
+            stored_bytes: state.second_copies_bytes,
+            missing_bytes: left_bytes(|missing| missing.is_second_copy),
+        });
     }
 
     fn record_changes(&self, effects: &mut broadcast::Receiver<Effect>) {
@@ -180,17 +220,18 @@ impl Service {
             let state = &mut *self.state();
             state.unchecked.extend(stored);
             state.unchecked.extend(state.queue.keys());
+            state.unchecked.extend(state.second_copies.keys());
             (state.rule, state.scanned_at) = (rule.clone(), Some(Instant::now()));
             state.scan = Scan::After(None);
         }
         let Scan::After(after) = self.state().scan else {
             return Ok(());
         };
-        let count = if rule.projects.is_empty() { 0 } else { BATCH };
+        let count = if rule.concerns_any() { BATCH } else { 0 };
         let batch: Vec<(VideoId, bool)> = self.catalog.read(|catalog| {
             let videos = catalog.videos_after(after).take(count);
             videos
-                .map(|video| (video.id, rule.projects.contains(&video.project)))
+                .map(|video| (video.id, rule.concerns(video.project)))
                 .collect()
         });
         let mut state = self.state();
@@ -204,65 +245,91 @@ impl Service {
 
     fn rule(&self) -> Rule {
         let reports = Arc::clone(&self.renditions.statuses.borrow());
-        let me = self.catalog.node();
+        let nodes = (self.catalog.node(), self.renditions.origin_host());
         self.catalog
-            .read(|catalog| Rule::of(catalog, me, &reports, now(), self.began))
+            .read(|catalog| Rule::of(catalog, nodes, &reports, now(), self.began))
     }
 
-    /// Removes the unneeded generations among `stored`, and queues the video if it is missing.
+    /// Removes the unneeded generations among `stored`, and queues those that are missing.
     async fn check_video(&self, rule: &Rule, video: VideoId, stored: &[GenerationId]) {
         let me = self.catalog.node();
-        let (unneeded, needed, is_trashed) = self.catalog.read(|catalog| {
+        let (unneeded, published, mut second_bytes) = self.catalog.read(|catalog| {
             let mut unneeded = stored.to_vec();
-            unneeded.retain(|id| !is_needed(catalog, me, *id));
-            let needed = generation_to_keep(catalog, me, video);
-            (unneeded, needed, catalog.video(video).is_none())
+            unneeded.retain(|id| !rule.is_useful(catalog, me, video, *id));
+
+            let generations = catalog.generations_of_video(video);
+            let published: Vec<(Arc<Generation>, Vec<Duty>)> = generations
+                .filter(|generation| generation.stage == Stage::Published)
+                .map(|it| (Arc::clone(it), rule.duties(catalog, me, it)))
+                .collect();
+
+            let trashed = catalog.generations_in_trash(video);
+            let trashed =
+                trashed.filter(|it| stored.contains(&it.id) && !unneeded.contains(&it.id));
+            let trashed_bytes: u64 = trashed.map(size_bytes).sum();
+            (unneeded, published, trashed_bytes)
         });
         for generation in unneeded {
             self.remove(video, generation).await;
         }
-        let mut missing_bytes = None;
-        if let Some(generation) = needed {
+
+        let mut missing = Vec::new();
+        for (generation, duties) in published {
             let has_files = stored.contains(&generation.id);
-            if self.settle_copies(rule, &generation, has_files).await && !is_trashed {
-                missing_bytes = Some(size_bytes(&generation));
+            let mut actions = Vec::new();
+            for duty in &duties {
+                actions.push((
+                    self.action(duty, &generation, has_files).await,
+                    duty.is_second_copy,
+                ));
+            }
+
+            match actions.iter().max() {
+                Some(&(Action::Fetch, is_second_copy)) => missing.push(Missing {
+                    generation: generation.id,
+                    left_bytes: size_bytes(&generation),
+                    is_second_copy,
+                }),
+                Some((Action::Complete, true)) => second_bytes += size_bytes(&generation),
+                Some((Action::Surplus, _)) if has_files && !rule.is_moving() => {
+                    self.remove(video, generation.id).await;
+                }
+                _ => {}
             }
         }
-        let mut state = self.state();
-        if let Some(size_bytes) = missing_bytes {
-            state.queue.entry(video).or_insert(size_bytes);
-        } else {
-            state.queue.remove(&video);
-        }
+        self.state().update(video, missing, second_bytes);
     }
 
-    /// Removes this node's files of `generation` if another node's copy makes them surplus. Returns
-    /// whether this node has to fetch it.
-    async fn settle_copies(&self, rule: &Rule, generation: &Generation, has_files: bool) -> bool {
-        let (me, fetcher) = (self.catalog.node(), rule.fetcher(generation));
-        if !has_files && fetcher != Some(me) {
-            return false;
+    async fn action(&self, duty: &Duty, generation: &Generation, has_files: bool) -> Action {
+        let me = self.catalog.node();
+        let is_fetcher = duty.fetcher == Some(me);
+        if !has_files && !is_fetcher {
+            return Action::Wait;
         }
+
         let fingerprint = placement::fingerprint(generation);
-        let folder = self
-            .renditions
-            .store
-            .folder(generation.video, generation.id);
+        let store = &self.renditions.store;
+        let folder = store.folder(generation.video, generation.id);
         let is_complete = has_files && blocking(move || folder.is_complete(fingerprint)).await;
+        let counts = is_complete && duty.holders.contains(&me);
+
         // Of two complete copies, only the fetcher's replaces the other, so that one always stays.
-        let mut others: Vec<NodeId> = if is_complete && rule.holders.contains(&me) {
-            fetcher.into_iter().collect()
+        let mut others: Vec<NodeId> = if counts {
+            duty.fetcher.into_iter().collect()
         } else {
-            rule.holders.iter().copied().collect()
+            duty.holders.iter().copied().collect()
         };
         others.retain(|node| *node != me && self.renditions.is_online(*node));
-        if !self.is_complete_on(&others, generation, fingerprint).await {
-            return !is_complete && fetcher == Some(me);
+
+        if self.is_complete_on(&others, generation, fingerprint).await {
+            Action::Surplus
+        } else if counts {
+            Action::Complete
+        } else if is_fetcher {
+            Action::Fetch
+        } else {
+            Action::Wait
         }
-        if has_files {
-            self.remove(generation.video, generation.id).await;
-        }
-        false
     }
 
     async fn is_complete_on(
@@ -272,7 +339,7 @@ impl Service {
         fingerprint: BlobHash,
     ) -> bool {
         let request = ReadFile {
-            key: names::key(generation.video, generation.id, names::MASTER),
+            key: origin::last_written(generation),
             offset: 0,
             length: 0,
             fingerprint: Some(fingerprint),
@@ -305,24 +372,30 @@ impl Service {
             if error.is_outage() {
                 debug!(%video, %error, "renditions not fetched yet");
             } else {
-                warn!(%video, %error, "cannot fetch renditions in advance; trying again later");
+                warn!(%video, %error, "cannot fetch rendered files; trying again later");
                 failed_at.insert(video, Instant::now());
             }
             sleep(PAUSE).await;
         }
     }
 
-    /// Fetches the published generation of a queued video, and takes the video off the queue.
+    /// Fetches the missing generations of a queued video, and takes the video off the queue.
     async fn fetch(&self, video: VideoId) -> Result<(), fetch::Error> {
-        let me = self.catalog.node();
-        let current = || {
-            self.catalog
-                .read(|catalog| generation_to_keep(catalog, me, video))
-        };
-        if let Some(generation) = current() {
-            let is_needed = || current().is_some_and(|current| current.id == generation.id);
-            self.fetch_while(&generation, is_needed).await?;
+        let missing = self.state().queue.get(&video).cloned();
+        for missing in missing.into_iter().flatten() {
+            let Some(generation) = self.published(missing.generation) else {
+                continue;
+            };
+            let fetched = self.fetch_generation(&generation).await;
+
+            // An outage of the origin has an alert of its own.
+            if missing.is_second_copy && !fetched.as_ref().is_err_and(fetch::Error::is_outage) {
+                let result = fetched.as_ref().map_err(|error| anyhow::anyhow!("{error}"));
+                health::report("second copies of rendered files", result);
+            }
+            fetched?;
         }
+
         let mut state = self.state();
         state.queue.remove(&video);
         // The catalogue may have changed during the fetch.
@@ -330,41 +403,46 @@ impl Service {
         Ok(())
     }
 
-    async fn fetch_while(
-        &self,
-        generation: &Arc<Generation>,
-        is_needed: impl Fn() -> bool,
-    ) -> Result<(), fetch::Error> {
+    fn published(&self, id: GenerationId) -> Option<Arc<Generation>> {
+        let generation = self.catalog.read(|catalog| catalog.generation(id).cloned());
+        generation.filter(|generation| generation.stage == Stage::Published)
+    }
+
+    /// Stops early if the generation is no longer needed.
+    async fn fetch_generation(&self, generation: &Arc<Generation>) -> Result<(), fetch::Error> {
         let fetch = Fetch {
             renditions: &self.renditions,
-            origin: &self.origin,
+            origin: &self.origin.current(),
             reserve_bytes: self.reserve_bytes,
             generation,
         };
-        let (video, mut left_bytes) = (generation.video, size_bytes(generation));
+
+        let mut left_bytes = size_bytes(generation);
         for (unit, state) in &generation.units {
             let totals = placement::totals(*state).unwrap_or_default();
             Box::pin(fetch.unit(*unit, totals)).await?;
             left_bytes -= totals.size_bytes;
-            if !(is_needed() && self.set_left(video, left_bytes)) {
+            if self.published(generation.id).is_none() || !self.set_left(generation, left_bytes) {
                 return Ok(());
             }
         }
+
         let (folder, complete) = (fetch.folder(), Arc::clone(generation));
         blocking(move || {
             folder.write_playlists(&complete)?;
             folder.mark_complete(placement::fingerprint(&complete))
         })
         .await?;
-        info!(%video, generation = %generation.id, "renditions stored at this site");
+        info!(video = %generation.video, generation = %generation.id, "renditions stored at this site");
         Ok(())
     }
 
-    /// Updates the backlog, and returns whether the video is still queued.
-    fn set_left(&self, video: VideoId, left_bytes: u64) -> bool {
+    /// Updates the backlog, and returns whether the generation is still queued.
+    fn set_left(&self, generation: &Generation, left_bytes: u64) -> bool {
         let mut state = self.state();
-        let queued = state.queue.get_mut(&video);
-        queued.map(|queued| *queued = left_bytes).is_some()
+        let mut queued = state.queue.get_mut(&generation.video).into_iter().flatten();
+        let queued = queued.find(|missing| missing.generation == generation.id);
+        queued.map(|it| it.left_bytes = left_bytes).is_some()
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -372,22 +450,19 @@ impl Service {
     }
 }
 
-/// Whether the local files of a generation can be of use on `me`.
-fn is_needed(catalog: &Catalog, me: NodeId, id: GenerationId) -> bool {
-    let is_unpublished =
-        |it: &Arc<Generation>| it.stage == Stage::Building && it.rendered_offline_on.is_some();
-    catalog.generation(id).is_some_and(is_unpublished) || placement::can_keep(catalog, me, id)
-}
+impl State {
+    /// Records the result of checking a video.
+    fn update(&mut self, video: VideoId, missing: Vec<Missing>, second_bytes: u64) {
+        if missing.is_empty() {
+            self.queue.remove(&video);
+        } else {
+            self.queue.insert(video, missing);
+        }
 
-/// The published generation of `video`, if the site of `me` should have it.
-fn generation_to_keep(catalog: &Catalog, me: NodeId, video: VideoId) -> Option<Arc<Generation>> {
-    let id = catalog.original(video)?.published?;
-    let generation = catalog.generation(id).cloned();
-    generation.filter(|_| placement::can_keep(catalog, me, id))
-}
-
-fn size_bytes(generation: &Generation) -> u64 {
-    let totals = generation.units.values().copied();
-    let totals = totals.filter_map(placement::totals);
-    totals.map(|totals| totals.size_bytes).sum()
+        self.second_copies_bytes -= self.second_copies.remove(&video).unwrap_or(0);
+        if second_bytes > 0 {
+            self.second_copies.insert(video, second_bytes);
+            self.second_copies_bytes += second_bytes;
+        }
+    }
 }

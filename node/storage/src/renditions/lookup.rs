@@ -6,77 +6,126 @@
     clippy::iter_over_hash_type
 )]
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage, UnitState};
+use media::hls::names;
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Unit;
 
 use super::placement::{fingerprint, is_needed_at, storage_nodes};
-use super::store::Key;
+use crate::origin::keys::Key;
 
-/// The order in which the local renditions and the origin are tried.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Order {
-    /// The video isn't in the catalogue yet, so the origin has none of its files.
-    LocalOnly,
-    LocalFirst,
-    /// The local files are at another site.
-    OriginFirst,
-}
-
-/// Where to look for a file, apart from this node's own store.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// Where to look for a file. Both lists of nodes can include this one.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Lookup {
-    pub order: Order,
+    /// The nodes to ask before the origin.
+    pub before: Vec<NodeId>,
+    /// The nodes to ask if the origin fails, is slow or lacks the file.
+    pub after: Vec<NodeId>,
+    /// Whether the video isn't in the catalogue yet, so that the origin has none of its files.
+    pub skips_origin: bool,
     /// Whether the key will always have the content that a local file has now.
     pub can_cache: bool,
-    pub(super) nodes: Vec<NodeId>,
     /// Whether the origin has the file too, so that nodes that seem offline can be skipped.
     pub(super) is_in_origin: bool,
-    pub(super) fingerprint: Option<BlobHash>,
+    pub fingerprint: Option<BlobHash>,
 }
 
 impl Lookup {
-    /// Returns `None` if only the origin can have the file.
-    pub(super) fn of(catalog: &Catalog, me: NodeId, key: Key<'_>) -> Option<Self> {
+    /// Returns `None` if only the origin can have the file. With `has_second_copies`, any voter or
+    /// learner can have a published file.
+    pub(super) fn of(
+        catalog: &Catalog,
+        me: NodeId,
+        key: Key<'_>,
+        has_second_copies: bool,
+    ) -> Option<Self> {
         let generation = catalog.generation(key.generation)?;
         let site = &catalog.node(me)?.site;
-        let is_in_origin = !is_offline_render(catalog, generation);
-        let mut nodes: Vec<NodeId> = Vec::new();
-        let order = if is_in_origin {
-            if !is_needed_at(catalog, generation, site) {
-                return None;
-            }
-            // Hard-linked units of an unfinished generation may yet be replaced.
-            if generation.stage != Stage::Published && !key.is_immutable() {
-                return None;
-            }
-            nodes.extend(storage_nodes(catalog, site).map(|node| node.id));
-            Order::LocalFirst
-        } else if catalog.is_waiting_to_sync(generation.video) {
-            nodes.extend(generation.rendered_offline_on);
-            Order::LocalOnly
-        } else {
-            let node = catalog.node(generation.rendered_offline_on?);
-            let node = node.filter(|node| node.removed_at.is_none())?;
-            nodes.push(node.id);
-            if node.site == *site {
-                Order::LocalFirst
-            } else {
-                Order::OriginFirst
-            }
+        if is_offline_render(catalog, generation) {
+            return Self::of_offline_render(catalog, me, generation, key);
+        }
+
+        let is_published = generation.stage == Stage::Published;
+        let mut lookup = Self {
+            can_cache: is_published || key.is_immutable(),
+            is_in_origin: true,
+            fingerprint: (is_published && !key.is_immutable()).then(|| fingerprint(generation)),
+            ..Self::default()
         };
-        nodes.retain(|node| *node != me);
-        Some(Self {
-            order,
-            can_cache: is_in_origin || key.is_immutable(),
-            nodes,
-            is_in_origin,
-            fingerprint: (is_in_origin && !key.is_immutable()).then(|| fingerprint(generation)),
-        })
+
+        // Hard-linked units of an unfinished generation may yet be replaced.
+        if lookup.can_cache && is_needed_at(catalog, generation, site) {
+            lookup.before = storage_nodes(catalog, site).map(|node| node.id).collect();
+        }
+        if has_second_copies {
+            if lookup.can_cache && !lookup.before.contains(&me) {
+                lookup.before.push(me);
+            }
+            let nodes = catalog.voters_and_learners().map(|node| node.id);
+            lookup.after = nodes.filter(|node| !lookup.before.contains(node)).collect();
+        }
+
+        let outboxes = outboxes_with(catalog, generation, key);
+        if !outboxes.is_empty() {
+            lookup.is_in_origin = false;
+            lookup.after.retain(|node| !outboxes.contains(node));
+            lookup.before.retain(|node| !outboxes.contains(node));
+            lookup.before.extend(outboxes);
+        }
+
+        (!lookup.before.is_empty() || !lookup.after.is_empty()).then_some(lookup)
     }
+
+    fn of_offline_render(
+        catalog: &Catalog,
+        me: NodeId,
+        generation: &Generation,
+        key: Key<'_>,
+    ) -> Option<Self> {
+        let mut lookup = Self {
+            before: vec![me],
+            can_cache: key.is_immutable(),
+            skips_origin: catalog.is_waiting_to_sync(generation.video),
+            ..Self::default()
+        };
+        let renderer = generation.rendered_offline_on.filter(|node| *node != me);
+
+        if lookup.skips_origin {
+            lookup.before.extend(renderer);
+            return Some(lookup);
+        }
+        let node = catalog.node(generation.rendered_offline_on?);
+        let node = node.filter(|node| node.removed_at.is_none())?;
+        if node.site == catalog.node(me)?.site {
+            lookup.before.extend(renderer);
+        } else {
+            lookup.after.extend(renderer);
+        }
+        Some(lookup)
+    }
+}
+
+/// The nodes whose outbox can have the file, while outboxes are played.
+fn outboxes_with(catalog: &Catalog, generation: &Generation, key: Key<'_>) -> BTreeSet<NodeId> {
+    if !plays_outboxes(catalog, generation) {
+        return BTreeSet::new();
+    }
+
+    let holders = generation.units.iter().filter_map(|(unit, state)| {
+        let UnitState::Rendered { node, .. } = *state else {
+            return None;
+        };
+        (key.is_immutable() || key.name == names::unit_manifest(*unit)).then_some(node)
+    });
+    holders.collect()
+}
+
+fn plays_outboxes(catalog: &Catalog, generation: &Generation) -> bool {
+    catalog.origin().plays_outboxes && generation.stage == Stage::Building
 }
 
 /// Whether `generation` was started on a disconnected node, and isn't published yet.
@@ -85,27 +134,33 @@ pub fn is_offline_render(catalog: &Catalog, generation: &Generation) -> bool {
         || (generation.has_playlists() && catalog.is_waiting_to_sync(generation.video))
 }
 
-/// Whether `unit` was rendered offline and isn't in the origin yet. No other result has epoch 0.
-pub fn is_adopted(generation: &Generation, unit: Unit) -> bool {
-    let state = generation.units.get(&unit);
-    generation.stage == Stage::Building
-        && generation.rendered_offline_on.is_some()
-        && matches!(state, Some(UnitState::Rendered { epoch: 0, .. }))
+/// Whether nodes serve `unit` although it isn't in the origin yet: because it was rendered offline,
+/// or because the origin's node is down. Only a result from offline has epoch 0.
+pub fn is_served_early(catalog: &Catalog, generation: &Generation, unit: Unit) -> bool {
+    let Some(UnitState::Rendered { epoch, .. }) = generation.units.get(&unit) else {
+        return false;
+    };
+    match generation.rendered_offline_on {
+        Some(_) => generation.stage == Stage::Building && *epoch == 0,
+        None => plays_outboxes(catalog, generation),
+    }
 }
 
-/// The generation as nodes serve it: adopted units count as published, because the edge reads them
-/// from the node that rendered them.
-pub fn with_adopted_units(generation: &Arc<Generation>) -> Arc<Generation> {
-    if generation.stage != Stage::Building || generation.rendered_offline_on.is_none() {
+/// The generation as nodes serve it: units that are served early count as published, because the
+/// edge reads them from the node that has them.
+pub fn as_served(catalog: &Catalog, generation: &Arc<Generation>) -> Arc<Generation> {
+    let is_offline =
+        generation.stage == Stage::Building && generation.rendered_offline_on.is_some();
+    if !is_offline && !plays_outboxes(catalog, generation) {
         return Arc::clone(generation);
     }
+
     let mut served = Generation::clone(generation);
-    for state in served.units.values_mut() {
-        if let UnitState::Rendered {
-            epoch: 0, totals, ..
-        } = *state
+    for (unit, state) in &generation.units {
+        if let UnitState::Rendered { totals, .. } = *state
+            && is_served_early(catalog, generation, *unit)
         {
-            *state = UnitState::Published { totals };
+            served.units.insert(*unit, UnitState::Published { totals });
         }
     }
     Arc::new(served)

@@ -1,7 +1,8 @@
-//! Local renditions: rendered files that a site can play without the origin.
+//! Local renditions: rendered files that nodes can serve without the origin.
 //!
-//! A node stores what it rendered offline until that is published, and the renditions of projects
-//! that name its site. The edge reads these files from its own [`Store`] or from another node.
+//! A node stores what it rendered offline until that is published, the renditions of projects that
+//! name its site, and second copies if the origin is on another node's disk. The edge reads these
+//! files from its own [`Store`] or from another node.
 
 mod fetch;
 pub mod keeper;
@@ -20,22 +21,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use catalog::Catalog;
+use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
-pub(crate) use lookup::{Lookup, Order};
-pub use lookup::{is_adopted, is_offline_render, with_adopted_units};
+pub(crate) use lookup::Lookup;
+pub use lookup::{as_served, is_offline_render, is_served_early};
 use node_base::runtime::{blocking, now};
 use peers::Peers;
+pub use placement::{host, size_bytes};
 use protocol::cluster::rendition::ReadFile;
-use protocol::id::{GenerationId, NodeId, VideoId};
+use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
-pub use server::Server;
-use store::Key;
+pub use server::{AccessCheck, Server, access_as_origin};
 pub use store::{Folder, Store};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::watch;
 
 use crate::bandwidth::Link;
+use crate::origin::{self, keys::Key};
 use node_cluster::node_status::{Table, is_online};
 use node_cluster::rpc;
 
@@ -55,10 +59,20 @@ pub struct Renditions {
     catalog: raft::Handle,
     statuses: watch::Receiver<Table>,
     peers: Option<Arc<Peers>>,
+    /// `None` in tests of a cluster without second copies.
+    origin: Option<origin::Handle>,
+    second_copies: watch::Sender<SecondCopies>,
+}
+
+/// The size of this node's second copies.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SecondCopies {
+    pub stored_bytes: u64,
+    pub missing_bytes: u64,
 }
 
 /// A range of a file that is being read.
-pub(crate) struct OpenFile {
+pub struct OpenFile {
     /// Size of the whole file.
     pub size_bytes: u64,
     pub stream: BoxStream<'static, io::Result<Bytes>>,
@@ -77,6 +91,8 @@ impl Renditions {
             catalog: client.catalog.with_local_view(),
             statuses,
             peers: Some(Arc::new(Peers::new(client, link))),
+            origin: None,
+            second_copies: watch::Sender::default(),
         }
     }
 
@@ -87,15 +103,39 @@ impl Renditions {
             catalog: catalog.with_local_view(),
             statuses: watch::channel(Table::default()).1,
             peers: None,
+            origin: None,
+            second_copies: watch::Sender::default(),
         }
+    }
+
+    /// Makes this handle and its clones use second copies while `origin` is on a node's disk.
+    #[must_use]
+    pub fn with_origin(mut self, origin: origin::Handle) -> Self {
+        self.origin = Some(origin);
+        self
+    }
+
+    /// The node with the origin on its disk, if the others keep second copies.
+    pub fn origin_host(&self) -> Option<NodeId> {
+        let origin = self.origin.as_ref()?.current();
+        self.catalog.read(|all| host(all, origin.location()))
+    }
+
+    /// Whether nodes can have second copies: they keep them until a move has finished.
+    pub fn has_second_copies(&self) -> bool {
+        self.origin_host().is_some() || self.catalog.read(|all| all.origin().moving.is_some())
+    }
+
+    pub fn second_copies(&self) -> SecondCopies {
+        *self.second_copies.borrow()
     }
 
     pub const fn store(&self) -> &Store {
         &self.store
     }
 
-    /// Hard-links the unit in the outbox folder `from` if its project names this node's site, so
-    /// that the site doesn't have to fetch it back from the origin.
+    /// Hard-links the unit in the outbox folder `from` if this node may have to store it, so that
+    /// it doesn't have to be fetched back from the origin.
     pub async fn keep_unit(
         &self,
         video: VideoId,
@@ -104,10 +144,15 @@ impl Renditions {
         from: &Path,
     ) -> io::Result<()> {
         let me = self.catalog.node();
-        if !self
-            .catalog
-            .read(|catalog| placement::can_keep(catalog, me, generation))
-        {
+        let keeps_second_copies = self.origin_host().is_some_and(|host| host != me);
+        let can_keep = self.catalog.read(|catalog| {
+            catalog.generation(generation).is_some_and(|generation| {
+                placement::is_for_site(catalog, me, generation)
+                    || (keeps_second_copies
+                        && placement::can_be_second_copy(catalog, me, generation))
+            })
+        });
+        if !can_keep {
             return Ok(());
         }
         let (folder, from) = (self.store.folder(video, generation), from.to_owned());
@@ -117,33 +162,83 @@ impl Renditions {
     /// Where to look for `key`; `None` if only the origin can have it.
     pub(crate) fn lookup(&self, key: &str) -> Option<Lookup> {
         let (key, me) = (Key::parse(key)?, self.catalog.node());
-        let mut lookup = self.catalog.read(|catalog| Lookup::of(catalog, me, key))?;
-        if lookup.is_in_origin {
-            lookup.nodes.retain(|node| self.is_online(*node));
+        let has_second_copies = self.has_second_copies();
+        let lookup = |catalog: &Catalog| Lookup::of(catalog, me, key, has_second_copies);
+        let mut lookup = self.catalog.read(lookup)?;
+
+        if has_second_copies && self.is_origin_failing() {
+            // Reports can be outdated now, because the origin's node may have been the leader.
+            lookup.before.append(&mut lookup.after);
+        } else if lookup.is_in_origin {
+            let is_reachable = |node: &NodeId| *node == me || self.is_online(*node);
+            lookup.before.retain(is_reachable);
+            lookup.after.retain(is_reachable);
         }
         Some(lookup)
     }
 
-    /// Opens `range` of the file `key` on this node, or else on one of the nodes of `lookup`.
+    fn is_origin_failing(&self) -> bool {
+        let origin = self.origin.as_ref().map(origin::Handle::current);
+        origin.is_some_and(|it| it.read_problem().is_some() || it.trouble().borrow().is_some())
+    }
+
+    /// Opens `range` of the file `key` on one of `nodes`. This node is tried first if it is among them.
     ///
     /// # Errors
     /// No node has sent the file, and at least one didn't respond.
     pub(crate) async fn open(
         &self,
-        lookup: &Lookup,
+        nodes: &[NodeId],
         key: &str,
+        fingerprint: Option<BlobHash>,
         range: Range<u64>,
     ) -> Result<Option<OpenFile>, rpc::Error> {
         let request = ReadFile {
             key: key.to_owned(),
             offset: range.start,
             length: range.end.saturating_sub(range.start),
-            fingerprint: lookup.fingerprint,
+            fingerprint,
         };
-        match open_local(&self.store, request.clone()).await {
-            Some((file, _)) => Ok(Some(file)),
-            None => self.ask(&lookup.nodes, &request).await,
+        let (own, others): (Vec<NodeId>, Vec<NodeId>) =
+            nodes.iter().partition(|node| **node == self.catalog.node());
+
+        if !own.is_empty()
+            && let Some((file, _)) = open_local(&self.store, request.clone()).await
+        {
+            return Ok(Some(file));
         }
+        self.ask(&others, &request).await
+    }
+
+    /// Opens a second copy of the file `key` on any online voter or learner. A file of a published
+    /// `generation` that has a fixed name comes only from a complete copy.
+    ///
+    /// # Errors
+    /// No node has sent the file, and at least one didn't respond.
+    pub async fn open_second_copy(
+        &self,
+        generation: &Generation,
+        key: &str,
+    ) -> Result<Option<OpenFile>, rpc::Error> {
+        let is_published = generation.stage == Stage::Published;
+        let fingerprint = is_published.then(|| placement::fingerprint(generation));
+        self.open(&self.online_holders(), key, fingerprint, WHOLE)
+            .await
+    }
+
+    /// Whether a node other than the origin's has the file `key` of the audit log's archive.
+    pub async fn has_audit_copy(&self, key: &str) -> bool {
+        let (mut nodes, host) = (self.online_holders(), self.origin_host());
+        nodes.retain(|node| Some(*node) != host);
+        matches!(self.open(&nodes, key, None, 0..0).await, Ok(Some(_)))
+    }
+
+    fn online_holders(&self) -> Vec<NodeId> {
+        let mut nodes: Vec<NodeId> = self
+            .catalog
+            .read(|all| all.voters_and_learners().map(|node| node.id).collect());
+        nodes.retain(|node| *node == self.catalog.node() || self.is_online(*node));
+        nodes
     }
 
     async fn ask(
@@ -165,8 +260,14 @@ impl Renditions {
     }
 }
 
+impl std::fmt::Debug for OpenFile {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("OpenFile").finish_non_exhaustive()
+    }
+}
+
 impl OpenFile {
-    pub(crate) async fn bytes(mut self) -> io::Result<Bytes> {
+    pub async fn bytes(mut self) -> io::Result<Bytes> {
         let mut bytes = BytesMut::new();
         while let Some(chunk) = self.stream.try_next().await? {
             bytes.extend_from_slice(&chunk);

@@ -2,10 +2,12 @@
 
 use std::io;
 
+use coordinator::raft;
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use protocol::cluster::rendition::{FileResponse, MESSAGE_MAX, ReadFile};
+use protocol::id::{ClusterId, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -14,11 +16,33 @@ use transport::{Admit, Handler, stream};
 
 use super::{STALL_TIMEOUT, Store, open_local};
 use crate::bandwidth::{Class, Direction, Link, Meter};
+use crate::origin;
+use crate::origin::peer::{self, Access};
+
+/// Says whether a node can read the file with a key.
+pub type AccessCheck = Box<dyn Fn(NodeId, &str) -> bool + Send + Sync>;
+
+/// A worker without access of its own to the origin gets no more from a copy than from the origin.
+pub fn access_as_origin(
+    origin: origin::Handle,
+    catalog: raft::Handle,
+    cluster: ClusterId,
+) -> AccessCheck {
+    Box::new(move |node, key| {
+        let origin = origin.current();
+        catalog.read(|catalog| {
+            let name = catalog.node(node).map_or("", |node| &node.name);
+            origin.location().is_direct_on(name)
+                || peer::is_allowed(catalog, cluster, node, Access::Read(key))
+        })
+    })
+}
 
 /// The handler of the `RENDITION` protocol.
 pub struct Server {
     pub store: Store,
     pub link: Link,
+    pub is_allowed: AccessCheck,
     pub admit: Admit,
 }
 
@@ -39,7 +63,7 @@ impl Server {
             tokio::select! {
                 accepted = connection.accept_bi() => {
                     let Ok((send, receive)) = accepted else { return };
-                    open.push(self.send_file(&meter, send, receive));
+                    open.push(self.send_file(node, &meter, send, receive));
                 }
                 Some(result) = open.next() => {
                     if let Err(error) = result {
@@ -52,13 +76,18 @@ impl Server {
 
     async fn send_file(
         &self,
+        node: NodeId,
         meter: &Meter,
         mut send: SendStream,
         mut receive: RecvStream,
     ) -> io::Result<()> {
         let request = stream::read_frame::<ReadFile>(&mut receive, MESSAGE_MAX, STALL_TIMEOUT);
         let request = request.await.map_err(io::Error::other)?;
-        let found = open_local(&self.store, request).await;
+        let found = if (self.is_allowed)(node, &request.key) {
+            open_local(&self.store, request).await
+        } else {
+            None
+        };
         let response = match &found {
             Some((file, length)) => FileResponse::Found {
                 size_bytes: file.size_bytes,

@@ -1,4 +1,4 @@
-//! The folder `renditions/`: rendered files under their origin keys.
+//! The folder `renditions/`: copies of rendered files and of the audit log's archive.
 //!
 //! A file gets its name only when it is complete and synced, and a unit's manifest only after all
 //! files that it lists. All functions block.
@@ -19,40 +19,19 @@ use tempfile::NamedTempFile;
 
 use crate::folders::Guard;
 
+use crate::origin::AUDIT_FOLDER;
+use crate::origin::keys::Key;
 use crate::playlists;
 
 /// Holds the fingerprint of a complete copy of a published generation. It isn't a valid key.
 const COMPLETE_FILE: &str = ".complete";
 
-/// A valid key of a file in a generation's folder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Key<'a> {
-    pub video: VideoId,
-    pub generation: GenerationId,
-    pub name: &'a str,
-}
-
-impl<'a> Key<'a> {
-    pub(super) fn parse(key: &'a str) -> Option<Self> {
-        let (video, rest) = key.strip_prefix("hls/")?.split_once('/')?;
-        let (generation, name) = rest.split_once('/')?;
-        names::is_valid(name).then_some(Self {
-            video: video.parse().ok()?,
-            generation: generation.parse().ok()?,
-            name,
-        })
-    }
-
-    /// Whether the name contains a hash, so that it identifies the content.
-    pub(super) fn is_immutable(&self) -> bool {
-        names::hash_in(self.name).is_some()
-    }
-}
-
 /// Handle to the folder. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Store {
     root: PathBuf,
+    /// The finished units that aren't published yet.
+    outbox: PathBuf,
     guard: Guard,
 }
 
@@ -68,6 +47,7 @@ impl Store {
     pub fn open(data_dir: &Path, guard: Guard) -> io::Result<Self> {
         let store = Self {
             root: data_dir.join("renditions"),
+            outbox: data_dir.join("outbox"),
             guard,
         };
         if store.guard.admit().is_ok() {
@@ -91,14 +71,65 @@ impl Store {
         key: &str,
         fingerprint: Option<BlobHash>,
     ) -> Option<(File, u64)> {
+        if let Some(path) = self.audit_path(key) {
+            return open(&path);
+        }
+
         let key = Key::parse(key)?;
         let folder = self.folder(key.video, key.generation);
-        if !key.is_immutable() && fingerprint.is_some_and(|it| !folder.is_complete(it)) {
-            return None;
+        if !key.is_immutable()
+            && let Some(fingerprint) = fingerprint
+        {
+            let path = folder.path.join(key.name);
+            return open(&path).filter(|_| folder.is_complete(fingerprint));
         }
-        let file = File::open(folder.path.join(key.name)).ok()?;
-        let metadata = file.metadata().ok().filter(fs::Metadata::is_file)?;
-        Some((file, metadata.len()))
+        open(&folder.path.join(key.name)).or_else(|| self.open_in_outbox(key))
+    }
+
+    fn open_in_outbox(&self, key: Key<'_>) -> Option<(File, u64)> {
+        let units = fs::read_dir(self.outbox.join(key.generation.to_string())).ok()?;
+        let manifest_of = key.name.strip_prefix("units/");
+        let manifest_of = manifest_of.and_then(|name| name.strip_suffix(".json"));
+
+        units.flatten().find_map(|unit| match manifest_of {
+            Some(name) if unit.file_name() == name => open(&unit.path().join(Manifest::FILE_NAME)),
+            None if key.is_immutable() => open(&unit.path().join(key.name)),
+            _ => None,
+        })
+    }
+
+    /// The keys of this node's copies of the audit log's archive.
+    pub fn audit_keys(&self) -> io::Result<BTreeSet<String>> {
+        let names = ids_in::<String>(&self.root.join(AUDIT_FOLDER))?;
+        let keys = names.iter().map(|name| format!("{AUDIT_FOLDER}/{name}"));
+        Ok(keys.filter(|key| self.audit_path(key).is_some()).collect())
+    }
+
+    pub fn read_audit_file(&self, key: &str) -> io::Result<Vec<u8>> {
+        fs::read(self.audit_path(key).ok_or(io::ErrorKind::InvalidInput)?)
+    }
+
+    /// Stores a file of the audit log's archive; durable once this returns.
+    pub fn write_audit_file(&self, key: &str, bytes: &[u8]) -> io::Result<()> {
+        let path = self.audit_path(key).ok_or(io::ErrorKind::InvalidInput)?;
+        durable::create_dir_all(&self.root.join(AUDIT_FOLDER), 0o700)?;
+
+        let mut file = self.temporary_file()?;
+        file.write_all(bytes)?;
+        file.as_file().sync_all()?;
+        file.persist(&path)?;
+        durable::sync_parent(&path)
+    }
+
+    pub fn remove_audit_file(&self, key: &str) -> io::Result<()> {
+        self.guard.admit()?;
+        fs::remove_file(self.audit_path(key).ok_or(io::ErrorKind::InvalidInput)?)
+    }
+
+    fn audit_path(&self, key: &str) -> Option<PathBuf> {
+        let (folder, name) = key.split_once('/')?;
+        let is_valid = folder == AUDIT_FOLDER && names::is_valid(name) && !name.contains('/');
+        is_valid.then(|| self.root.join(key))
     }
 
     /// The videos that have local files.
@@ -157,6 +188,10 @@ impl Folder {
 
     /// Writes the playlists, indexes and joined waveforms of a generation whose units are all here.
     pub fn write_playlists(&self, generation: &Generation) -> io::Result<()> {
+        if !generation.has_playlists() {
+            return Ok(());
+        }
+
         let mut manifests = BTreeMap::new();
         for unit in generation.units.keys() {
             manifests.insert(*unit, self.manifest(*unit)?);
@@ -247,6 +282,13 @@ impl Folder {
         }
         folders.iter().rev().try_for_each(|folder| sync(folder))
     }
+}
+
+/// Opens a regular file, and returns it with its size.
+fn open(path: &Path) -> Option<(File, u64)> {
+    let file = File::open(path).ok()?;
+    let metadata = file.metadata().ok().filter(fs::Metadata::is_file)?;
+    Some((file, metadata.len()))
 }
 
 /// Hard-links a file unless `to` exists. Units share their init segments.

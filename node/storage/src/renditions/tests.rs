@@ -5,7 +5,7 @@ use std::fs;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::cluster::node::Node;
 use catalog::placement::SiteRulesChange;
 use media::hls::names;
@@ -107,6 +107,7 @@ async fn another_node_reads_whole_files_and_ranges() {
     let server = Server {
         store,
         link: Link::unlimited(),
+        is_allowed: Box::new(|_, _| true),
         admit: Box::new(move |_| Some(me)),
     };
     let shutdown = CancellationToken::new();
@@ -152,12 +153,11 @@ async fn another_node_reads_whole_files_and_ranges() {
 #[test]
 fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
     let mut world = World::at_level(FormatLevel::NEWEST);
-    let project = ProjectId::derived(at_ms(0), 1, 0);
+    let project = ProjectId::LIBRARY;
     let nodes = [(1, "lyon"), (2, "lyon"), (3, "berlin")].map(|(id, site)| {
         let site = site.to_owned();
         commands::announce(Node { site, ..node(id) })
     });
-    let name = "Show".to_owned();
     let rule = UserCommand::ChangeProject(ChangeProject {
         project,
         sites: SiteRulesChange {
@@ -168,7 +168,6 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
     });
     let rules = [
         commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(1)), "admin", true),
-        UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];
     for command in nodes.into_iter().chain(rules.map(Command::Users)) {
@@ -182,7 +181,8 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
 
     let (now, me) = (at_ms(700_000), NodeId(1));
     let fetcher = |reports: &BTreeMap<NodeId, StatusReport>, me| {
-        placement::Rule::of(catalog, me, reports, now, at_ms(0)).fetcher(generation)
+        let rule = placement::Rule::of(catalog, (me, None), reports, now, at_ms(0));
+        rule.duties(catalog, me, generation).pop()?.fetcher
     };
     let mut reports = fresh_reports(catalog, now);
     for report in reports.values_mut() {

@@ -16,6 +16,7 @@ export default {
       renditions: "Qualitätsstufen",
       proxies: "Proxys",
       cache: "Cache",
+      secondCopies: "Zweitkopien",
       other: "Sonstiges",
     },
     growth: "Wachstum",

@@ -16,6 +16,7 @@ export default {
       renditions: "Qualités",
       proxies: "Proxys",
       cache: "Cache",
+      secondCopies: "Secondes copies",
       other: "Autre",
     },
     growth: "Évolution",

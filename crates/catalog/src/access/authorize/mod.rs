@@ -971,6 +971,10 @@ fn on_cluster(catalog: &Catalog, command: &ClusterCommand) -> Authorization {
         ClusterCommand::Ca(_) | ClusterCommand::HoldsCaKey(_) => {
             Authorization::needing(Requirement::Node)
         }
+        ClusterCommand::Origin(command) => match command.subject() {
+            Some(subject) => Authorization::admin(Action::NodesChange, subject),
+            None => Authorization::needing(Requirement::Node),
+        },
         _ => Authorization::admin(Action::NodesChange, command.subject(catalog)),
     }
 }

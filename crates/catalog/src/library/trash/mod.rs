@@ -150,6 +150,12 @@ impl Catalog {
         })
     }
 
+    /// The generations of a video in the trash.
+    pub fn generations_in_trash(&self, video: VideoId) -> impl Iterator<Item = &Generation> {
+        let bundle = self.trash.get(&video).into_iter();
+        bundle.flat_map(|bundle| generations(&bundle.parts))
+    }
+
     /// Whether a video is in the trash, and would need its original for playback after a restore.
     pub(crate) fn is_lazy_in_trash(&self, video: VideoId) -> bool {
         let bundle = self.trash.get(&video);

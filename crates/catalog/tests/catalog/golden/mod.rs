@@ -9,6 +9,7 @@ use protocol::format_level::FormatLevels;
 use protocol::media::VideoCodec;
 use std::collections::BTreeMap;
 
+use self::cluster::{ca, origin};
 use catalog::access::account::{Account, AccountKind};
 use catalog::access::api_token::{
     AccessCommand, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
@@ -77,7 +78,7 @@ use testkit::world::{
 
 mod archive;
 mod audio_sync;
-mod ca;
+mod cluster;
 mod colour_transforms;
 mod deletions;
 mod file_pieces;
@@ -336,6 +337,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::HoldsCaKey(_) => "cluster_holds_ca_key",
         ClusterCommand::OpenNames(_) => "cluster_open_names",
         ClusterCommand::Ca(command) => ca::name_of(command),
+        ClusterCommand::Origin(command) => origin::name_of(command),
     }
 }
 
@@ -418,7 +420,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 263;
+const COMMANDS: usize = 268;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1348,6 +1350,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(pools::commands());
     commands.extend(ca::commands());
     commands.push(ca::open_names());
+    commands.extend(origin::commands());
     commands.extend(sign_ins::commands());
     commands.extend(archive::commands());
     commands.extend(archive::names::commands());
@@ -1421,6 +1424,7 @@ fn stored_bytes_never_change() {
         .chain(upload_links::records())
         .chain(pools::records())
         .chain(ca::records())
+        .chain([("origin", origin::record())])
         .chain(archive::records())
         .chain(offline::records())
         .chain(sequence::records())

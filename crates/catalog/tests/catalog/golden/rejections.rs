@@ -81,6 +81,7 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::TooManyPulls,
         Reason::PresetNotForRanges(name()),
         Reason::OnlyCameraProxy,
+        Reason::OriginIsFilling,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

@@ -209,14 +209,7 @@ impl PulledMovie {
         }
 
         let stored = match stored {
-            Some(range) => {
-                let reading = api
-                    .edge
-                    .origin()
-                    .open_object(&self.key, Some(range))
-                    .await?;
-                reading.stream.map_err(io::Error::other).boxed()
-            }
+            Some(range) => api.edge.stream(&self.key, range).await?,
             None => stream::empty().boxed(),
         };
         let original = if extents.is_empty() {

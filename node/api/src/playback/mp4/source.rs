@@ -10,7 +10,7 @@ use container::mp4::remux::AAC_FRAME;
 use media::hls::audio_sync::RecordingOffset;
 use media::hls::concat::Concat;
 use media::hls::names;
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use protocol::id::{BlobHash, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -90,7 +90,7 @@ impl Source {
         let generation = video.published.or(video.building);
         let generation = generation
             .and_then(|id| catalog.generation(id))
-            .map(with_adopted_units)
+            .map(|generation| as_served(catalog, generation))
             .filter(|it| video.published.is_some() || offline::is_whole(it))
             .ok_or_else(unfinished)?;
         let probe = catalog.probe_of(&generation).ok_or_else(unfinished)?;

@@ -10,7 +10,7 @@ use catalog::render::on_demand::{self, RequestSegment, Stream};
 use catalog::render::scheduler::on_demand_obstacle;
 use catalog::{Catalog, Command};
 use node_base::runtime::spawn;
-use node_storage::renditions::is_adopted;
+use node_storage::renditions::is_served_early;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use tracing::debug;
@@ -38,7 +38,7 @@ pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) 
         let generation = catalog.generation(request.generation);
         generation.is_some_and(|it| catalog.renders_on_demand(it))
             && catalog.request_changes(&request)
-            && adopted_unit(catalog, &request).is_none()
+            && early_unit(catalog, &request).is_none()
     };
     if !api.catalog.read(changes) || obstacle(api, video).is_some() {
         return;
@@ -56,10 +56,11 @@ pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) 
     });
 }
 
-/// The unit that contains the requested segment, if nodes serve it from an offline render.
-fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
+/// The unit that contains the requested segment, if nodes serve it before it is published.
+fn early_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
     let generation = catalog.generation(request.generation);
-    let generation = generation.filter(|it| it.rendered_offline_on.is_some())?;
+    let plays_outboxes = catalog.origin().plays_outboxes;
+    let generation = generation.filter(|it| plays_outboxes || it.rendered_offline_on.is_some())?;
     let probe = catalog.probe_of(generation)?;
     let segments = on_demand::segments(generation, probe, request.stream);
     let frame = segments.get(usize::try_from(request.segment).ok()?)?.start;
@@ -68,7 +69,7 @@ fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
         Stream::Audio => (&generation.audio, Unit::Audio),
     };
     let (number, _) = (0..).zip(ranges).find(|(_, range)| frame < range.end)?;
-    Some(unit(number)).filter(|unit| is_adopted(generation, *unit))
+    Some(unit(number)).filter(|unit| is_served_early(catalog, generation, *unit))
 }
 
 /// Records that a viewer is about to play `frame`, and starts rendering its audio. The video has to

@@ -18,7 +18,7 @@ use media::hls::full::{Span, Timeline};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use node_storage::playlists::is_published;
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use node_telemetry::metrics;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -237,7 +237,7 @@ impl<'a> Fetch<'a> {
     fn look_up(&self, catalog: &Catalog) -> Result<Lookup, Error> {
         let parent = catalog.generation(self.generation);
         let parent = parent.filter(|parent| super::has_full_playlists(catalog, parent));
-        let parent = &with_adopted_units(parent.ok_or_else(Error::object_not_found)?);
+        let parent = &as_served(catalog, parent.ok_or_else(Error::object_not_found)?);
         let frames = self.segment.map(|number| span(self.timeline, number));
         let frames = frames.transpose()?.map(|span| span.frames);
         let is_in_pieces = !super::is_lazy_rendition(parent, self.rendition);
@@ -245,10 +245,10 @@ impl<'a> Fetch<'a> {
         let source = piece.or_else(|| {
             if let Some(number) = self.segment {
                 let render = catalog.on_demand_render(parent.id, self.stream, number)?;
-                self.source(render, frames)
+                self.source(&as_served(catalog, render), frames)
             } else {
                 let mut renders = catalog.on_demand_renders(parent.id, self.stream);
-                renders.find_map(|render| self.source(render, None))
+                renders.find_map(|render| self.source(&as_served(catalog, render), None))
             }
         });
         if let Some(source) = source {

@@ -39,7 +39,7 @@ async fn no_entry_is_skipped_however_many_files_there_are() {
         }
     }
     let origin = node.api.edge.origin();
-    audit_archive::tidy(&node.catalog, origin, None, (1, 1))
+    audit_archive::tidy(&node.catalog, &origin, None, None, (1, 1))
         .await
         .unwrap();
     assert_eq!(node.catalog.read(Catalog::audit_log_len), 1);

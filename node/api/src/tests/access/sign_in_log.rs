@@ -62,7 +62,7 @@ async fn sign_ins_are_shown_only_to_administrators_and_survive_archiving() {
     .await;
     let form = format!("key={}", Secret::from_bytes([77; 32]).hash());
     node.by("editor", "POST", "/terminal", &form).await;
-    audit_archive::tidy(&node.catalog, node.api.edge.origin(), None, (1, 1))
+    audit_archive::tidy(&node.catalog, &node.api.edge.origin(), None, None, (1, 1))
         .await
         .unwrap();
 

@@ -8,7 +8,11 @@
     clippy::iter_over_hash_type
 )]
 
+mod location;
+
 use std::path::{Component, Path, PathBuf};
+
+pub use location::origin_lines;
 
 use super::Error;
 use super::origin::{Addressing, Checksum, ConditionalPut, Origin};

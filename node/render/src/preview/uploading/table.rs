@@ -9,7 +9,7 @@ use std::sync::Arc;
 use catalog::Catalog;
 use catalog::render::generation::Generation;
 use node_storage::playlists::{self, Building};
-use node_storage::renditions::with_adopted_units;
+use node_storage::renditions::as_served;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -70,7 +70,7 @@ impl EarlyRender {
         let Some(playing) = playing.and_then(|id| catalog.generation(id)) else {
             return false;
         };
-        let playable = playlists::playable(&with_adopted_units(playing)).into_iter();
+        let playable = playlists::playable(&as_served(catalog, playing)).into_iter();
         let ends = playable.filter_map(|unit| match unit {
             Unit::Piece(number) => playing.pieces.get(usize::try_from(number).ok()?),
             _ => None,

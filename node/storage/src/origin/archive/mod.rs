@@ -50,7 +50,7 @@ impl Origin {
         }
         let origin = Self::new(
             opened,
-            section.url.clone(),
+            store.location(),
             store.part_size.as_bytes(),
             store.requests_at_once as usize,
             mark::MarkCache::default(),

@@ -38,19 +38,35 @@ pub async fn run(
     environment: Environment<'_>,
     web_origin: &str,
 ) -> Report {
-    let mut report = Report {
-        url: section.url.clone(),
+    let began = Instant::now();
+    match Origin::from_section(section, data_dir, environment) {
+        Ok(origin) => Box::pin(run_on(origin, section, data_dir, environment, web_origin)).await,
+        Err(error) => {
+            let mut report = empty_report(&section.url);
+            report.add("settings", began, Finding::from(error));
+            report
+        }
+    }
+}
+
+fn empty_report(url: &str) -> Report {
+    Report {
+        url: url.to_owned(),
         steps: Vec::new(),
         class: None,
-    };
+    }
+}
+
+/// Like [`run`], for a store that is already open.
+pub async fn run_on(
+    origin: Origin,
+    section: &config::Origin,
+    data_dir: &Path,
+    environment: Environment<'_>,
+    web_origin: &str,
+) -> Report {
+    let mut report = empty_report(origin.url());
     let began = Instant::now();
-    let origin = match Origin::from_section(section, data_dir, environment) {
-        Ok(origin) => origin,
-        Err(error) => {
-            report.add("settings", began, Finding::from(error));
-            return report;
-        }
-    };
     if let Some(finding) = bucket_in_endpoint(section) {
         report.add("settings", began, finding);
         return report;
@@ -66,7 +82,10 @@ pub async fn run(
     let began = Instant::now();
     let mut put = check.put().await;
     let reached = put.outcome != Outcome::Failed;
-    if !reached && let Some(remedy) = check.other_style(section, environment).await {
+    if !reached
+        && !check.origin.is_forwarded()
+        && let Some(remedy) = check.other_style(section, environment).await
+    {
         put.remedy = Some(remedy);
     }
     report.add("put", began, put);
@@ -131,6 +150,9 @@ pub fn existing_cluster(data_dir: &Path) -> Option<ClusterId> {
 
 /// Summary of the configuration.
 fn settings(section: &config::Origin, origin: &Origin) -> String {
+    if origin.is_forwarded() {
+        return format!("this node uses it through {}", section.nodes.join(", "));
+    }
     match section.store() {
         Ok(config::Store::S3(s3)) => format!(
             "{}, bucket {}, {}, region {}, {}-style addressing, conditional puts {}",

@@ -5,6 +5,7 @@ use catalog::archive::ArchiveCommand;
 use catalog::archive::policy::PolicyCommand;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::origin::OriginCommand;
 use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::JobResult;
 use catalog::deletion::DeletionCommand;
@@ -91,6 +92,11 @@ impl Source {
             | Command::Card(CardCommand::Rename(..))
             | Command::Cluster(
                 ClusterCommand::HoldsCaKey(_)
+                | ClusterCommand::Origin(
+                    OriginCommand::Advance { .. }
+                    | OriginCommand::Reopen { .. }
+                    | OriginCommand::PlayOutboxes(_),
+                )
                 | ClusterCommand::Ca(
                     CaCommand::RecordKey { .. }
                     | CaCommand::Create { .. }
@@ -208,7 +214,15 @@ impl Generator<'_> {
                 it.node = self.catalog.nodes_delaying_rotation().first()?.id;
                 it.stage = self.catalog.ca().stage;
             }
-            ClusterCommand::Ca(CaCommand::Rotate | CaCommand::Advance) => {}
+            ClusterCommand::Origin(OriginCommand::Advance { number, from }) => {
+                let moving = self.catalog.origin().moving.as_ref()?;
+                (*number, *from) = (moving.number, moving.step);
+            }
+            ClusterCommand::Origin(OriginCommand::Reopen { number }) => {
+                *number = self.catalog.origin().moves;
+            }
+            ClusterCommand::Origin(_)
+            | ClusterCommand::Ca(CaCommand::Rotate | CaCommand::Advance) => {}
         }
         Some(())
     }

@@ -11,7 +11,7 @@ use protocol::id::NodeId;
 use testkit::golden::Golden;
 use testkit::world::{at_ms, blob};
 
-pub(super) const fn name_of(command: &CaCommand) -> &'static str {
+pub(crate) const fn name_of(command: &CaCommand) -> &'static str {
     match command {
         CaCommand::RecordKey { .. } => "ca_record_key",
         CaCommand::Rotate => "ca_rotate",
@@ -37,7 +37,7 @@ fn https_ca() -> HttpsCa {
     }
 }
 
-pub(super) fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let node = NodeId(2);
     let rotation = [
         CaCommand::RecordKey { node, key: blob(1) },
@@ -58,14 +58,14 @@ pub(super) fn commands() -> Vec<Command> {
     commands.map(Command::Cluster).collect()
 }
 
-pub(super) fn open_names() -> Command {
+pub(crate) fn open_names() -> Command {
     Command::Cluster(ClusterCommand::OpenNames(OpenNames {
         nodes: [("lyon-1".to_owned(), Role::Learner)].into(),
         readmit: ["lyon-1".to_owned()].into(),
     }))
 }
 
-pub(super) fn check_join_records(golden: &mut Golden) {
+pub(crate) fn check_join_records(golden: &mut Golden) {
     let token = Token {
         hash: token_hash("lyon-1", Role::Learner),
         role: Role::Learner,
@@ -83,7 +83,7 @@ pub(super) fn check_join_records(golden: &mut Golden) {
     golden.check("record_node_with_url", &Record::Node(node));
 }
 
-pub(super) fn records() -> [(&'static str, Record); 2] {
+pub(crate) fn records() -> [(&'static str, Record); 2] {
     let state = CaState {
         stage: Stage::ReplaceTokens,
         newest: Some(new_ca()),

@@ -1,4 +1,7 @@
-//! `reelmesh origin check`, `sweep` and `accept`: checks, cleans up and adopts the origin.
+//! `reelmesh origin check`, `sweep`, `move` and `accept`: checks, cleans up, moves and adopts the
+//! origin.
+
+mod relocate;
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -26,6 +29,17 @@ pub(crate) enum Origin {
     /// Run this command on a node.
     #[command(after_help = examples!("origin sweep --dry-run"))]
     Sweep(SweepArgs),
+    /// Move the origin to another node, a share or a bucket, while the cluster runs.
+    ///
+    /// The move continues in the background, also after a restart. Nothing is deleted from the old
+    /// origin. Run this command on a node.
+    #[command(after_help = examples!(
+        "origin move node-2",
+        "origin move node-2 --lost",
+        "origin move /mnt/nas/reelmesh",
+        "origin move s3://videos --provider garage --endpoint http://garage.example:3900"
+    ))]
+    Move(Box<relocate::Args>),
     /// Use the configured origin even if it is empty or belonged to another cluster.
     ///
     /// Missing files are re-rendered. Any other cluster stops publishing to the origin, and the next
@@ -65,14 +79,14 @@ pub(crate) async fn run(shared: &Shared, action: Origin) -> Result<(), Error> {
     match action {
         Origin::Check(args) => check(shared, &args).await,
         Origin::Sweep(args) => sweep(shared, &args).await,
+        Origin::Move(args) => Box::pin(relocate::run(shared, &args)).await,
         Origin::Accept(args) => accept(shared, &args).await,
     }
 }
 
 async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load_any()?;
-    let mut report =
-        app::check_origin(&config, &node.data_dir, &node_cli::environment, &args.page).await;
+    let mut report = app::check_origin(&config, &node, &node_cli::environment, &args.page).await;
     // The default data folder depends on the current folder, so it may not be the node's.
     if node.data_dir == node_base::config::Node::default().data_dir
         && let Some(step) = report
@@ -112,7 +126,11 @@ fn print(shared: &Shared, report: &Report) {
     for step in &report.steps {
         print_step(shared, step);
     }
-    if report.failures() == 0 {
+    let is_tested = report
+        .steps
+        .iter()
+        .any(|step| step.outcome != Outcome::Skipped);
+    if report.failures() == 0 && is_tested {
         let warnings = match report.warnings() {
             0 => "no warnings".to_owned(),
             1 => "1 warning".to_owned(),
@@ -179,7 +197,17 @@ async fn accept(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
         Error::new(Kind::NotFound, why)
             .hint("choose the node's data folder with --data-dir, or its configuration file with --config")
     })?;
-    let store = Store::from_section(&config.origin, &node.data_dir, &node_cli::environment);
+    let section = app::origin::section(&config, &node);
+    if !section.location().is_direct_on(&node.name) {
+        let message = format!("{} has no access of its own to the origin", node.name);
+        let hint = format!(
+            "run this command on one of these nodes: {}",
+            section.nodes.join(", ")
+        );
+        return Err(Error::new(Kind::Usage, message).hint(hint));
+    }
+
+    let store = Store::from_section(&section, &node.data_dir, &node_cli::environment);
     let store = store.map_err(|error| failed(&error))?;
     let accepted = store.accept(identity.cluster()).await;
     let replaced = accepted.map_err(|error| failed(&error))?;

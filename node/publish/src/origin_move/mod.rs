@@ -1,0 +1,427 @@
+//! Moves the origin while the cluster runs.
+//!
+//! One node, the mover, takes a move through the steps of [`Step`]. It stores no progress of its
+//! own: after a restart, it compares the two origins again. Nothing is ever deleted from the old
+//! origin. Every other node that will access the new one checks that it can, before the switch.
+
+pub(crate) mod copy;
+pub mod supervisor;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::origin::{Move, OriginCommand, Step};
+use catalog::render::generation::{Generation, Stage};
+use catalog::{Catalog, Command};
+use coordinator::raft;
+use futures::stream::{self, StreamExt as _};
+use node_base::runtime::{blocking, now};
+use node_cluster::node_status::{Table, is_online};
+use node_storage::bandwidth::Class;
+use node_storage::origin::{self, Origin};
+use node_storage::renditions::{Renditions, size_bytes};
+use protocol::cluster::origin::{Location, MoveReport};
+use protocol::id::{ClusterId, GenerationId, NodeId};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use self::copy::Source;
+use crate::{missing, origin_marker, retention};
+
+/// Interval between checks of the catalogue and of the other nodes' reports.
+const POLL_EVERY: Duration = Duration::from_millis(250);
+
+/// Delay after a failure.
+const RETRY_AFTER: Duration = Duration::from_secs(3);
+
+/// Number of generations that are copied concurrently.
+const GENERATIONS_AT_ONCE: usize = 4;
+
+/// Publishing is paused once a pass has taken less than this, or after this many passes on a cluster
+/// that publishes faster than the files are copied.
+const SHORT_PASS: Duration = Duration::from_secs(10);
+const PASSES_MAX: u32 = 8;
+
+/// The time that nodes get to notice that publishing is paused, and to report their last units.
+const SETTLE: Duration = Duration::from_secs(2);
+
+/// Maximum length of a problem in a status report.
+const PROBLEM_CHARS_MAX: usize = 400;
+
+/// Opens the destination of a move. Blocks.
+pub type Open = Arc<dyn Fn(&Location) -> Result<Origin, origin::Error> + Send + Sync>;
+
+/// The service. It runs on every node with a replica.
+pub struct Service {
+    pub catalog: raft::Handle,
+    pub cluster: ClusterId,
+    pub origin: origin::Handle,
+    pub open: Open,
+    pub renditions: Renditions,
+    pub statuses: watch::Receiver<Table>,
+    /// This node's part in the move, for its status reports.
+    pub report: watch::Sender<Option<MoveReport>>,
+}
+
+/// What the mover remembers between its attempts at one move.
+#[derive(Default)]
+struct Progress {
+    /// The new origin, once it has the cluster's marker.
+    target: Option<Origin>,
+    /// The generations as they were when they were copied.
+    copied: BTreeMap<GenerationId, Arc<Generation>>,
+}
+
+impl std::fmt::Debug for Service {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Service").finish_non_exhaustive()
+    }
+}
+
+impl Service {
+    pub async fn run(self, shutdown: CancellationToken) {
+        let work = async {
+            loop {
+                self.report.send_replace(None);
+                let Some(moving) = self.moving() else {
+                    sleep(POLL_EVERY).await;
+                    continue;
+                };
+
+                tokio::select! {
+                    () = Box::pin(self.take_part(&moving)) => {}
+                    () = self.ended(&moving) => {}
+                }
+            }
+        };
+        shutdown.run_until_cancelled(work).await;
+    }
+
+    fn moving(&self) -> Option<Move> {
+        self.catalog.read(|catalog| catalog.origin().moving.clone())
+    }
+
+    /// Waits until `moving` has finished, or has been cancelled, replaced or given to another node.
+    async fn ended(&self, moving: &Move) {
+        let is_same = |it: Move| it.number == moving.number && it.plan == moving.plan;
+        while self.moving().is_some_and(is_same) {
+            sleep(POLL_EVERY).await;
+        }
+    }
+
+    /// Does this node's part, and repeats it after a failure. Never returns.
+    async fn take_part(&self, moving: &Move) {
+        self.report.send_replace(Some(MoveReport {
+            number: moving.number,
+            ..MoveReport::default()
+        }));
+        let mut progress = Progress::default();
+
+        loop {
+            let result = if moving.plan.mover == self.catalog.node() {
+                Box::pin(self.continue_move(moving, &mut progress)).await
+            } else {
+                self.check_destination(&moving.plan.to).await
+            };
+
+            if let Err(error) = &result {
+                warn!("cannot continue the move of the origin: {error:#}");
+                let problem = format!("{error:#}")
+                    .chars()
+                    .take(PROBLEM_CHARS_MAX)
+                    .collect();
+                self.update(|report| (report.is_ready, report.problem) = (false, Some(problem)));
+            }
+            sleep(if result.is_ok() {
+                POLL_EVERY
+            } else {
+                RETRY_AFTER
+            })
+            .await;
+        }
+    }
+
+    /// Checks once that this node finds the mover's marker in the new origin, if it will access it.
+    async fn check_destination(&self, to: &Location) -> anyhow::Result<()> {
+        let me = self.catalog.node();
+        let is_needed = self.catalog.read(|all| needs_access(all, to, me));
+        let is_ready = self.report.borrow().as_ref().is_some_and(|it| it.is_ready);
+        if !is_needed || is_ready || !self.is_marked() {
+            return Ok(());
+        }
+
+        if self.open(to).await?.mark(self.cluster).await?.is_none() {
+            bail!("{to} lacks the cluster's marker on this node: is it mounted?");
+        }
+        self.update(|report| (report.is_ready, report.problem) = (true, None));
+        Ok(())
+    }
+
+    /// Whether the mover has written the cluster's marker into the new origin.
+    fn is_marked(&self) -> bool {
+        self.moving()
+            .is_some_and(|moving| self.is_ready(moving.plan.mover, moving.number))
+    }
+
+    fn is_ready(&self, node: NodeId, number: u32) -> bool {
+        let statuses = self.statuses.borrow();
+        let report = statuses.get(&node).and_then(|it| it.origin.moving.as_ref());
+        report.is_some_and(|report| report.number == number && report.is_ready)
+    }
+
+    async fn open(&self, to: &Location) -> Result<Origin, origin::Error> {
+        let (open, to) = (Arc::clone(&self.open), to.clone());
+        let opened = blocking(move || open(&to)).await?;
+        Ok(opened.as_class(Class::Original))
+    }
+
+    /// Takes the move from its current step to the next.
+    async fn continue_move(&self, moving: &Move, progress: &mut Progress) -> anyhow::Result<()> {
+        let number = moving.number;
+        self.catalog.linearize().await?;
+
+        match self
+            .moving()
+            .filter(|it| it.number == number)
+            .map(|it| it.step)
+        {
+            None => Ok(()),
+            Some(Step::Copying) => {
+                let switched = Box::pin(self.copy_and_switch(moving, progress)).await;
+                if switched.is_err() {
+                    // Publishing must not stay paused until the failure is fixed.
+                    self.propose(OriginCommand::Reopen { number }).await?;
+                }
+                switched
+            }
+            // After a restart, the first pass is long again.
+            Some(Step::Closing) => self.propose(OriginCommand::Reopen { number }).await,
+            Some(Step::Filling) => {
+                Box::pin(self.fill(number)).await?;
+                self.advance(number, Step::Filling).await?;
+                info!(to = %moving.plan.to, "the move of the origin has finished");
+                Ok(())
+            }
+        }
+    }
+
+    async fn copy_and_switch(&self, moving: &Move, progress: &mut Progress) -> anyhow::Result<()> {
+        let Move { number, plan, .. } = moving;
+        let source = (!plan.is_lost).then(|| self.origin.current().as_class(Class::Original));
+        let target = match progress.target.clone() {
+            Some(target) => target,
+            None => self.claim(&plan.to, source.as_ref()).await?,
+        };
+        progress.target = Some(target.clone());
+        self.update(|report| (report.is_ready, report.problem) = (true, None));
+
+        let mut passes = 0;
+        while let Some(source) = &source {
+            let began = Instant::now();
+            self.copy_changes(source, &target, progress).await?;
+            passes += 1;
+            if began.elapsed() < SHORT_PASS || passes == PASSES_MAX {
+                break;
+            }
+        }
+        // Waiting would make the last pass long, so the next attempt catches up first.
+        if !self.are_nodes_ready(moving) {
+            sleep(SETTLE).await;
+            return Ok(());
+        }
+
+        self.advance(*number, Step::Copying).await?;
+        if let Some(source) = &source {
+            sleep(SETTLE).await;
+            while self.copy_changes(source, &target, progress).await? > 0 {}
+        }
+        self.advance(*number, Step::Closing).await
+    }
+
+    /// Opens the new origin, and writes the cluster's marker into it.
+    async fn claim(&self, to: &Location, source: Option<&Origin>) -> anyhow::Result<Origin> {
+        let target = self.open(to).await?;
+        let mut clusters = target.clusters().await?;
+        // A restored cluster shares its origin with its predecessor.
+        if !clusters.remove(&self.cluster)
+            && let Some(other) = clusters.first()
+        {
+            bail!("{to} is the origin of another cluster, {other}");
+        }
+
+        if let Some(source) = source
+            && is_same_store(source, &target).await?
+        {
+            bail!(
+                "{to} is the current origin under another name; cancel the move, and change [origin] in cluster.toml instead"
+            );
+        }
+
+        target.write_mark(self.cluster).await?;
+        Ok(target)
+    }
+
+    /// Whether every online voter and learner that needs access to the new origin has it.
+    fn are_nodes_ready(&self, moving: &Move) -> bool {
+        let statuses = Arc::clone(&self.statuses.borrow());
+        let mut online = statuses.values().filter(|it| is_online(it, now()));
+        let is_needed = |node| {
+            let to = &moving.plan.to;
+            node != moving.plan.mover && self.catalog.read(|all| needs_access(all, to, node))
+        };
+        online.all(|it| !is_needed(it.node) || self.is_ready(it.node, moving.number))
+    }
+
+    /// Copies the generations that have changed since they were copied, and returns their number.
+    async fn copy_changes(
+        &self,
+        source: &Origin,
+        target: &Origin,
+        progress: &mut Progress,
+    ) -> anyhow::Result<usize> {
+        self.catalog.linearize().await?;
+        let all = self.catalog.read(stored_generations);
+        self.confirm_mounted(source, target).await?;
+
+        // A deleted video must not stay playable in a bucket that a CDN reads.
+        let gone: Vec<GenerationId> = progress.copied.keys().copied().collect();
+        for id in gone.into_iter().filter(|id| !all.contains_key(id)) {
+            retention::sweep(target, &origin::folder_of(&progress.copied[&id])).await?;
+            progress.copied.remove(&id);
+        }
+
+        let total_bytes = all.values().map(|it| size_bytes(it)).sum();
+        let mut changed: Vec<Arc<Generation>> = all.into_values().collect();
+        changed.retain(|it| progress.copied.get(&it.id) != Some(it));
+        let left_bytes: u64 = changed.iter().map(|it| size_bytes(it)).sum();
+        self.set_progress(total_bytes - left_bytes, total_bytes);
+
+        let count = changed.len();
+        let copy = |generation: Arc<Generation>| async move {
+            let is_complete = copy::generation(Source::Origin(source), target, &generation).await?;
+            if !is_complete || target.is_folder() {
+                self.confirm_mounted(source, target).await?;
+            }
+            anyhow::Ok(generation)
+        };
+        let copies: Vec<_> = changed.into_iter().map(copy).collect();
+        let mut copies = stream::iter(copies).buffer_unordered(GENERATIONS_AT_ONCE);
+        while let Some(generation) = copies.next().await.transpose()? {
+            self.update(|report| report.done_bytes += size_bytes(&generation));
+            progress.copied.insert(generation.id, generation);
+        }
+
+        copy::audit_archive(source, target).await?;
+        Ok(count)
+    }
+
+    /// An unmounted source would seem to lack its files, and an unmounted target would hide them.
+    async fn confirm_mounted(&self, source: &Origin, target: &Origin) -> anyhow::Result<()> {
+        if !origin_marker::is_mounted(&self.catalog, source).await? {
+            let url = source.url();
+            bail!("the origin at {url} is empty or does not belong to this cluster");
+        }
+        if target.mark(self.cluster).await?.is_none() {
+            let url = target.url();
+            bail!("the cluster's marker has disappeared from {url}: is it mounted?");
+        }
+        Ok(())
+    }
+
+    /// Checks every generation in the new origin, and repairs those that aren't complete.
+    async fn fill(&self, number: u32) -> anyhow::Result<()> {
+        let origin = &self.verified_origin(number).await?;
+        let all = self.catalog.read(stored_generations);
+        self.set_progress(0, all.values().map(|it| size_bytes(it)).sum());
+        self.update(|report| report.problem = None);
+
+        let repair = |generation: Arc<Generation>| async move {
+            let renditions = Some(&self.renditions);
+            let repaired = missing::repair(&self.catalog, origin, renditions, &generation);
+            repaired.await.map(|()| size_bytes(&generation))
+        };
+        // The newest videos are the most likely to be needed.
+        let repairs: Vec<_> = all.into_values().rev().map(repair).collect();
+        let mut repairs = stream::iter(repairs).buffer_unordered(GENERATIONS_AT_ONCE);
+        while let Some(size_bytes) = repairs.next().await.transpose()? {
+            self.update(|report| report.done_bytes += size_bytes);
+        }
+        Ok(())
+    }
+
+    /// The new origin, once this node has switched to it.
+    async fn verified_origin(&self, number: u32) -> anyhow::Result<Origin> {
+        let before = self.origin.current();
+        if before.version() != number {
+            let switched = tokio::time::timeout(RETRY_AFTER, self.origin.replaced(&before));
+            switched.await.context("cannot open the new origin")?;
+        }
+
+        let origin = self.origin.current().as_class(Class::Proxy);
+        if !origin_marker::is_mounted(&self.catalog, &origin).await? {
+            bail!("{} lacks the cluster's marker", origin.url());
+        }
+        Ok(origin)
+    }
+
+    async fn advance(&self, number: u32, from: Step) -> anyhow::Result<()> {
+        self.propose(OriginCommand::Advance { number, from }).await
+    }
+
+    async fn propose(&self, command: OriginCommand) -> anyhow::Result<()> {
+        let command = Command::Cluster(ClusterCommand::Origin(command));
+        self.catalog.propose(Caller::Node, command).await?;
+        Ok(())
+    }
+
+    fn set_progress(&self, done_bytes: u64, total_bytes: u64) {
+        self.update(|report| (report.done_bytes, report.total_bytes) = (done_bytes, total_bytes));
+    }
+
+    fn update(&self, change: impl FnOnce(&mut MoveReport)) {
+        self.report.send_modify(|report| {
+            if let Some(report) = report {
+                change(report);
+            }
+        });
+    }
+}
+
+/// Whether a new object in `target` appears in `source`, as with a folder and its NFS export. The
+/// "old" origin of such a move would seem to be unused, and deleting it would delete the new one.
+async fn is_same_store(source: &Origin, target: &Origin) -> Result<bool, origin::Error> {
+    let key = format!("nodes/probe-move-{}", now().as_millis());
+    target.put(&key, "probe".into()).await?;
+    let found = source.size(&key).await;
+
+    // A file that is left behind does no harm.
+    drop(target.delete(&key).await);
+    Ok(found?.is_some())
+}
+
+/// Whether `node` is a voter or learner that will access the origin at `to` directly.
+pub fn needs_access(catalog: &Catalog, to: &Location, node: NodeId) -> bool {
+    let mut nodes = catalog.voters_and_learners();
+    nodes.any(|it| it.id == node && to.is_direct_on(&it.name))
+}
+
+/// The generations that have files in the origin and still need them, including those in the trash.
+fn stored_generations(catalog: &Catalog) -> BTreeMap<GenerationId, Arc<Generation>> {
+    let published = catalog.generations_in(Stage::Published);
+    let live = published.chain(catalog.growing_generations()).cloned();
+    let trashed = catalog.trash().flat_map(|trashed| {
+        let generations = catalog.generations_in_trash(trashed.video.id);
+        generations.map(|generation| Arc::new(generation.clone()))
+    });
+
+    let all = live.chain(trashed).filter(|it| it.stage != Stage::Retired);
+    all.map(|generation| (generation.id, generation)).collect()
+}
