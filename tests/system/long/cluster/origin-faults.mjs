@@ -1,50 +1,65 @@
 // Breaks the origin for one of three nodes, each of which has its own mount namespace: the folder is missing, full or
-// hung. The other nodes must finish the videos, and the problem must be reported. Also fills the data disk of a node.
+// hung. The other nodes must finish the videos, and the problem must be reported. The scenarios `peer-…` do the same to
+// the peer through which a node uses the origin. Also fills the data disk of a node.
 //
-//   node tests/system/long/cluster/origin-faults.mjs PROGRAM [--only missing,full,hung,disk]
+//   node tests/system/long/cluster/origin-faults.mjs PROGRAM [--only NAME,NAME]
+//
+// The scenarios are missing, full, hung, peer-missing, peer-full, peer-read-only, peer-hung and disk.
 //
 // @root
 // @setup test fuse
 // @required
-// @seconds 150
+// @seconds 190
 // @covers node/storage/src/origin node/storage/src/mount.rs node/publish/src node/render/src/outbox.rs
 // @covers node/render/src/handover node/api/src/cluster/health.rs coordinator/src/raft/storage
 
 import assert from "node:assert/strict";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../../../support/arguments.mjs";
 import { FarmCluster, isPiece } from "../../../support/farm/cluster.mjs";
 import { enterNamespaces, skip } from "../../../support/farm/namespaces.mjs";
+import { PlaylistMonitor } from "../../../support/farm/playlist-monitor.mjs";
+import { suspend } from "../../../support/farm/suspend.mjs";
 import { isRunning, run, start, temporaryFolder } from "../../../support/process.mjs";
 import { until } from "../../../support/wait.mjs";
 
 const [options, binary] = readArguments("origin-faults.mjs PROGRAM [--only NAME,NAME]", {
-  only: "missing,full,hung,disk",
+  only: "missing,full,hung,peer-missing,peer-full,peer-read-only,peer-hung,disk",
 });
 const selected = options.only.split(",");
-if (selected.includes("hung") && !existsSync("/dev/fuse")) skip("this test needs /dev/fuse");
+const needsFuse = selected.some((name) => name.endsWith("hung"));
+if (needsFuse && !existsSync("/dev/fuse")) skip("this test needs /dev/fuse");
 const program = await enterNamespaces(binary);
 
 const get = (node, path) => fetch(`${node.url}${path}`, { signal: AbortSignal.timeout(20_000) });
 const mountTmpfs = (folder, size) => run("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", folder]);
 const fill = (file) => assert.rejects(run("dd", ["if=/dev/zero", `of=${file}`, "bs=4k"]), /No space left/);
 
-// The nodes inherit the mounts that exist when they start.
 const faults = temporaryFolder("faults");
-const [empty, small, fuse] = ["empty", "small", "fuse"].map((name) => join(faults, name));
-for (const folder of [empty, small, fuse]) mkdirSync(folder);
-await mountTmpfs(small, "32m");
-const cluster = await FarmCluster.create(program, ["a", "b", "c"]);
-const origin = join(cluster.folder, "origin");
-mkdirSync(origin);
-const fileServer = selected.includes("hung") && start("bindfs", ["-f", origin, fuse]);
-if (fileServer) await until("the FUSE mount exists", () => readFileSync("/proc/mounts", "utf8").includes(fuse));
-for (const node of cluster.nodes) node.through = ["unshare", "--mount"];
-await cluster.form();
-for (const node of cluster.nodes) await node.encoders();
-const published = await cluster.upload(4);
-await cluster.assertRendered(published);
+/** The current cluster, its origin, and the folders that replace the origin. */
+let cluster, origin, empty, small, fuse, fileServer;
+
+/** Starts the nodes of `prepared`, which inherit the mounts that exist by then. */
+async function startCluster(prepared) {
+  cluster = prepared;
+  [empty, small, fuse] = ["empty", "small", "fuse"].map((name) => mkdtempSync(join(faults, name)));
+  await mountTmpfs(small, "32m");
+  origin = join(cluster.folder, "origin");
+  mkdirSync(origin);
+  // The origin is small enough to be filled for all nodes at once.
+  await mountTmpfs(origin, "64m");
+  if (needsFuse) {
+    fileServer = start("bindfs", ["-f", origin, fuse]);
+    await until("the FUSE mount exists", () => readFileSync("/proc/mounts", "utf8").includes(fuse));
+  }
+
+  for (const node of cluster.nodes) node.through = ["unshare", "--mount"];
+  await cluster.form();
+  for (const node of cluster.nodes) if (!node.section.includes("slots = 0")) await node.encoders();
+  cluster.published = await cluster.upload(4);
+  await cluster.assertRendered(cluster.published);
+}
 
 const inside = (node, ...words) => run("nsenter", ["--target", String(node.child.pid), "--mount", ...words]);
 const replaceOrigin = (node, folder) => inside(node, "mount", "--bind", folder, origin);
@@ -58,9 +73,12 @@ async function leader() {
   return cluster.node(name);
 }
 
+const waitUntilPublishing = (node) =>
+  until(`${node.name} can publish again`, async () => (await problemOf(node)) === null, 60);
+
 async function restoreOrigin(node) {
   await inside(node, "umount", "--lazy", origin);
-  await until(`${node.name} can publish again`, async () => (await problemOf(node)) === null, 60);
+  await waitUntilPublishing(node);
   assert.equal(await cluster.metric("reelmesh_origin_up", node), 1);
 }
 
@@ -124,23 +142,21 @@ async function full() {
   await restoreOrigin(victim);
 }
 
-async function suspend(child) {
-  child.kill("SIGSTOP");
-  const isStopped = (thread) => /^State:\s+T/m.test(readFileSync(`/proc/${child.pid}/task/${thread}/status`, "utf8"));
-  await until("the process has stopped", () => readdirSync(`/proc/${child.pid}/task`).every(isStopped), 30, 1);
+async function hangOrigin(node) {
+  // A request that a FUSE server has already read can't be interrupted even by SIGKILL, unlike one to an NFS server.
+  // The node therefore sends none until the server is suspended.
+  await suspend(node.child);
+  await replaceOrigin(node, fuse);
+  await suspend(fileServer);
+  node.child.kill("SIGCONT");
 }
 
 async function hung() {
   const victim = await leader();
   const [healthy] = othersThan(victim);
   cluster.entry = healthy;
-  const { hls_url: playlist } = await cluster.api(`videos/${published}`);
-  // A request that a FUSE server has already read can't be interrupted even by SIGKILL, unlike one to an NFS server.
-  // The node therefore sends none until the server is suspended.
-  await suspend(victim.child);
-  await replaceOrigin(victim, fuse);
-  await suspend(fileServer);
-  victim.child.kill("SIGCONT");
+  const { hls_url: playlist } = await cluster.api(`videos/${cluster.published}`);
+  await hangOrigin(victim);
 
   // More requests than the node has threads for its disk.
   const playback = Array.from({ length: 100 }, (_, number) =>
@@ -161,6 +177,70 @@ async function hung() {
   await until("the node stops on SIGTERM", () => !isRunning(victim.child), 60);
   assert.equal(victim.child.exitCode, 0);
   fileServer.kill("SIGCONT");
+}
+
+/** Only north-2 renders. It uses the origin through north-1, which is at its site, or else through south-1. */
+async function createPeerCluster() {
+  const prepared = await FarmCluster.create(program, ["north-1", "south-1", "north-2"]);
+  prepared.settings += '\nnodes = ["north-1", "south-1"]';
+  for (const node of prepared.nodes.slice(0, 2)) node.section += "\nslots = 0";
+  return prepared;
+}
+
+/** Uploads a video, runs `meanwhile`, and checks that the video is rendered without an incomplete playlist. */
+async function assertPublishedThroughPeer(meanwhile) {
+  cluster.entry = cluster.node("north-2");
+  const video = await cluster.upload(8);
+  const monitor = new PlaylistMonitor(cluster, origin, video);
+  await meanwhile(video);
+  await cluster.assertRendered(video);
+  return monitor;
+}
+
+async function peerMissing() {
+  const [near, , client] = cluster.nodes;
+  await replaceOrigin(near, empty);
+  // This video starts before the peer has noticed the problem.
+  const monitor = await assertPublishedThroughPeer(() =>
+    assertReported(near, /is empty or does not belong to this cluster/, 503),
+  );
+  assert.equal(await problemOf(client), null);
+  assert.doesNotMatch(readdirSync(empty, { recursive: true }).join(), /\.m3u8/);
+  await restoreOrigin(near);
+  await monitor.finish();
+}
+
+async function peerFull() {
+  const filler = join(origin, "filler");
+  await fill(filler);
+  await assertReported(cluster.node("north-2"), /cannot be written/, 200);
+
+  const monitor = await assertPublishedThroughPeer(async (video) => {
+    const explains = async () => /cannot be written/.test((await cluster.api(`videos/${video}`)).waiting_because);
+    await until("the video says why it waits", explains, 120);
+    rmSync(filler);
+  });
+  for (const node of cluster.nodes) await waitUntilPublishing(node);
+  await monitor.finish();
+}
+
+async function peerReadOnly() {
+  const [near, , client] = cluster.nodes;
+  await inside(near, "mount", "--bind", "--read-only", origin, origin);
+  const monitor = await assertPublishedThroughPeer(() => assertReported(near, /cannot be written/, 200));
+  assert.equal(await problemOf(client), null);
+  await restoreOrigin(near);
+  await monitor.finish();
+}
+
+async function peerHung() {
+  const [near, , client] = cluster.nodes;
+  await hangOrigin(near);
+  const monitor = await assertPublishedThroughPeer(() => assertReported(near, /is not responding/, 503));
+  assert.equal(await problemOf(client), null);
+  fileServer.kill("SIGCONT");
+  await restoreOrigin(near);
+  await monitor.finish();
 }
 
 async function disk() {
@@ -211,12 +291,26 @@ async function disk() {
   for (const name of created) assert.ok(bins.includes(name), `${name} was lost`);
 }
 
-for (const scenario of [missing, full, hung]) {
-  if (!selected.includes(scenario.name)) continue;
-  console.log(`The origin is ${scenario.name}.`);
-  await scenario();
+async function runScenarios(createCluster, scenarios) {
+  const names = Object.keys(scenarios).filter((name) => selected.includes(name));
+  if (names.length === 0) return;
+
+  await startCluster(await createCluster());
+  for (const name of names) {
+    console.log(`${Math.round(process.uptime())} s: ${name}`);
+    await scenarios[name]();
+  }
+  await run("umount", ["--lazy", origin]);
+  await cluster.remove();
 }
-await cluster.remove();
+
+await runScenarios(() => FarmCluster.create(program, ["a", "b", "c"]), { missing, full, hung });
+await runScenarios(createPeerCluster, {
+  "peer-missing": peerMissing,
+  "peer-full": peerFull,
+  "peer-read-only": peerReadOnly,
+  "peer-hung": peerHung,
+});
 if (selected.includes("disk")) {
   console.log("The data disk is full.");
   await disk();
