@@ -46,18 +46,24 @@ function runThrough([command, ...words], ...rest) {
 }
 
 export class SiteCluster extends FarmCluster {
-  /**
-   * Creates the network and starts the cluster, with the administrator `ana`. `settings` is TOML. lyon-1 uploads the
-   * files in `watchedFolder` to `project`, which is created here. Without `hasBucket`, the origin is a shared folder.
-   */
-  static async start(program, { settings, project = "Feature", hasBucket = true }) {
+  /** Creates the network and prepares the nodes, whose names are like `lyon-1`. Set `settings` before `form`. */
+  static async create(program, names) {
     createNetwork(3);
-    const cluster = await TestCluster.create.call(SiteCluster, program, ["berlin-1", "berlin-2", "lyon-1", "lyon-2"]);
+    const cluster = await TestCluster.create.call(SiteCluster, program, names);
     for (const node of cluster.nodes) {
       const [site, number] = node.name.split("-");
       const [http, quic] = [8080, 7443].map((port) => `${addressAt(site, number)}:${port}`);
       Object.assign(node, { site, http, quic, through: onServer(site), env: ORIGIN_KEYS });
     }
+    return cluster;
+  }
+
+  /**
+   * Creates the network and starts the cluster, with the administrator `ana`. `settings` is TOML. lyon-1 uploads the
+   * files in `watchedFolder` to `project`, which is created here. Without `hasBucket`, the origin is a shared folder.
+   */
+  static async start(program, { settings, project = "Feature", hasBucket = true }) {
+    const cluster = await SiteCluster.create(program, ["berlin-1", "berlin-2", "lyon-1", "lyon-2"]);
     cluster.node("lyon-2").role = "learner";
     cluster.watchedFolder = join(cluster.folder, "watched");
     mkdirSync(cluster.watchedFolder);

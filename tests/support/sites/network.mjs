@@ -32,6 +32,9 @@ export const onServer = (site) => ["ip", "netns", "exec", namespace(site)];
 /** The start of a command that runs on a workstation at `site`. */
 export const onDesk = (site) => ["ip", "netns", "exec", namespace(`${site}-desk`)];
 
+/** The file of the namespace that holds the servers of `site`. */
+export const namespaceFile = (site) => `/run/netns/${namespace(site)}`;
+
 /** Creates a namespace that is deleted when the script ends. */
 function addNamespace(name) {
   ip(`netns add ${namespace(name)}`);
@@ -80,4 +83,26 @@ export function cutLink() {
 
 export function restoreLink() {
   for (const site of SITES) setNextHop(site, linkMac(OTHER[site]));
+}
+
+/** Sends the traffic between the sites through `device`, which both have, and sets TCP's congestion control for it. */
+export function routeLinkThrough(device, congestionControl) {
+  for (const site of SITES) {
+    // The sysctl of a namespace accepts only the algorithms that the whole machine allows; a route accepts all.
+    const route = `route replace ${SUBNETS[OTHER[site]]}.0.0/16 congctl ${congestionControl}`;
+    ipIn(site, `link set ${device} txqueuelen 20000 up`);
+    ipIn(site, `${route} dev ${device} src ${addressAt(site, 1)}`);
+    ipIn(`${site}-desk`, `${route} via ${SUBNETS[site]}.1.1`);
+  }
+}
+
+/** Runs `action` while the workstation at `site` can't reach that site's first server, as in an office without a node. */
+export async function withoutLocalNode(site, action) {
+  const route = `unreachable ${addressAt(site, 1)}`;
+  ipIn(`${site}-desk`, `route add ${route}`);
+  try {
+    return await action();
+  } finally {
+    ipIn(`${site}-desk`, `route delete ${route}`);
+  }
 }
