@@ -182,6 +182,7 @@ fn site_samples() -> Vec<Vec<u8>> {
             offset: 300,
             length: u64::MAX,
             fingerprint: Some(hash),
+            fetch: None,
         }),
         record(&rendition::FileResponse::Found {
             size_bytes: 1 << 33,

@@ -47,6 +47,7 @@ pub mod archive_index;
 pub mod blob;
 pub mod chunk_hashes;
 pub mod codec;
+pub mod download;
 pub mod error_code;
 pub mod format_level;
 pub mod frame;

@@ -28,7 +28,7 @@ pub enum Error {
     #[error("this item is being added to the catalogue; try again in a moment")]
     Syncing,
     #[error(
-        "this node already has {ITEMS_MAX} files and sessions that are waiting to sync; upload to another node, or wait until the connection is back"
+        "this node already has {ITEMS_MAX} files, proxies and sessions that are waiting to sync; upload to another node, or wait until the connection is back"
     )]
     Full,
     #[error("cannot store an item that is waiting to sync: {0}")]
@@ -133,6 +133,12 @@ impl Pending {
     /// All known items: this node's own, its copies, and those that other nodes have reported.
     pub fn items(&self) -> Vec<Arc<Item>> {
         self.state().merged.values().cloned().collect()
+    }
+
+    /// The videos that have a pending file or proxy.
+    pub fn videos(&self) -> BTreeSet<VideoId> {
+        let state = self.state();
+        state.merged.values().filter_map(|it| it.video()).collect()
     }
 
     /// The items that this node has accepted.
@@ -367,6 +373,13 @@ impl Pending {
         for Change { item, is_gone } in changes {
             let file = match &**item {
                 Item::File(file) => file,
+                Item::Proxy(proxy) => {
+                    effects.extend([
+                        Effect::ProxyChanged(proxy.id),
+                        Effect::VideoChanged(proxy.video),
+                    ]);
+                    continue;
+                }
                 Item::SignIn(it) if *is_gone || it.session.valid_until <= it.at => {
                     effects.push(Effect::AccessChanged);
                     continue;

@@ -1,15 +1,15 @@
 //! Imports this node's pending items into the catalogue while it can reach a majority.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
-use catalog::upload::offline::{File, Item, ItemId};
+use catalog::upload::offline::{File, Item, ItemId, PendingProxy};
 use futures::future::{BoxFuture, join_all};
-use protocol::id::NodeId;
+use protocol::id::{NodeId, VideoId};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
@@ -45,9 +45,14 @@ pub trait Hooks: Send + Sync + 'static {
     /// error, the video is imported without its render.
     fn before_adopt<'a>(&'a self, file: &'a File) -> BoxFuture<'a, io::Result<()>>;
 
+    /// The same for the file of a finished proxy. After an error, the cluster renders it again.
+    fn before_adopt_proxy<'a>(&'a self, proxy: &'a PendingProxy) -> BoxFuture<'a, io::Result<()>>;
+
     /// The item is in the local replica, and its record is about to be removed.
     fn synced<'a>(&'a self, item: &'a Item) -> BoxFuture<'a, ()>;
 }
+
+type Proxies = BTreeMap<VideoId, Vec<PendingProxy>>;
 
 /// The sync service.
 pub struct Service {
@@ -127,6 +132,10 @@ impl Service {
         let pending = self.catalog.pending();
         let offline: BTreeSet<NodeId> = self.catalog.offline(&[]);
         let is_due = |item: &Item| {
+            if let Some(proxy) = item.as_proxy() {
+                let file = pending.get(ItemId::File(proxy.video));
+                return file.is_none_or(|file| self.catalog.read(|all| all.has_imported(&file)));
+            }
             if pending.is_own(item.id()) || connected_for >= ONLINE_GRACE {
                 return true;
             }
@@ -149,9 +158,9 @@ impl Service {
         // Each kind is finished before the next one starts.
         let kinds = items.chunk_by(|a, b| a.order().0 == b.order().0);
         let batches: Vec<_> = kinds.flat_map(|kind| kind.chunks(BATCH)).collect();
-        let mut synced = Vec::new();
+        let (mut synced, proxies) = (Vec::new(), self.own_proxies());
         for (number, batch) in batches.into_iter().enumerate() {
-            let done = join_all(batch.iter().map(|item| self.sync(item.id()))).await;
+            let done = join_all(batch.iter().map(|item| self.sync(item.id(), &proxies))).await;
             synced.extend(done.into_iter().flatten());
             if !self.catalog.has_majority() {
                 break;
@@ -177,11 +186,20 @@ impl Service {
         removed == total
     }
 
+    fn own_proxies(&self) -> Proxies {
+        let mut by_video = Proxies::new();
+        let items = self.catalog.pending().own_items();
+        for proxy in items.iter().filter_map(|item| item.as_proxy()) {
+            by_video.entry(proxy.video).or_default().push(proxy.clone());
+        }
+        by_video
+    }
+
     /// Imports an item, and returns it if it is now in the local replica.
-    async fn sync(&self, id: ItemId) -> Option<Arc<Item>> {
+    async fn sync(&self, id: ItemId, proxies: &Proxies) -> Option<Arc<Item>> {
         let pending = self.catalog.pending();
         let record = pending.begin_sync(id).await?;
-        match self.import(&record.item, record.is_own).await {
+        match self.import(&record.item, record.is_own, proxies).await {
             Ok(()) => Some(record.item),
             Err(error) => {
                 warn!(item = %id, %error, "cannot sync an item; it is kept and tried again");
@@ -193,7 +211,7 @@ impl Service {
         }
     }
 
-    async fn import(&self, item: &Item, is_own: bool) -> Result<(), Error> {
+    async fn import(&self, item: &Item, is_own: bool, proxies: &Proxies) -> Result<(), Error> {
         let (mut has_copy, mut has_render) = (false, false);
         if let Item::File(file) = item {
             let video = file.video;
@@ -208,12 +226,34 @@ impl Service {
                 }
             }
         }
-        for command in item.commands(self.catalog.node(), has_copy, has_render) {
+
+        let proxies = match item {
+            Item::File(file) => proxies.get(&file.video).map_or(&[][..], Vec::as_slice),
+            Item::Proxy(_) if self.catalog.read(|all| all.has_imported(item)) => &[],
+            Item::Proxy(proxy) => std::slice::from_ref(&**proxy),
+            _ => &[],
+        };
+        let (me, proxies) = (self.catalog.node(), self.prepare_proxies(proxies).await);
+        for command in item.commands_with_proxies(me, has_copy, has_render, proxies) {
             self.catalog.propose(Caller::Node, command).await?;
         }
         // A proposal can succeed while the replica still lags.
         let visible = timeout(VISIBLE_WITHIN, self.catalog.linearize()).await;
         Ok(visible.unwrap_or(Err(raft::Error::Timeout))?)
+    }
+
+    /// Puts the finished ones among `proxies` into the outbox, and returns them.
+    async fn prepare_proxies(&self, proxies: &[PendingProxy]) -> Vec<PendingProxy> {
+        let mut prepared = Vec::new();
+        for proxy in proxies.iter().filter(|proxy| proxy.totals.is_some()) {
+            match self.hooks.before_adopt_proxy(proxy).await {
+                Ok(()) => prepared.push(proxy.clone()),
+                Err(error) => {
+                    warn!(video = %proxy.video, %error, "cannot adopt a proxy; rendering again");
+                }
+            }
+        }
+        prepared
     }
 
     /// Removes the record of an imported item, and returns whether that succeeded.

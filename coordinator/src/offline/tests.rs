@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Status;
-use catalog::upload::offline::{File, Item, ItemId};
+use catalog::upload::offline::{File, Item, ItemId, PendingProxy};
 use catalog::{Catalog, Command, Effect};
 use futures::future::BoxFuture;
 use protocol::id::NodeId;
@@ -61,6 +61,10 @@ impl Hooks for AllStored {
     }
 
     fn before_adopt<'a>(&'a self, _: &'a File) -> BoxFuture<'a, io::Result<()>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn before_adopt_proxy<'a>(&'a self, _: &'a PendingProxy) -> BoxFuture<'a, io::Result<()>> {
         Box::pin(async { Ok(()) })
     }
 

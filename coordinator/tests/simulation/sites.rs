@@ -12,7 +12,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand, account_of};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Kind;
-use catalog::upload::offline::{File, Item, ItemId};
+use catalog::upload::offline::{File, Item, ItemId, PendingProxy};
 use catalog::{Catalog, Command};
 use coordinator::offline::{Hooks, Service};
 use coordinator::raft::{Error, Handle};
@@ -454,6 +454,16 @@ impl Hooks for Files {
                 .offered
                 .entry(render.generation)
                 .or_insert(units);
+            sites.pause(300).await;
+            Ok(())
+        })
+    }
+
+    fn before_adopt_proxy<'a>(&'a self, proxy: &'a PendingProxy) -> BoxFuture<'a, io::Result<()>> {
+        Box::pin(async move {
+            let Self(sites, node) = self;
+            let outbox = sites.cluster.outbox(*node);
+            outbox.insert((proxy.generation, Unit::Proxy, 0));
             sites.pause(300).await;
             Ok(())
         })

@@ -81,8 +81,12 @@ impl Site {
 
     fn publisher(&self) -> Service {
         let options = fixture::options(&self.data.path().join("outbox"));
-        Service::new(options, self.catalog.clone(), self.origin.clone())
-            .with_site(Link::unlimited(), self.renditions.clone())
+        let edge = Edge::in_memory(self.origin.clone(), 1 << 20);
+        Service::new(options, self.catalog.clone(), self.origin.clone()).with_site(
+            Link::unlimited(),
+            self.renditions.clone(),
+            edge,
+        )
     }
 
     /// Publishes a video of the project.

@@ -35,7 +35,7 @@ pub(super) fn open(
     let start = |folder: &DeliveryFolder| {
         Service::new(
             options(config, node, folder, parts),
-            parts.catalog.clone(),
+            parts.catalog,
             parts.edge.clone(),
             parts.originals.clone(),
         )

@@ -14,7 +14,7 @@ use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::origin;
 use protocol::cluster::alpn::{
-    BANDWIDTH, CA, CHECK, CONFIG, OFFLINE, ORIGIN, Protocol, RENDITION, VERIFY,
+    BANDWIDTH, CA, CHECK, CONFIG, DOWNLOAD, OFFLINE, ORIGIN, Protocol, RENDITION, VERIFY,
 };
 use transport::Threads;
 
@@ -22,6 +22,8 @@ use transport::Threads;
 const UPLOADS_MAX: usize = 1024;
 /// Maximum connections from other nodes per protocol. Each node has one or two.
 pub(crate) const PEERS_MAX: usize = 4096;
+/// Maximum concurrent downloads over QUIC. Further clients use HTTP.
+pub(crate) const DOWNLOADS_MAX: usize = 64;
 /// Maximum connections from browsers and players.
 pub(crate) const PAGES_MAX: usize = 4096;
 
@@ -56,7 +58,7 @@ impl Net {
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
-            OFFLINE, CA, CHECK, CONFIG, ORIGIN,
+            OFFLINE, CA, CHECK, CONFIG, ORIGIN, DOWNLOAD,
         ]
         .map(Protocol::names);
         let mut tls = identity
@@ -218,6 +220,7 @@ impl Net {
             authority_pem: identity.authority_pem(),
             node: Some(name.clone()),
             site: Some(site.clone()),
+            ..Quic::default()
         }))
     }
 }

@@ -13,6 +13,8 @@ pub struct Protocol(&'static str);
 
 /// Uploads from clients.
 pub const UPLOAD: Protocol = Protocol("reelmesh-upload");
+/// Downloads by clients.
+pub const DOWNLOAD: Protocol = Protocol("reelmesh-download");
 /// Transfer of originals and results between nodes.
 pub const BLOB: Protocol = Protocol("reelmesh-blob");
 /// Copies of upload chunks between nodes.

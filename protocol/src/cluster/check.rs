@@ -6,17 +6,23 @@ use crate::Record;
 use crate::id::BlobHash;
 use crate::time::Timestamp;
 
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Request {
     pub blobs: Vec<BlobHash>,
     /// Whether the copies are read and repaired. Otherwise, only their times are returned.
     pub reads: bool,
+    /// The name of a hash algorithm. If set, the node only computes that checksum of the first blob.
+    #[since(6)]
+    pub digest: Option<String>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Response {
     /// One for each requested blob, in the same order.
     pub copies: Vec<Checked>,
+    /// The requested checksum, if the original could be read.
+    #[since(6)]
+    pub digest: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]

@@ -79,6 +79,8 @@ pub struct OriginReport {
     pub missing_copies_bytes: u64,
     /// Its part in a move of the origin.
     pub moving: Option<MoveReport>,
+    /// The nodes through which it transfers files to and from the origin; none if it does so itself.
+    pub through: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]

@@ -315,6 +315,12 @@ rules! {
     /// The origin can be moved, any voter or learner can serve it to workers, and results play from
     /// their outboxes while its node is down.
     manages_origin = 6,
+    /// A video records the node that received it, and its renders prefer that node's site.
+    renders_at_receiving_site = 6,
+    /// A node computes the checksums of its originals for other nodes.
+    hashes_for_peers = 6,
+    /// A disconnected node renders the proxies of its rules.
+    renders_proxies_offline = 6,
 }
 
 impl FormatLevel {

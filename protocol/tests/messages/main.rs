@@ -1,5 +1,6 @@
 //! Checks the encoding of every inter-process message at every format level. See [`Golden`].
 
+mod downloads;
 mod origin;
 
 use protocol::api_token::Secret;
@@ -539,8 +540,10 @@ fn sites(golden: &mut Golden) {
         offset: 300,
         length: u64::MAX,
         fingerprint: Some(hash()),
+        fetch: None,
     };
     golden.check_since(3, "rendition_request", &read);
+    downloads::check(golden, read);
     let found = rendition::FileResponse::Found {
         size_bytes: 1 << 33,
         length: 300,

@@ -19,6 +19,7 @@ pub(super) fn check(golden: &mut Golden, report: &StatusReport) {
             done_bytes: 4,
             total_bytes: 5,
         }),
+        through: vec!["berlin-1".to_owned()],
     };
     let report = StatusReport {
         origin,

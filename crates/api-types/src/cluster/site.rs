@@ -68,6 +68,10 @@ pub struct Site {
     pub seconds_left: Option<u64>,
     /// Number of uploads at this site that are not in the catalogue yet.
     pub waiting_to_sync: u64,
+    /// The nodes at other sites through which its rendered files go to and from the origin. Empty if
+    /// it accesses the origin itself.
+    #[serde(default)]
+    pub origin_through: Vec<String>,
 }
 
 /// Data that is queued for a site's link, in one direction.

@@ -26,6 +26,12 @@ pub struct Quic {
     /// The node's site.
     #[serde(default)]
     pub site: Option<String>,
+    /// Lets the CLI download over QUIC for a day, with its usual credentials.
+    #[serde(default)]
+    pub download_ticket: Option<String>,
+    /// The QUIC hosts and ports of the other nodes that accept the ticket.
+    #[serde(default)]
+    pub download_nodes: Vec<String>,
 }
 
 impl Quic {

@@ -139,6 +139,9 @@ pub struct Video {
     /// The display labels of its fields. They move with the video, and no other project sees them.
     #[since(5)]
     pub field_labels: FieldLabels,
+    /// The node that received its upload.
+    #[since(6)]
+    pub received_by: Option<NodeId>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.

@@ -18,6 +18,7 @@ use super::generation::{Generation, Stage, UnitState};
 use super::job::{Job, Kind, State};
 use crate::Catalog;
 use crate::context::Context;
+use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
 
 /// Links the generation of a file with that of its pieces. Append only.
@@ -154,6 +155,27 @@ impl Catalog {
         self.queue_generation(context, pieces, job.priority);
         job.join = Some(Join::AwaitsPieces);
         self.put_job(context, job);
+    }
+
+    /// The site that has received `video`, if it still has the original.
+    pub(crate) fn home_site(&self, video: &Video) -> Option<&str> {
+        let site = &self.node(video.received_by?)?.site;
+        let mut holders = video.copies.iter().filter_map(|id| self.node(*id));
+        holders.any(|node| node.site == *site).then_some(site)
+    }
+
+    /// Whether `video` is at a site with one rendering node, across a link from the origin. Pieces
+    /// would be no faster there, and the file would come back over the link after its join.
+    fn is_on_location(&self, video: &Video) -> bool {
+        self.home_site(video).is_some_and(|home| {
+            let mut origin_sites = self.settings.sites.iter().filter(|site| site.has_origin);
+            let renderers = self.permanent_members().filter(|it| it.slots > 0);
+
+            origin_sites.clone().next().is_some()
+                && origin_sites.all(|site| site.name != home)
+                && renderers.filter(|node| node.site == home).count() == 1
+                && self.pools().all(|pool| pool.site != home)
+        })
     }
 
     /// Continues after a unit of generation `id` has reached the origin.
@@ -295,6 +317,9 @@ impl Catalog {
                 && (subclip.mode == Mode::Encode || video.sequence().is_some())
         });
         if file.stage != Stage::Building || !(preset.is_some() || is_encoded) {
+            return None;
+        }
+        if self.proxy_of_generation(id).is_some() && self.is_on_location(video) {
             return None;
         }
 

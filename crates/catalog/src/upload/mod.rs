@@ -236,6 +236,9 @@ impl Catalog {
     ) {
         video.blob = Some(blob);
         video.copies = copies;
+        let upload = video.upload.and_then(|id| self.upload(id));
+        let upload = upload.filter(|_| self.level.renders_at_receiving_site());
+        video.received_by = upload.map(|upload| upload.node);
         self.number_pack(&mut video);
         let (id, is_media) = (video.id, video.is_media());
         if let Some(upload) = video.upload {

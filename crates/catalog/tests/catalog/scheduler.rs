@@ -91,6 +91,8 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         failed: None,
         suspect: false,
         copies: Vec::new(),
+        home_site: None,
+        is_pull: false,
         folder: None,
         parked_because: None,
         is_unread: false,

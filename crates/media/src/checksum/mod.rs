@@ -34,6 +34,33 @@ pub enum Algorithm {
     Xxh128,
 }
 
+impl Algorithm {
+    /// The names by which nodes request a checksum from each other.
+    const NAMES: [(Self, &str); 11] = [
+        (Self::Blake3, "blake3"),
+        (Self::C4, "c4"),
+        (Self::Crc32, "crc32"),
+        (Self::Md5, "md5"),
+        (Self::Sha1, "sha1"),
+        (Self::Sha256, "sha256"),
+        (Self::Sha512, "sha512"),
+        (Self::Xxh32, "xxh32"),
+        (Self::Xxh64, "xxh64"),
+        (Self::Xxh3, "xxh3"),
+        (Self::Xxh128, "xxh128"),
+    ];
+
+    pub fn wire_name(self) -> &'static str {
+        let found = Self::NAMES.into_iter().find(|(it, _)| *it == self);
+        found.map_or("", |(_, name)| name)
+    }
+
+    pub fn from_wire_name(name: &str) -> Option<Self> {
+        let found = Self::NAMES.into_iter().find(|(_, it)| *it == name);
+        found.map(|(algorithm, _)| algorithm)
+    }
+}
+
 /// Incremental hasher.
 #[derive(Clone)]
 pub enum Hasher {

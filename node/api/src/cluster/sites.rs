@@ -1,6 +1,6 @@
 //! Serves `/api/v1/sites`: each site's link, traffic and backlog, from the nodes' status reports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api_types::Page;
 use api_types::cluster::site::{Backlog, Site};
@@ -44,6 +44,20 @@ fn all(catalog: &Catalog, reports: &Table, me: NodeId, now: Timestamp) -> Vec<Si
     };
     let site = |(name, nodes): (&&str, &Vec<&Node>)| observer.site(name, nodes);
     sites.iter().map(site).collect()
+}
+
+/// The nodes outside the site of `nodes` through which these use the origin.
+fn origin_through<'a>(
+    nodes: &[&Node],
+    reports: impl Iterator<Item = &'a StatusReport>,
+) -> Vec<String> {
+    let is_own = |name: &String| nodes.iter().any(|node| node.name == *name);
+    let lists = reports.map(|report| &report.origin.through);
+    // A node prefers one at its own site.
+    let remote = lists.filter(|names| !names.iter().any(is_own));
+
+    let names: BTreeSet<&String> = remote.flatten().collect();
+    names.into_iter().cloned().collect()
 }
 
 /// The responding node and what it knows.
@@ -94,6 +108,7 @@ impl Observer<'_> {
             },
             seconds_left: None,
             waiting_to_sync: sum(&queued, |traffic| traffic.waiting_to_sync),
+            origin_through: origin_through(nodes, reports()),
         };
         site.seconds_left = self.seconds_left(&site);
         site

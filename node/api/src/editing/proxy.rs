@@ -243,7 +243,7 @@ fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
     })
 }
 
-/// An edit proxy whose file is in the origin.
+/// An edit proxy whose file is finished.
 pub(crate) struct RenderedProxy {
     pub(crate) video: VideoId,
     /// The key of its file in the origin.
@@ -264,9 +264,9 @@ impl RenderedProxy {
             let proxy = catalog
                 .proxy(id)
                 .ok_or_else(|| Error::proxy_not_found(id))?;
-            let generation = proxy
-                .rendered
-                .and_then(|id| catalog.generation(id).cloned())
+            let generation = catalog
+                .file_of_proxy(proxy)
+                .cloned()
                 .ok_or_else(|| Error::proxy_not_ready(id, proxy.failure.is_some()))?;
             let video = catalog.video(proxy.video);
             let video = video.ok_or_else(|| Error::video_not_found(proxy.video))?;

@@ -129,6 +129,9 @@ pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<
             response
         }
     };
+    if let Some(hash) = found.content_hash() {
+        immutable::set_checksum(&mut response, hash);
+    }
     let disposition =
         HeaderValue::from_str(&attachment(&found.filename)).expect("both names are visible ASCII");
     response

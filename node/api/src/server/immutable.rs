@@ -6,7 +6,9 @@ use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
+use api_types::CHECKSUM_HEADER;
 use bytes::Bytes;
+use protocol::id::BlobHash;
 use protocol::media::manifest::Object;
 
 use super::extract::text;
@@ -129,7 +131,14 @@ pub(crate) async fn file(
     response
         .headers_mut()
         .insert(header::CONTENT_DISPOSITION, disposition);
+    set_checksum(&mut response, file.blake3);
     Ok(response)
+}
+
+/// Names the hash of the whole file, also in the response for a range of it.
+pub(crate) fn set_checksum(response: &mut Response, hash: BlobHash) {
+    let value = HeaderValue::from_str(&hash.to_string()).expect("digits are a valid header value");
+    response.headers_mut().insert(CHECKSUM_HEADER, value);
 }
 
 /// Whether responses of this media type are compressed. Event streams are not: the compressor would

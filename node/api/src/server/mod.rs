@@ -7,6 +7,7 @@ pub(crate) mod client_clock;
 pub(crate) mod connection_limit;
 pub(crate) mod cookie;
 pub(crate) mod cors;
+pub mod download;
 pub(crate) mod expected_values;
 pub(crate) mod extract;
 pub mod h3;

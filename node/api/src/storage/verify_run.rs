@@ -161,7 +161,11 @@ impl Run {
             if self.api.live.online().contains(&node) {
                 let blobs = chunk.iter().map(|(blob, _)| *blob).collect();
                 let size_bytes = if reads { chunk[0].1.size_bytes } else { 0 };
-                let request = Request { blobs, reads };
+                let request = Request {
+                    blobs,
+                    reads,
+                    digest: None,
+                };
                 response = Box::pin(self.api.originals.check_on(node, request, size_bytes)).await;
             }
             let found = response.map(|it| it.copies).unwrap_or_default();

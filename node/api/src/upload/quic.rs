@@ -23,7 +23,7 @@ pub fn router(quic: Reading<Quic>) -> Router {
     route::router(routes(), "").with_state(quic)
 }
 
-/// Get the port and certificate authority for uploads over QUIC
+/// Get the port and certificate authority for uploads and downloads over QUIC
 #[utoipa::path(get, path = "/api/v1/quic", tag = "uploads", responses((status = 200, body = Quic)))]
 async fn quic(State(quic): State<Reading<Quic>>) -> impl IntoResponse {
     ([(header::CACHE_CONTROL, "no-store")], Json(quic.read()))
@@ -46,7 +46,7 @@ mod tests {
             server_name: protocol::cluster::alpn::SERVER_NAME.to_owned(),
             authority_pem: "pem".to_owned(),
             node: Some("alpha".to_owned()),
-            site: None,
+            ..Quic::default()
         };
         let request = Request::get("/api/v1/quic").body(Body::empty()).unwrap();
         let response = router(Reading::new(quic)).oneshot(request).await.unwrap();

@@ -20,7 +20,7 @@ pub(crate) fn proxy(
 ) -> body::editing::proxy::Proxy {
     let video = catalog.video(proxy.video);
     let probe = video.and_then(|video| video.probe.as_deref());
-    let file = proxy.rendered.and_then(|id| catalog.generation(id));
+    let file = catalog.file_of_proxy(proxy);
     let status = catalog.status_of_proxy(proxy);
     let job = proxy
         .rendering

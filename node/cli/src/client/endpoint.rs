@@ -2,11 +2,12 @@
 
 use std::error::Error as StdError;
 use std::net::SocketAddr;
-use std::sync::Once;
-use std::time::Duration;
+use std::sync::{Arc, Once};
+use std::time::{Duration, Instant};
 
 use api_types::NODE_REMOVED_HEADER;
 use api_types::problem::Problem;
+use api_types::upload::quic::Quic;
 use bytes::Bytes;
 use protocol::api_token::Secret;
 use reqwest::header::{self, HeaderValue};
@@ -14,11 +15,15 @@ use reqwest::{Method, Response, StatusCode, Url, redirect};
 use rustls::CertificateError;
 
 use super::super::{Error, Kind};
-use super::{SIGN_IN_HINT, UNREACHABLE_HINT};
+use super::quic::Downloads;
+use super::{SIGN_IN_HINT, UNREACHABLE_HINT, USER_AGENT};
 use crate::progress::print_notice;
 
 /// Largest response body to read, in bytes.
 const BODY_MAX: usize = 64 << 20;
+
+/// A node that responds faster than this is on the local network, where TCP is the faster protocol.
+const NEARBY: Duration = Duration::from_millis(5);
 
 /// Hint for an untrusted certificate.
 const AUTHORITIES: &str =
@@ -47,6 +52,8 @@ pub(super) struct Request<'a> {
     pub(super) rest: Option<(u64, HeaderValue)>,
     /// Requests only the first byte of a file, which the audit log doesn't count as a download.
     pub(super) only_first_byte: bool,
+    /// Whether the response is a file, which can come over QUIC.
+    pub(super) is_download: bool,
 }
 
 impl<'a> Request<'a> {
@@ -62,6 +69,7 @@ impl<'a> Request<'a> {
             key: None,
             rest: None,
             only_first_byte: false,
+            is_download: false,
         }
     }
 
@@ -105,6 +113,17 @@ pub(super) struct Endpoint {
     pub(super) shown: String,
     http: reqwest::Client,
     pub(super) if_removed: IfRemoved,
+    /// Whether the user has named this node, so that downloads come from no other.
+    pub(super) is_chosen: bool,
+    downloads: tokio::sync::Mutex<Transport>,
+}
+
+/// How downloads reach this machine.
+#[derive(Debug)]
+enum Transport {
+    Undecided,
+    Http,
+    Quic(Arc<Downloads>),
 }
 
 /// What happens to the outdated response of a node that was removed from its cluster.
@@ -128,7 +147,7 @@ impl Endpoint {
             ));
         };
         let mut builder = reqwest::Client::builder()
-            .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
+            .user_agent(USER_AGENT)
             .connect_timeout(connect_timeout)
             .timeout(Duration::from_secs(30))
             // Follow no redirects and use no proxy, so that the token never goes to another
@@ -149,6 +168,11 @@ impl Endpoint {
             // Skip loading the system's certificate authorities.
             builder = builder.tls_certs_only([]);
         }
+        let downloads = if is_loopback(&url) {
+            Transport::Http
+        } else {
+            Transport::Undecided
+        };
         let shown = shown(url);
         let http = builder.build().map_err(|error| {
             let cause = error
@@ -162,6 +186,8 @@ impl Endpoint {
             shown,
             http,
             if_removed: IfRemoved::Use,
+            is_chosen: true,
+            downloads: downloads.into(),
         })
     }
 
@@ -224,10 +250,16 @@ impl Endpoint {
         } else if request.only_first_byte {
             sent = sent.header(header::RANGE, "bytes=0-0");
         }
-        let response = sent
-            .send()
-            .await
-            .map_err(|error| self.unreachable(&error))?;
+        let sent = sent.build().map_err(|error| self.unreachable(&error))?;
+        if request.is_download
+            && let Some(response) =
+                Box::pin(self.send_over_quic(request.path, &sent, token)).await?
+        {
+            return Ok(response);
+        }
+
+        let response = self.http.execute(sent).await;
+        let response = response.map_err(|error| self.unreachable(&error))?;
         let status = response.status();
         let has_changed = status.is_success() && request.method != Method::GET;
         if response.headers().contains_key(NODE_REMOVED_HEADER) && !has_changed {
@@ -240,6 +272,65 @@ impl Endpoint {
             return Err(Failure::Refused(self.moved(&response)));
         }
         Err(self.failure(status, response).await)
+    }
+
+    /// Returns `None` if the request has to go over HTTP. That includes refusals, because only there
+    /// do they come with their explanation.
+    async fn send_over_quic(
+        &self,
+        path: &str,
+        request: &reqwest::Request,
+        token: Option<Secret>,
+    ) -> Result<Option<Response>, Failure> {
+        // The link may have been down, the node may be gone, or the ticket may have expired.
+        for after_failure in [Transport::Undecided, Transport::Http] {
+            let mut transport = self.downloads.lock().await;
+            if matches!(*transport, Transport::Undecided) {
+                *transport = self.choose_transport(token).await?;
+            }
+            let Transport::Quic(downloads) = &*transport else {
+                break;
+            };
+            let downloads = Arc::clone(downloads);
+            drop(transport);
+
+            let Some(response) = downloads.send(path, request).await else {
+                *self.downloads.lock().await = after_failure;
+                continue;
+            };
+            if response.status().is_server_error() {
+                // The node may be cut off, and would then delay every further file too.
+                *self.downloads.lock().await = Transport::Http;
+            }
+            return Ok(response.status().is_success().then_some(response));
+        }
+        Ok(None)
+    }
+
+    async fn choose_transport(&self, token: Option<Secret>) -> Result<Transport, Failure> {
+        let mut request = self.http.get(format!("{}/api/v1/quic", self.base));
+        if let Some(token) = token {
+            request = request.bearer_auth(token);
+        }
+        let began = Instant::now();
+        let response = request.send().await;
+        let response = response.map_err(|error| self.unreachable(&error))?;
+        let body = self.body(response).await?;
+        let took = began.elapsed();
+
+        let quic = serde_json::from_slice::<Quic>(&body).ok();
+        let url = Url::parse(&self.base).ok();
+        let host = url.as_ref().and_then(Url::host_str);
+        let Some((quic, host)) = quic.zip(host).filter(|_| took >= NEARBY) else {
+            return Ok(Transport::Http);
+        };
+        let mut addresses = vec![quic.address(host, false)];
+        if !self.is_chosen {
+            addresses.extend(quic.download_nodes.iter().cloned());
+        }
+
+        let downloads = Downloads::connect(quic, &addresses, took).await;
+        Ok(downloads.map_or(Transport::Http, |it| Transport::Quic(Arc::new(it))))
     }
 
     fn on_removed(&self, status: StatusCode) -> Result<(), Failure> {

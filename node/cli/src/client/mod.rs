@@ -6,6 +6,7 @@ pub(crate) mod matching;
 mod named;
 mod once_only;
 pub(crate) mod places;
+mod quic;
 mod resume;
 pub(crate) mod transfer;
 mod tus;
@@ -30,6 +31,8 @@ use super::{Error, Kind, Shared};
 use crate::access::login;
 pub(crate) use endpoint::is_loopback;
 use endpoint::{Endpoint, Failure, IfRemoved, Request};
+
+const USER_AGENT: &str = concat!("reelmesh/", env!("CARGO_PKG_VERSION"));
 
 /// Download timeout. It is long because a file may be large and the link slow.
 const DOWNLOAD_MAX: Duration = Duration::from_hours(24);
@@ -116,6 +119,7 @@ impl Client {
         let nodes = bases.into_iter().map(|base| {
             let mut node = Endpoint::new(base, connect_max)?;
             node.if_removed = if_removed;
+            node.is_chosen = shared.to.is_some();
             Ok(node)
         });
         Ok(Self {
@@ -369,28 +373,16 @@ impl Client {
         error
     }
 
-    /// Downloads `path` into `part` and closes it.
+    /// Downloads `path` into `part` and closes it. It is verified if the node sends a checksum.
     pub async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
         self.download_observed(path, part, &mut |_| ()).await?;
         Ok(())
     }
 
-    /// Like [`Self::download`], and compares the file with the node's checksum. Returns whether the
-    /// node sent one.
+    /// Like [`Self::download`], and returns whether the node sent a checksum.
     pub async fn download_verified(&self, path: &str, part: &mut Part) -> Result<bool, Error> {
-        let mut hasher = Box::new(blake3::Hasher::new());
-        let mut see = |bytes: &[u8]| {
-            hasher.update(bytes);
-        };
-        let headers = self.download_observed(path, part, &mut see).await?;
-        let Some(expected) = headers.get(CHECKSUM_HEADER) else {
-            return Ok(false);
-        };
-        if expected.as_bytes() != hasher.finalize().to_string().as_bytes() {
-            let message = format!("the download from {} has a wrong checksum", self.shown());
-            return Err(Error::new(Kind::Failed, message).hint("run the command again"));
-        }
-        Ok(true)
+        let headers = self.download_observed(path, part, &mut |_| ()).await?;
+        Ok(headers.contains_key(CHECKSUM_HEADER))
     }
 
     /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
@@ -438,40 +430,64 @@ impl Client {
         part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
     ) -> Result<header::HeaderMap, Error> {
-        request.timeout = Some(DOWNLOAD_MAX);
+        (request.timeout, request.is_download) = (Some(DOWNLOAD_MAX), true);
         let mut response = self.open(&request).await?;
-        // Try each other node only once: a damaged file fails at the same offset on all of them.
-        let mut others = self.nodes.len() - 1;
+        let headers = response.headers().clone();
+        let mut hasher = Box::new(blake3::Hasher::new());
+
+        // Without progress, each other node is tried only once: a damaged file fails at the same
+        // offset on all of them.
+        let (mut others, mut resumed_at) = (self.nodes.len() - 1, 0);
         loop {
             match response.chunk().await {
                 Ok(Some(chunk)) => {
                     see(&chunk);
+                    hasher.update(&chunk);
                     part.write(&chunk)?;
                 }
                 Ok(None) => break,
                 Err(error) => {
                     let error = self.node().unreachable(&error).into();
-                    let tag = response.headers().get(header::ETAG);
-                    let Some(tag) = tag.filter(|_| others > 0) else {
+                    let has_progress = part.size_bytes() > resumed_at;
+                    let tag = headers.get(header::ETAG);
+                    let Some(tag) = tag.filter(|_| has_progress || others > 0) else {
                         return Err(error);
                     };
-                    others -= 1;
-                    request.rest = Some((part.size_bytes(), tag.clone()));
-                    response = self.rest(&request).await?.ok_or(error)?;
+
+                    others -= usize::from(!has_progress);
+                    resumed_at = part.size_bytes();
+                    request.rest = Some((resumed_at, tag.clone()));
+                    response = Box::pin(self.rest(&request)).await.ok_or(error)?;
                 }
             }
         }
+
+        let expected = headers.get(CHECKSUM_HEADER);
+        if expected.is_some_and(|it| it.as_bytes() != hasher.finalize().to_hex().as_bytes()) {
+            let message = format!("the download from {} has a wrong checksum", self.shown());
+            return Err(Error::new(Kind::Failed, message).hint("run the command again"));
+        }
         part.close()?;
-        Ok(response.headers().clone())
+        Ok(headers)
     }
 
-    /// Resumes a download on the next node; `None` if that node does not have the same file.
-    async fn rest(&self, request: &Request<'_>) -> Result<Option<Response>, Error> {
+    /// Resumes a download on the next node, and waits for one if none responds. Returns `None` if the
+    /// node can't send the rest of the same file.
+    async fn rest(&self, request: &Request<'_>) -> Option<Response> {
         let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
         self.current.store(next, Ordering::Relaxed);
-        let response = self.open(request).await?;
-        let is_rest = response.status() == StatusCode::PARTIAL_CONTENT;
-        Ok(is_rest.then_some(response))
+
+        let mut opened = self.open(request).await;
+        if opened
+            .as_ref()
+            .is_err_and(|error| error.kind() == Kind::Unreachable)
+        {
+            self.fail_over().await.ok()?;
+            opened = self.open(request).await;
+        }
+        opened
+            .ok()
+            .filter(|it| it.status() == StatusCode::PARTIAL_CONTENT)
     }
 
     /// Builds a mutating request. If there are several nodes and the path supports it, the request

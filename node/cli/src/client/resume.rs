@@ -72,6 +72,7 @@ impl Client {
         let tag = HeaderValue::try_from(format!("\"{tag}\"")).ok();
         let request = Request {
             timeout: Some(DOWNLOAD_MAX),
+            is_download: true,
             rest: tag.filter(|_| offset > 0).map(|tag| (offset, tag)),
             ..Request::get(path, &[])
         };

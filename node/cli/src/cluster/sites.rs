@@ -5,6 +5,7 @@ use api_types::cluster::site::{Backlog, Site};
 use clap::Subcommand;
 
 use crate::client::Client;
+use crate::progress::print_notice;
 use crate::{Error, Shared, examples, table};
 
 const HEAD: [&str; 11] = [
@@ -38,7 +39,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let Action::Ls = args.action.unwrap_or(Action::Ls);
     let page: Page<Site> = Client::new(shared)?.fetch("/sites", &[]).await?;
     table::print_list(shared, &page.items, "No sites.", HEAD, row);
+    // Scripts read the table, so it can't get another column.
+    if !shared.json && page.items.len() > 1 {
+        let paths: Vec<String> = page.items.iter().map(origin_path).collect();
+        print_notice(&format!("Access to the origin: {}.", paths.join("; ")));
+    }
     Ok(())
+}
+
+fn origin_path(site: &Site) -> String {
+    let path = match site.origin_through.as_slice() {
+        [] => format!("{} directly", site.name),
+        nodes => format!("{} through {}", site.name, nodes.join(", ")),
+    };
+    table::printable(&path)
 }
 
 fn row(site: &Site) -> [String; HEAD.len()] {
@@ -116,7 +130,9 @@ mod tests {
             to_receive: Backlog::default(),
             seconds_left: Some(3_800),
             waiting_to_sync: 3,
+            origin_through: vec!["berlin-1".to_owned()],
         };
+        assert_eq!(origin_path(&site), "lyon through berlin-1");
         assert_eq!(
             row(&site).join("|"),
             "lyon|up|1/2|24.3 ms|20.0 Mbit/s|19.9 Mbit/s|0.0 Mbit/s|9.50 GB|0 B|1 h 4 min|3"

@@ -44,11 +44,13 @@ impl ChangeTracker {
     ) -> bool {
         let mut videos = BTreeSet::new();
         let (mut proxies, mut subclips) = (BTreeSet::new(), BTreeSet::new());
+        let mut generations = BTreeSet::new();
         let mut has_deletions = false;
         loop {
             match self.effects.try_recv() {
                 Ok(Effect::VideoChanged(video)) => drop(videos.insert(video)),
                 Ok(Effect::ProxyChanged(proxy)) => drop(proxies.insert(proxy)),
+                Ok(Effect::GenerationChanged(id)) => drop(generations.insert(id)),
                 Ok(Effect::SubclipChanged(subclip)) => drop(subclips.insert(subclip)),
                 Ok(
                     Effect::VideoDeleted { video, .. }
@@ -84,6 +86,8 @@ impl ChangeTracker {
             return true;
         }
         catalog.read(|all| {
+            let files = generations.into_iter();
+            videos.extend(files.filter_map(|id| Some(all.proxy_of_generation(id)?.video)));
             videos.extend(
                 proxies
                     .into_iter()

@@ -36,7 +36,7 @@ impl RenderedFile {
         unit: Unit,
     ) -> Result<Self, Error> {
         let key = key_of(generation, &names::unit_manifest(unit));
-        let bytes = edge.get_uncached(&key, manifest::BYTES_MAX).await?;
+        let bytes = edge.get(&key).await?;
         let manifest =
             manifest::parse(unit, &bytes).map_err(|error| Error::Origin(error.to_string()))?;
         let object = match unit {

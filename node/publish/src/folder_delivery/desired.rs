@@ -13,7 +13,7 @@ use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
 use node_base::config::FileKind;
 use node_base::delivery_journal::record::{File, OnCard, Source, Subject};
-use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
+use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
 use super::names;
@@ -36,6 +36,8 @@ pub struct Rules {
     /// Only edit proxies of this preset.
     pub preset: Option<String>,
     pub files: BTreeSet<FileKind>,
+    /// The nodes whose proxies are delivered before they are in the origin.
+    pub nearby: BTreeSet<NodeId>,
 }
 
 /// A file that belongs in the delivery folder.
@@ -200,7 +202,10 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
             Some(preset) => *preset == proxy.preset.name,
             None => proxy.preset.is_for_editing(),
         };
-        let generation = proxy.rendered.filter(|_| is_needed)?;
+        let unpublished = catalog.unpublished_file(proxy);
+        let unpublished = unpublished.filter(|(_, node)| rules.nearby.contains(node));
+        let generation = proxy.rendered.or_else(|| Some(unpublished?.0.id));
+        let generation = generation.filter(|_| is_needed)?;
         let proxy = proxy.id;
         Some(Source::Proxy { proxy, generation })
     });
@@ -325,7 +330,10 @@ pub fn is_gone(catalog: &Catalog, file: &File) -> bool {
             false
         }
         Subject::Proxy { video, .. } => match file.source {
-            Source::Proxy { proxy, .. } => catalog.proxy(proxy).is_none(),
+            // An offline proxy can be lost with its node. Its file stays until the rule replaces it.
+            Source::Proxy { proxy, .. } => {
+                catalog.proxy(proxy).is_none() && !catalog.expects_first_proxy(*video)
+            }
             _ => catalog.video(*video).is_none(),
         },
         Subject::Subclip { subclip, .. } => {

@@ -35,18 +35,19 @@ use media::checksum::Algorithm;
 use node_base::config::{FileKind, NameConflicts};
 use node_base::delivery_journal::Journals;
 use node_base::delivery_journal::record::{Entry, File, Source, Subject, original_key};
-use node_base::runtime::{blocking, now};
+use node_base::runtime::{blocking, now, spawn};
 use node_cluster::node_status::Table;
 use node_storage::blob;
 use node_storage::edge::Edge;
 use node_storage::mount::Mount;
 use plan::{Plan, Write};
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 use queue::{Queue, Step, turn};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 use tracing::{debug, info};
 use warnings::{Cause, Problems};
 use write::PartialFile;
@@ -66,6 +67,9 @@ const PLAN_EVERY: Span = Span::from_secs(5);
 
 /// Delay after a change in the catalogue, to batch several changes.
 const COLLECT: Duration = Duration::from_secs(1);
+
+/// The longest time that a step waits for an original's checksum, before other steps get their turn.
+const HASHING_TURN: Duration = Duration::from_secs(1);
 
 /// Settings of one delivery folder.
 #[derive(Debug, Clone)]
@@ -139,8 +143,14 @@ pub struct Service {
     is_outdated: bool,
     /// Whether the newest plan writes files whose old copies have to be removed afterwards.
     is_moving: bool,
+    /// Whether the node was disconnected during the last step.
+    is_offline: bool,
+    /// The checksum that is being computed for a card.
+    hashing: Option<(BlobHash, Hashing)>,
     troubles: Problems,
 }
+
+type Hashing = AbortOnDropHandle<Result<String, blob::reading::Error>>;
 
 /// The known state of the folder.
 #[derive(Debug, Default)]
@@ -156,10 +166,11 @@ impl Service {
     /// Creates the service. Also returns a receiver for its current warnings.
     pub fn new(
         options: Options,
-        catalog: Handle,
+        catalog: &Handle,
         edge: Edge,
         originals: blob::Fetcher,
     ) -> (Self, watch::Receiver<Vec<String>>) {
+        let catalog = catalog.with_local_view();
         let (troubles, warnings) = Problems::new(&options.location.path);
         let state = State {
             journals: Journals::without(options.others.clone()),
@@ -181,6 +192,8 @@ impl Service {
             planned_at: None,
             is_outdated: true,
             is_moving: false,
+            is_offline: false,
+            hashing: None,
             troubles,
         };
         (service, warnings)
@@ -244,6 +257,8 @@ impl Service {
 
     /// Runs one step that is due. Returns false if there is none.
     pub async fn step(&mut self, now: Timestamp) -> bool {
+        let is_offline = self.catalog.is_disconnected();
+        self.is_outdated |= std::mem::replace(&mut self.is_offline, is_offline) != is_offline;
         self.follow().await;
         self.watch_nodes(now);
         let is_due = self.queue.due().is_some_and(|due| due <= now);
@@ -320,6 +335,7 @@ impl Service {
             restricted,
             preset: self.options.preset.clone(),
             files: self.options.files.clone(),
+            nearby: self.nearby_nodes(),
         };
         if self.rules.as_ref() != Some(&rules) {
             self.news.forget();
@@ -329,6 +345,21 @@ impl Service {
             .update(&self.catalog, &rules, &mut self.desired)
             .await;
         self.rules = Some(rules);
+    }
+
+    /// The nodes at this site, if their files take long to reach the origin.
+    fn nearby_nodes(&self) -> BTreeSet<NodeId> {
+        if !self.is_offline && !self.edge.is_origin_far() {
+            return BTreeSet::new();
+        }
+
+        let me = self.catalog.node();
+        self.catalog.read(|all| {
+            let nodes = all.permanent_members().map(|node| node.id);
+            nodes
+                .filter(|node| all.sites_between(me, *node).is_none())
+                .collect()
+        })
     }
 
     /// Opens the folder and reads the journals and claims of other nodes.
@@ -355,7 +386,10 @@ impl Service {
 
     async fn plan(&mut self, folder: &Folder, now: Timestamp) {
         // A node that has just started may lack the newest videos, and would remove their files.
-        if let Err(error) = self.catalog.linearize().await {
+        // So may a disconnected one, which therefore only adds its site's new proxies.
+        if !self.is_offline
+            && let Err(error) = self.catalog.linearize().await
+        {
             debug!(%error, "skipped planning a delivery folder, because the catalogue may be outdated");
             return;
         }
@@ -387,13 +421,22 @@ impl Service {
         .await;
         self.desired = desired;
         let Plan {
-            writes,
+            mut writes,
             mut moved,
             unwanted,
             is_moving,
         } = plan;
         self.is_moving = is_moving;
-        moved.extend(unwanted.into_iter().filter(|path| self.is_gone(path)));
+        let pending = self.catalog.pending().videos();
+        moved.extend(
+            unwanted
+                .into_iter()
+                .filter(|path| self.is_gone(path, &pending)),
+        );
+        if self.is_offline {
+            moved.clear();
+            self.keep_additions(&mut writes);
+        }
         // Removals go first, because they free space.
         let removals = moved.into_iter().map(|path| Step::Remove { path });
         let steps: Vec<Step> = removals
@@ -411,9 +454,37 @@ impl Service {
         self.is_outdated = false;
     }
 
-    fn is_gone(&self, path: &str) -> bool {
+    /// Keeps the writes of proxies that aren't in the origin yet, and that replace no file. The other
+    /// side of an outage can share the folder, and may have replaced or removed any other file.
+    fn keep_additions(&self, writes: &mut Vec<Write>) {
         let state = lock(&self.state);
-        let file = state.journals.delivered().file(path);
+        let files = state.journals.delivered().files();
+        let taken: BTreeSet<&str> = files.map(|(path, _)| plan::path_stem(path)).collect();
+
+        self.catalog.read(|all| {
+            writes.retain(|write| {
+                let Source::Proxy { proxy, .. } = write.source else {
+                    return false;
+                };
+                all.proxy(proxy).is_some_and(|it| it.rendered.is_none())
+                    && !taken.contains(&*write.path_stem)
+            });
+        });
+    }
+
+    /// The catalogue can lack the `pending` videos for a while after an outage.
+    fn is_gone(&self, path: &str, pending: &BTreeSet<VideoId>) -> bool {
+        let state = lock(&self.state);
+        let file = state
+            .journals
+            .delivered()
+            .file(path)
+            .filter(|file| match file.subject {
+                Subject::Proxy { video, .. } | Subject::Subclip { video, .. } => {
+                    !pending.contains(&video)
+                }
+                Subject::ChecksumFile { .. } => pending.is_empty(),
+            });
         file.is_some_and(|file| self.catalog.read(|all| desired::is_gone(all, file)))
     }
 
@@ -474,8 +545,7 @@ impl Service {
         Ok(true)
     }
 
-    /// Hashes the next original of a card, or writes its checksum file once all are hashed. Hashing
-    /// one original per call lets new proxies be delivered in between.
+    /// Hashes the next original of a card, or writes its checksum file once all are hashed.
     async fn write_list(
         &mut self,
         folder: Folder,
@@ -503,8 +573,9 @@ impl Service {
         let text = match next {
             Next::List(text) => Bytes::from(text),
             Next::Hash { blake3, size_bytes } => {
-                let original = self.originals.open(blake3, size_bytes).await?;
-                let hash = original.digest(Algorithm::Xxh128).await?;
+                let Some((blake3, hash)) = self.hash(blake3, size_bytes).await? else {
+                    return Ok(false);
+                };
                 let change = (original_key(&blake3), Some(Entry::Original(hash)));
                 let state = Arc::clone(&self.state);
                 blocking(move || {
@@ -528,6 +599,30 @@ impl Service {
             info!(path, size_bytes, "checksum file delivered");
         }
         Ok(true)
+    }
+
+    /// Waits briefly for the checksum that is being computed, and starts with `blob` if there is none.
+    /// It is computed in the background, so that new proxies are delivered meanwhile.
+    async fn hash(
+        &mut self,
+        blob: BlobHash,
+        size_bytes: u64,
+    ) -> Result<Option<(BlobHash, String)>, Error> {
+        let originals = self.originals.clone();
+        let (blob, task) = self.hashing.get_or_insert_with(|| {
+            let task = spawn(async move {
+                let original = originals.open(blob, size_bytes).await?;
+                original.digest(Algorithm::Xxh128).await
+            });
+            (blob, AbortOnDropHandle::new(task))
+        });
+
+        let blob = *blob;
+        let Ok(ended) = tokio::time::timeout(HASHING_TURN, task).await else {
+            return Ok(None);
+        };
+        self.hashing = None;
+        Ok(Some((blob, ended.map_err(io::Error::other)??)))
     }
 
     async fn begin(

@@ -261,7 +261,7 @@ fn id(subject: &Subject) -> String {
 }
 
 /// `path` without the extension.
-fn path_stem(path: &str) -> &str {
+pub(super) fn path_stem(path: &str) -> &str {
     path.rsplit_once('.').map_or(path, |(stem, _)| stem)
 }
 

@@ -79,7 +79,7 @@ impl World {
         let originals = Fetcher::alone(blobs.clone(), catalog.clone());
         let (service, warnings) = Service::new(
             options,
-            catalog.clone(),
+            catalog,
             node_storage::edge::Edge::in_memory(origin.clone(), 1 << 20),
             originals,
         );
@@ -661,4 +661,26 @@ async fn a_users_copy_or_edit_of_a_moved_proxy_is_not_replaced() {
         assert_eq!(world.tree()["Day 2/Proxy/a.mov"], content);
         assert!(node.warnings()[0].contains("already has the same name"));
     }
+}
+
+#[tokio::test]
+async fn a_disconnected_node_leaves_the_files_of_the_other_side_alone() {
+    let world = World::new().await;
+    let (cluster, mut node) = (&world.cluster, world.start(|_| {}));
+    let deleted = cluster.video(None, "deleted.mp4").await;
+    let replaced = cluster.video(None, "replaced.mp4").await;
+    let proxy = cluster.proxy(deleted, "prores-proxy", "old").await;
+    cluster.proxy(replaced, "prores-proxy", "old").await;
+    node.run(0).await;
+
+    let delete = Command::Proxy(ProxyCommand::Delete { proxy });
+    cluster.propose(delete).await;
+    cluster.proxy(replaced, "prores-lt", "new").await;
+    cluster.catalog.simulate_outage(true);
+    node.run(10).await;
+    world.check(&[("Proxy/deleted.mov", "old"), ("Proxy/replaced.mov", "old")]);
+
+    cluster.catalog.simulate_outage(false);
+    node.run(20).await;
+    world.check(&[("Proxy/replaced.mov", "new")]);
 }

@@ -188,13 +188,17 @@ pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
     // An offline render is in the outbox before the catalogue has its generation. Its item stays
     // pending until then, so read the items first.
     let items = context.catalog.pending().own_items();
-    let adopting: BTreeSet<GenerationId> = items
-        .iter()
-        .filter_map(|item| Some(item.as_file()?.render.as_ref()?.generation))
-        .collect();
+    let mut kept: BTreeSet<GenerationId> = items.iter().filter_map(|it| it.generation()).collect();
     // Wait until the catalogue is up to date. Otherwise it may lack a generation that this node is
     // working on.
     context.catalog.linearize().await?;
+    // A held upload's results are published if it is restored.
+    context.catalog.read(|catalog| {
+        let held = catalog.held_uploads().map(|it| it.video.id);
+        let generations = held.flat_map(|video| catalog.generations_in_trash(video));
+        kept.extend(generations.map(|generation| generation.id));
+    });
+
     let mut result = Ok(());
     for generation in found {
         let dead = context.catalog.read(|catalog| {
@@ -202,7 +206,7 @@ pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
                 .generation(generation)
                 .is_none_or(|generation| generation.stage != Stage::Building)
         });
-        if dead && !adopting.contains(&generation) {
+        if dead && !kept.contains(&generation) {
             let folder = outbox.join(generation.to_string());
             let removed = retention::remove_folder(&folder).await;
             let removed = removed.map_err(failed(&folder));

@@ -25,6 +25,7 @@ use media::hls::{manifest, playlist};
 use node_base::runtime::now;
 use node_cluster::node_status::Table;
 use node_storage::bandwidth::Link;
+use node_storage::edge::Edge;
 use node_storage::origin::{self, Origin};
 use node_storage::renditions::Renditions;
 use protocol::id::{GenerationId, NodeId};
@@ -100,7 +101,6 @@ pub(super) enum Error {
 #[derive(Debug)]
 pub struct Service {
     pub(super) context: Context,
-    origins: origin::Handle,
     monitor: Monitor,
     writer: Writer,
     cleanup: Cleanup,
@@ -112,8 +112,10 @@ pub(super) struct Context {
     pub(super) options: Options,
     catalog: Handle,
     origin: Origin,
+    origins: origin::Handle,
     link: Link,
     renditions: Option<Renditions>,
+    edge: Option<Edge>,
     /// Makes the monitor check the origin now, after a failure.
     failure: Notify,
     /// The generation whose playlists this node is writing. The cleanup leaves it for a later pass.
@@ -136,12 +138,13 @@ impl Service {
                 options,
                 catalog,
                 origin: origins.current(),
+                origins,
                 link: Link::unlimited(),
                 renditions: None,
+                edge: None,
                 failure: Notify::new(),
                 writing: watch::Sender::default(),
             },
-            origins,
             monitor: Monitor::new(),
             writer: Writer::default(),
             cleanup: Cleanup::default(),
@@ -150,7 +153,8 @@ impl Service {
 
     /// Makes the service adapt to the site's link, and keep the units that the site wants.
     #[must_use]
-    pub fn with_site(mut self, link: Link, renditions: Renditions) -> Self {
+    pub fn with_site(mut self, link: Link, renditions: Renditions, edge: Edge) -> Self {
+        self.context.edge = Some(edge);
         self.context.link = link;
         self.context.renditions = Some(renditions);
         self
@@ -166,7 +170,7 @@ impl Service {
         let work = async {
             loop {
                 self.publish_until_moved().await;
-                self.context.origin = self.origins.current();
+                self.context.origin = self.context.origins.current();
                 self.monitor.reset();
             }
         };
@@ -189,7 +193,7 @@ impl Service {
         let scrub = Box::pin(Scrub::default().run(context, is_ours));
         tokio::select! {
             _ = futures::future::join(loops, scrub) => {}
-            () = self.origins.replaced(&context.origin) => {}
+            () = self.context.origins.replaced(&context.origin) => {}
         }
     }
 }

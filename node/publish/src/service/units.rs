@@ -14,7 +14,8 @@ use catalog::render::generation::{Stage, UnitState};
 use coordinator::raft;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use media::hls::names;
-use node_storage::bandwidth::{self, Class};
+use node_storage::bandwidth;
+use node_storage::origin::Origin;
 use node_telemetry::metrics;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -122,9 +123,7 @@ async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error>
         Ok(Some(size_bytes)) => {
             metrics::published(size_bytes, began.elapsed());
             info!(%video, %generation, %unit, size_bytes, "unit published");
-            if let Some(renditions) = &context.renditions
-                && let Err(error) = renditions.keep_unit(video, generation, unit, &folder).await
-            {
+            if let Err(error) = keep(context, finished, &folder).await {
                 warn!(%video, %generation, %unit, %error, "cannot keep a unit at this site");
             }
             Command::PublishUnit(PublishUnit {
@@ -164,6 +163,29 @@ async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error>
     Ok(())
 }
 
+/// Keeps a unit in the local renditions and in the cache, as far as they want it.
+async fn keep(context: &Context, finished: Finished, folder: &Path) -> std::io::Result<()> {
+    let Finished {
+        video,
+        generation,
+        unit,
+        ..
+    } = finished;
+    if let Some(renditions) = &context.renditions {
+        renditions
+            .keep_unit(video, generation, unit, folder)
+            .await?;
+    }
+
+    let generation = context
+        .catalog
+        .read(|all| all.generation(generation).cloned());
+    match context.edge.as_ref().zip(generation) {
+        Some((edge, generation)) => edge.keep_unit(&generation, unit, folder).await,
+        None => Ok(()),
+    }
+}
+
 /// Writes the unit's files and then its manifest. Returns the size of the files, or `None` if this
 /// result has been superseded.
 async fn upload(
@@ -177,10 +199,17 @@ async fn upload(
         origin,
         ..
     } = context;
-    let urgent = finished
-        .is_on_demand
-        .then(|| origin.urgent().as_class(Class::Viewer));
-    let origin = urgent.as_ref().unwrap_or(origin);
+    let prioritised = |origin: &Origin| {
+        if finished.is_on_demand {
+            origin.urgent()
+        } else {
+            origin.clone()
+        }
+    };
+    let relayed = context.origins.relayed();
+    let relayed = relayed.filter(|it| it.version() == origin.version());
+    let (origin, relayed) = (&prioritised(origin), relayed.as_ref().map(prioritised));
+
     let base = catalog.read(|catalog| {
         let generation = catalog.generation(finished.generation);
         generation.map(|generation| node_storage::origin::folder_of(generation))
@@ -189,8 +218,10 @@ async fn upload(
         return Ok(None);
     };
     context.confirm_before_write().await?;
+    // A relay that fails isn't used for the next attempt.
+    let files = relayed.as_ref().unwrap_or(origin);
     let (manifest, bytes) =
-        uploader::upload_files(origin, &base, finished.unit, folder, &options.keep).await?;
+        uploader::upload_files(files, &base, finished.unit, folder, &options.keep).await?;
     // The order matters. A successor writes its manifest only after this result is superseded, and
     // so after `standing` was read. The conditional write then fails, however late it arrives.
     let key = format!("{base}/{}", names::unit_manifest(finished.unit));

@@ -2,9 +2,11 @@
 
 use std::io;
 
-use catalog::upload::offline::File;
+use catalog::upload::offline::{File, PendingProxy};
 use node_base::runtime::blocking;
 use node_storage::renditions;
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
 
 use crate::outbox::{self, Durability, Outbox};
 
@@ -27,9 +29,29 @@ impl Adoption {
         let Some(render) = &file.render else {
             return Ok(());
         };
-        let (outbox, generation) = (self.outbox.clone(), render.generation);
-        let folder = self.renditions.folder(file.video, generation);
-        let units: Vec<_> = render.finished.keys().copied().collect();
+        let units = render.finished.keys().copied().collect();
+        self.link(file.video, render.generation, units).await
+    }
+
+    /// Like [`Self::fill_outbox`], for a finished proxy.
+    ///
+    /// # Errors
+    /// The same.
+    pub async fn fill_outbox_with_proxy(&self, proxy: &PendingProxy) -> io::Result<()> {
+        self.link(proxy.video, proxy.generation, vec![Unit::Proxy])
+            .await
+    }
+
+    async fn link(
+        &self,
+        video: VideoId,
+        generation: GenerationId,
+        units: Vec<Unit>,
+    ) -> io::Result<()> {
+        let (outbox, folder) = (
+            self.outbox.clone(),
+            self.renditions.folder(video, generation),
+        );
         blocking(move || {
             units.into_iter().try_for_each(|unit| {
                 let scratch = outbox.begin_adoption(generation, unit)?;
@@ -51,7 +73,6 @@ mod tests {
 
     use media::verify;
     use protocol::id::BlobHash;
-    use protocol::job::Unit;
     use protocol::media::manifest::Manifest;
     use testkit::samples;
 

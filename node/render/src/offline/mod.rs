@@ -1,10 +1,11 @@
-//! Renders the uploads that this node has received while it is disconnected.
+//! Renders this node's uploads and their proxies while it is disconnected.
 //!
 //! Each unit becomes durable in the local renditions before its item records it, so a restart
 //! continues with the missing units. The service stops when the majority is back; [`Adoption`] then
 //! hands the finished units to the publisher.
 
 mod adoption;
+mod proxies;
 mod queue;
 mod step;
 
@@ -22,6 +23,7 @@ use protocol::failure::Failure;
 use protocol::id::VideoId;
 use tokio::sync::watch;
 use tokio::task::{self, JoinError, JoinSet};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
@@ -31,8 +33,11 @@ use self::step::Context;
 use crate::local_workers::{LocalWorkers, create_empty};
 use crate::runner::Running;
 
-/// Interval for polling the connection, the free slots and the pending items, if there are any.
+/// Interval for polling the connection, the free slots and the pending items.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Minimum interval between searches for missing proxies, which read all rules.
+const PLAN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The offline rendering service.
 #[derive(Debug)]
@@ -42,6 +47,8 @@ pub struct Service {
     queue: Queue,
     tasks: JoinSet<Result<(), Failure>>,
     running: BTreeMap<task::Id, (VideoId, Step)>,
+    /// When proxies were last planned, and the version of the view at that time.
+    planned: Option<(Instant, u64)>,
 }
 
 impl Service {
@@ -70,30 +77,39 @@ impl Service {
             queue: Queue::default(),
             tasks: JoinSet::new(),
             running: BTreeMap::new(),
+            planned: None,
         })
     }
 
     pub async fn run(mut self, shutdown: CancellationToken) {
-        let pending = self.context.catalog.pending().clone();
-        let mut changes = pending.changes();
         while !shutdown.is_cancelled() {
-            changes.mark_unchanged();
-            let is_idle = pending.own_items().is_empty();
             let workers = &self.context.workers;
             let must_yield = workers.is_resting() && self.yields != YieldPolicy::Finished;
             if must_yield || workers.is_held() || !self.context.catalog.is_disconnected() {
                 self.stop().await;
             } else {
+                self.plan_proxies().await;
                 self.start_steps();
             }
             tokio::select! {
                 () = shutdown.cancelled() => {}
                 Some(ended) = self.tasks.join_next_with_id() => self.ended(ended),
-                _ = changes.changed(), if is_idle => {}
-                () = tokio::time::sleep(POLL_INTERVAL), if !is_idle => {}
+                () = tokio::time::sleep(POLL_INTERVAL) => {}
             }
         }
         self.stop().await;
+    }
+
+    async fn plan_proxies(&mut self) {
+        let version = self.context.catalog.view_version();
+        let is_recent = |(at, of): (Instant, u64)| of == version || at.elapsed() < PLAN_INTERVAL;
+        if self.planned.is_some_and(is_recent) {
+            return;
+        }
+
+        let planned = Box::pin(self.context.plan_proxies()).await;
+        self.planned = Some((Instant::now(), if planned.is_ok() { version } else { 0 }));
+        health::report("planning of offline proxies", planned);
     }
 
     fn start_steps(&mut self) {
@@ -119,11 +135,14 @@ impl Service {
             // Sidecars and camera raw files are only stored.
             files.retain(|file| has_slots && view.media_file(file.video).is_some());
         });
-        for (file, step) in self.queue.start(&files, free, now()) {
-            let (context, video, file) = (Arc::clone(&self.context), file.video, file.clone());
+
+        let proxies = items.iter().filter_map(|item| item.as_proxy());
+        let proxies: Vec<_> = proxies.filter(|proxy| proxy.is_due()).collect();
+        for (video, step) in self.queue.start(&files, &proxies, free, now()) {
+            let context = Arc::clone(&self.context);
             let task = self
                 .tasks
-                .spawn(async move { Box::pin(context.run(&file, step)).await });
+                .spawn(async move { Box::pin(context.run(video, step)).await });
             self.running.insert(task.id(), (video, step));
         }
     }
@@ -149,7 +168,7 @@ impl Service {
 
     /// Kills the running workers and removes their files.
     async fn stop(&mut self) {
-        self.queue = Queue::default();
+        (self.queue, self.planned) = (Queue::default(), None);
         if std::mem::take(&mut self.running).is_empty() {
             return;
         }

@@ -1,7 +1,7 @@
 //! Pure: chooses the next steps of the offline renders.
 //!
-//! All files are probed first, then all get their posters, then their openings. The rest follows
-//! video by video, in playing order.
+//! All files are probed first, then all get their posters, their openings and their proxies. The
+//! rest follows video by video, in playing order.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,8 +12,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::render::generation::Generation;
-use catalog::upload::offline::{File, Render};
-use protocol::id::{GenerationId, VideoId};
+use catalog::upload::offline::{File, PendingProxy, Render};
+use protocol::id::{GenerationId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::time::{Backoff, Span, Timestamp};
@@ -27,6 +27,7 @@ pub(super) enum Step {
     Probe,
     Unit(Unit),
     Playlists,
+    Proxy(ProxyId),
 }
 
 /// The steps of all videos run in this order.
@@ -36,6 +37,7 @@ enum Phase {
     Quick,
     Poster,
     Opening,
+    Proxy,
     Rest,
 }
 
@@ -49,34 +51,45 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Takes up to `count` steps of `files`, all of which must [have steps](has_steps).
-    pub(super) fn start<'a>(
+    /// Takes up to `count` steps of `files`, all of which must [have steps](has_steps), and of `proxies`.
+    pub(super) fn start(
         &mut self,
-        files: &[&'a File],
+        files: &[&File],
+        proxies: &[&PendingProxy],
         count: usize,
         now: Timestamp,
-    ) -> Vec<(&'a File, Step)> {
+    ) -> Vec<(VideoId, Step)> {
         let mut due = Vec::new();
         for &file in files {
             let steps = match &file.render {
                 None => vec![(Phase::Quick, Step::Probe)],
                 Some(render) => self.missing_steps(render),
             };
-            let steps = steps.into_iter().filter(|(_, step)| {
-                let key = (file.video, *step);
-                !self.running.contains(&key)
-                    && self.failed.get(&key).is_none_or(|(_, until)| *until <= now)
-            });
-            due.extend(steps.take(count).map(|(phase, step)| (phase, file, step)));
+            let steps = steps.into_iter();
+            let steps = steps.filter(|(_, step)| self.can_start(file.video, *step, now));
+            due.extend(
+                steps
+                    .take(count)
+                    .map(|(phase, step)| (phase, file.at, file.video, step)),
+            );
         }
+        for proxy in proxies {
+            let step = Step::Proxy(proxy.id);
+            let can_start = self.can_start(proxy.video, step, now);
+            due.extend(can_start.then_some((Phase::Proxy, proxy.at, proxy.video, step)));
+        }
+
         // The sort is stable, so the steps of one file keep their order.
-        due.sort_by_key(|(phase, file, _)| (*phase, file.at, file.video));
-        due.truncate(count);
-        self.running
-            .extend(due.iter().map(|(_, file, step)| (file.video, *step)));
-        due.into_iter()
-            .map(|(_, file, step)| (file, step))
-            .collect()
+        due.sort_by_key(|(phase, at, video, _)| (*phase, *at, *video));
+        let started = due.into_iter().take(count);
+        let started: Vec<_> = started.map(|(.., video, step)| (video, step)).collect();
+        self.running.extend(&started);
+        started
+    }
+
+    fn can_start(&self, video: VideoId, step: Step, now: Timestamp) -> bool {
+        let backoff = self.failed.get(&(video, step));
+        !self.running.contains(&(video, step)) && backoff.is_none_or(|(_, until)| *until <= now)
     }
 
     pub(super) fn finish(&mut self, video: VideoId, step: Step, is_done: bool, now: Timestamp) {
@@ -183,11 +196,11 @@ pub(super) mod tests {
         let (mut files, mut queue, mut order) = ([file(1), file(2)], Queue::default(), Vec::new());
         loop {
             let open: Vec<&File> = files.iter().filter(|file| has_steps(file)).collect();
-            let Some((next, step)) = queue.start(&open, 1, at_ms(0)).pop() else {
+            let Some((next, step)) = queue.start(&open, &[], 1, at_ms(0)).pop() else {
                 return order;
             };
-            let index = usize::from(next.video != files[0].video);
-            queue.finish(next.video, step, true, at_ms(0));
+            let index = usize::from(next != files[0].video);
+            queue.finish(next, step, true, at_ms(0));
             let render = files[index].render.as_mut().expect("probed");
             if let Step::Unit(unit) = step {
                 render.finished.insert(unit, UnitTotals::default());
@@ -227,12 +240,15 @@ pub(super) mod tests {
         let mut queue = Queue::default();
         for (now_ms, backoff_ms) in [(0, 5000), (5000, 10_000), (15_000, 20_000)] {
             assert_eq!(
-                queue.start(&[&file], 4, at_ms(now_ms)),
-                [(&file, Step::Probe)]
+                queue.start(&[&file], &[], 4, at_ms(now_ms)),
+                [(file.video, Step::Probe)]
             );
-            assert_eq!(queue.start(&[&file], 4, at_ms(now_ms)), []);
+            assert_eq!(queue.start(&[&file], &[], 4, at_ms(now_ms)), []);
             queue.finish(file.video, Step::Probe, false, at_ms(now_ms));
-            assert_eq!(queue.start(&[&file], 4, at_ms(now_ms + backoff_ms - 1)), []);
+            assert_eq!(
+                queue.start(&[&file], &[], 4, at_ms(now_ms + backoff_ms - 1)),
+                []
+            );
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use catalog::Catalog;
+use catalog::command::UnitTotals;
 use catalog::render::optional::is_optional;
 use catalog::upload::offline::{File, Item, ItemId, Render};
 use coordinator::raft;
@@ -11,7 +12,7 @@ use node_base::runtime::blocking;
 use node_storage::blob;
 use node_storage::renditions;
 use protocol::failure::{Failure, FailureClass};
-use protocol::id::GenerationId;
+use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 use protocol::worker::Urgency;
@@ -35,15 +36,28 @@ pub(super) struct Context {
 }
 
 impl Context {
-    /// Runs `step`. A file that can't be rendered is marked as failed.
+    /// Runs `step` of `video`, unless its item is gone.
     ///
     /// # Errors
     /// Another attempt may succeed.
-    pub(super) async fn run(&self, file: &File, step: Step) -> Result<(), Failure> {
+    pub(super) async fn run(&self, video: VideoId, step: Step) -> Result<(), Failure> {
+        let id = match step {
+            Step::Proxy(proxy) => ItemId::Proxy(proxy),
+            Step::Probe | Step::Unit(_) | Step::Playlists => ItemId::File(video),
+        };
+        match self.catalog.pending().get(id).as_deref() {
+            Some(Item::Proxy(proxy)) => self.run_proxy((**proxy).clone()).await,
+            Some(Item::File(file)) => self.run_file(file, step).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// A file that can't be rendered is marked as failed.
+    async fn run_file(&self, file: &File, step: Step) -> Result<(), Failure> {
         let result = match (step, &file.render) {
             (Step::Unit(unit), Some(render)) => self.unit(file, render, unit).await,
             (Step::Playlists, Some(render)) => self.playlists(file, render).await,
-            (Step::Probe, _) | (_, None) => self.probe(file).await,
+            _ => self.probe(file).await,
         };
         // Only a lack of resources makes another attempt at an optional unit worthwhile.
         if let (Step::Unit(unit), Err(failure)) = (step, &result)
@@ -71,7 +85,7 @@ impl Context {
     }
 
     async fn probe(&self, file: &File) -> Result<(), Failure> {
-        let path = self.original(file).await?;
+        let path = self.original(file.blob).await?;
         let input = input(file, &path);
         let probe = self.workers.probe(&input, self.keep_location).await?;
         let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
@@ -90,8 +104,24 @@ impl Context {
             .folder
             .join(format!("{}-{unit}", render.generation));
         let manifest = self.render(file, render, unit, &scratch).await;
-        let folder = self.renditions.folder(file.video, render.generation);
-        let is_verified = manifest.is_ok();
+        let kept = self.keep((file.video, render.generation, unit), scratch, manifest);
+        let totals = kept.await?;
+        self.update(file, |file| {
+            if let Some(render) = &mut file.render {
+                render.finished.insert(unit, totals);
+            }
+        })
+        .await
+    }
+
+    /// Moves a verified result from `scratch` into the local renditions, durably.
+    pub(super) async fn keep(
+        &self,
+        (video, generation, unit): (VideoId, GenerationId, Unit),
+        scratch: PathBuf,
+        rendered: Result<Manifest, Failure>,
+    ) -> Result<UnitTotals, Failure> {
+        let (folder, is_verified) = (self.renditions.folder(video, generation), rendered.is_ok());
         let stored = blocking(move || {
             let stored = is_verified.then(|| folder.add_unit(unit, &scratch));
             if let Err(error) = outbox::remove(&scratch) {
@@ -100,14 +130,10 @@ impl Context {
             stored.transpose()
         });
         let stored = stored.await;
-        let totals = outbox::totals(&manifest?).limited_to(self.catalog.read(Catalog::level));
+
+        let totals = outbox::totals(&rendered?).limited_to(self.catalog.read(Catalog::level));
         stored.map_err(|error| disk_failure(&error))?;
-        self.update(file, |file| {
-            if let Some(render) = &mut file.render {
-                render.finished.insert(unit, totals);
-            }
-        })
-        .await
+        Ok(totals)
     }
 
     /// Renders and verifies `unit` in `scratch`, unless it was rendered during the upload.
@@ -132,7 +158,7 @@ impl Context {
         if self.early.take(file.video, &task, scratch).await {
             return Ok(blocking(move || verify::unit(&taken, &task)).await?);
         }
-        let path = self.original(file).await?;
+        let path = self.original(file.blob).await?;
         let input = input(file, &path);
         self.workers.render(&input, scratch, task).await
     }
@@ -151,8 +177,8 @@ impl Context {
         .await
     }
 
-    async fn original(&self, file: &File) -> Result<PathBuf, Failure> {
-        let (store, hash) = (self.originals.clone(), file.blob);
+    pub(super) async fn original(&self, hash: Option<BlobHash>) -> Result<PathBuf, Failure> {
+        let store = self.originals.clone();
         let path = blocking(move || store.readable(&hash?)).await;
         // Workers run in a different working directory.
         std::path::absolute(path.ok_or_else(original_missing)?).map_err(|it| disk_failure(&it))

@@ -70,7 +70,7 @@ pub(super) fn subclip(
     }))
 }
 
-pub(super) fn proxy(
+pub(crate) fn proxy(
     catalog: &Catalog,
     video: &Video,
     generation: GenerationId,

@@ -36,6 +36,7 @@ use protocol::worker::{
     AudioTask, Encoder, FileStep, LadderTask, Recording, StillsTask, SubtitlesTask, Task, Urgency,
 };
 
+pub(crate) use self::file::proxy as of_proxy;
 use super::outbox::Durability;
 
 /// Widths of the posters in pixels.

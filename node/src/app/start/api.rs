@@ -5,17 +5,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
+use api_types::upload::quic::Quic;
+use catalog::cluster::node::Role;
 use metrics_exporter_prometheus::PrometheusHandle;
 use node_api::cluster::membership::Membership;
 use node_api::cluster::origin_sweep::SweepSettings;
-use node_api::server::{h3, thin_worker};
+use node_api::server::{download, h3, thin_worker};
 use node_api::upload::{quic, tus};
 use node_api::{Acceptor, Api, ApiState, Live, Pages, Transient};
 use node_auth::oidc;
 use node_auth::public_certificate::HTTP3;
 use node_base::config::Node;
 use node_base::local_socket::Socket;
-use node_base::runtime::Reading;
+use node_base::runtime::{Reading, now};
 use node_cluster::totp_secrets;
 use protocol::cluster::alpn;
 use tokio::net::TcpListener;
@@ -116,12 +118,20 @@ pub(crate) fn start(
     });
     let routes = if core.node.has_catalogue() {
         let loopback = acceptor.address().ip().is_loopback();
-        node_api::router(
+        let (tickets, quic) = download_tickets(core)?;
+        let routes = node_api::router(
             api.clone(),
             tus::router(uploads),
-            quic::router(core.net.quic()?),
+            quic::router(quic),
             loopback,
-        )
+        );
+
+        let server = Arc::new(download::Server {
+            routes: routes.clone(),
+            tickets,
+        });
+        protocols = protocols.route(alpn::DOWNLOAD.names(), server, net::DOWNLOADS_MAX);
+        routes
     } else {
         thin_worker::router(api.clone())
     };
@@ -237,6 +247,34 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     })
 }
 
+/// The tickets for downloads over QUIC, and the response of `GET /quic` with one. All voters share a
+/// secret, so they accept each other's tickets. A learner has only its own.
+fn download_tickets(core: &Core) -> anyhow::Result<(download::Tickets, Reading<Quic>)> {
+    let identity = Arc::clone(&core.identity);
+    let tickets = download::Tickets::new(Reading::new(move || {
+        let shared = identity.signing_seed().ok().into_iter();
+        shared.chain([identity.reset_secret()]).collect()
+    }));
+
+    let (catalog, identity) = (core.catalog.clone(), Arc::clone(&core.identity));
+    let other_voters = move || {
+        let (me, shares_secret) = (catalog.node(), identity.has_authority_key());
+        catalog.read(|all| {
+            let voters = all.permanent_members().filter(|it| it.role == Role::Voter);
+            let others = voters.filter(|it| shares_secret && it.id != me && !it.draining);
+            others.map(|node| node.address.clone()).collect()
+        })
+    };
+
+    let (quic, issuer) = (core.net.quic()?, tickets.clone());
+    let quic = Reading::new(move || Quic {
+        download_ticket: issuer.issue(now()),
+        download_nodes: other_voters(),
+        ..quic.read()
+    });
+    Ok((tickets, quic))
+}
+
 fn membership(core: &Core) -> Reading<Membership> {
     let identity = Arc::clone(&core.identity);
     Reading::new(move || Membership {
@@ -282,6 +320,7 @@ fn route_renditions(
 ) -> transport::Router {
     let server = node_storage::renditions::Server {
         store: core.renditions.store().clone(),
+        edge: core.edge.clone(),
         link: core.link.clone(),
         is_allowed: node_storage::renditions::access_as_origin(
             core.origin.clone(),

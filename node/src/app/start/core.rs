@@ -142,7 +142,7 @@ pub(crate) async fn start(
     let renditions = renditions.with_origin(origin.clone());
     let edge = edge.with_renditions(renditions.clone());
     let (origin_move, moving) = watch::channel(None);
-    status_service.report_origin(origin_report(renditions.clone(), moving));
+    status_service.report_origin(origin_report(origin.clone(), renditions.clone(), moving));
     status_service.report_settings(fingerprints);
     status_service.report_archives(archives::reports(&config, archives.clone()));
     let guard = folders.guard(originals.store().root());
@@ -254,6 +254,7 @@ fn origin_opener(
 }
 
 fn origin_report(
+    origin: origin::Handle,
     renditions: Renditions,
     moving: watch::Receiver<Option<MoveReport>>,
 ) -> Reading<OriginReport> {
@@ -263,6 +264,7 @@ fn origin_report(
             second_copies_bytes: copies.stored_bytes,
             missing_copies_bytes: copies.missing_bytes,
             moving: moving.borrow().clone(),
+            through: origin.through(),
         }
     })
 }

@@ -66,7 +66,11 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         keep: node_publish::OnWritten::new(move |key, bytes| edge.keep(key, bytes)),
     };
     let publish = node_publish::Service::new(options, catalog.clone(), origin.clone());
-    let publish = publish.with_site(core.link.clone(), core.renditions.clone());
+    let publish = publish.with_site(
+        core.link.clone(),
+        core.renditions.clone(),
+        core.edge.clone(),
+    );
     let nodes_with_other_origin = publish.nodes_with_other_origin();
     services.add("publish", |stop| publish.run(stop));
 

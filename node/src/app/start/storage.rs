@@ -129,6 +129,6 @@ pub(crate) fn start(
         let options = node_transcripts::Options { folder };
         node_transcripts::Service::new(options, core.transcripts.clone()).run(stop)
     });
-    services.add("trim cache", |stop| core.edge.clone().trim_disk(stop));
+    services.add("trim cache", |stop| core.edge.clone().run(stop));
     Ok(())
 }

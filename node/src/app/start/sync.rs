@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use catalog::upload::offline::{File, Item};
+use catalog::upload::offline::{File, Item, PendingProxy};
 use coordinator::offline::{Hooks, Service};
 use futures::future::BoxFuture;
 use node_render::offline::Adoption;
@@ -39,6 +39,10 @@ impl Hooks for Files {
 
     fn before_adopt<'a>(&'a self, file: &'a File) -> BoxFuture<'a, io::Result<()>> {
         Box::pin(self.adoption.fill_outbox(file))
+    }
+
+    fn before_adopt_proxy<'a>(&'a self, proxy: &'a PendingProxy) -> BoxFuture<'a, io::Result<()>> {
+        Box::pin(self.adoption.fill_outbox_with_proxy(proxy))
     }
 
     fn synced<'a>(&'a self, _: &'a Item) -> BoxFuture<'a, ()> {

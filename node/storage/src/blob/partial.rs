@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
+use bytes::Bytes;
 use node_base::runtime::{blocking, spawn};
 use protocol::blob::{PART_BYTES, Pages};
 use protocol::chunk_hashes::ChunkHashes;
@@ -189,6 +190,27 @@ impl Fetcher {
         Ok(list
             .and_then(|list| ChunkHashes::decode(&list, &hash))
             .map(Arc::new))
+    }
+
+    /// The chunk at `offset`, if a render has fetched it or is fetching it, so that a transfer of the
+    /// whole original doesn't fetch it again.
+    pub(super) async fn fetched_chunk(&self, hash: BlobHash, offset: u64) -> Option<Bytes> {
+        let partial = Arc::clone(self.partials().lock().await.get(&hash)?);
+        let index = u32::try_from(offset / u64::from(CHUNK_SIZE)).ok()?;
+        let arrived = Arc::clone(&partial.chunks().known.get(&index)?.arrived);
+        // This waits for a fetch in progress, and starts none.
+        arrived.get_or_try_init(async || Err(())).await.ok()?;
+
+        // The chunk may have been evicted since, which leaves a hole.
+        blocking(move || {
+            let mut bytes = vec![0; partial.hashes.layout().length(index) as usize];
+            partial.file.read_exact_at(&mut bytes, offset).ok()?;
+            partial
+                .hashes
+                .verify_chunk(index, &bytes)
+                .then(|| bytes.into())
+        })
+        .await
     }
 
     /// Deletes the partial copy of an original, unless a render reads it.

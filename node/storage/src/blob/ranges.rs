@@ -25,7 +25,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 use transport::{stream as frames, window};
 
-use super::transfer::{Error, PeerError, io};
+use super::transfer::{Error, Fetcher, PeerError, io};
 use crate::bandwidth::{Class, Direction, Link, Meter};
 use node_telemetry::metrics;
 
@@ -211,9 +211,10 @@ impl Peer {
         }
     }
 
-    /// Completes the file at `path`, and returns the number of bytes that it lacked.
+    /// Completes the file at `path`, and returns the number of bytes that were transferred.
     pub(super) async fn download(
         &self,
+        fetcher: &Fetcher,
         blob: BlobHash,
         size_bytes: u64,
         path: &Path,
@@ -221,11 +222,17 @@ impl Peer {
     ) -> Result<u64, PeerError> {
         let mut file = Incomplete::open(path, size_bytes).await?;
         let resumed_at = file.complete_bytes;
-        let counter = AtomicU64::new(0);
+        let (counter, reused_bytes) = (AtomicU64::new(0), &AtomicU64::new(0));
         let read = |offset: u64, class: Class| {
             let length = PART_BYTES.min(size_bytes - offset);
             let read = self.read(request(blob, offset, length, class), &counter);
-            async move { Ok::<_, PeerError>((offset, read.await?)) }
+            async move {
+                if let Some(bytes) = fetcher.fetched_chunk(blob, offset).await {
+                    reused_bytes.fetch_add(length, Ordering::Relaxed);
+                    return Ok((offset, bytes));
+                }
+                Ok::<_, PeerError>((offset, read.await?))
+            }
         };
         let mut parts = FuturesUnordered::new();
         let (mut next, mut streams, mut measured_at) = (resumed_at, PARTS_AT_ONCE, Instant::now());
@@ -256,7 +263,7 @@ impl Peer {
             }
         }
         file.finish().await?;
-        Ok(size_bytes - resumed_at)
+        Ok((size_bytes - resumed_at).saturating_sub(reused_bytes.load(Ordering::Relaxed)))
     }
 }
 

@@ -49,11 +49,11 @@ pub enum Error {
 /// An original that was found but not read yet.
 #[derive(Debug, Clone)]
 pub struct Original {
-    fetcher: Fetcher,
-    hash: BlobHash,
+    pub(super) fetcher: Fetcher,
+    pub(super) hash: BlobHash,
     size_bytes: u64,
     /// `None` if only other nodes have it.
-    file: Option<Arc<File>>,
+    pub(super) file: Option<Arc<File>>,
     /// Set for in-place media whose hash is not known yet.
     is_unread: bool,
 }

@@ -338,6 +338,25 @@ async fn a_render_gets_only_the_chunks_that_it_reads() {
 }
 
 #[tokio::test]
+async fn a_whole_copy_reuses_the_chunks_that_a_render_has_fetched() {
+    let bytes = original();
+    let world = world(&bytes, &bytes).await;
+    assert!(world.holder.verify(&world.hash).unwrap());
+    let parts = world.fetcher.parts(world.hash).await.unwrap().unwrap();
+    parts.bring(1).await.unwrap();
+
+    // The holder's chunk is damaged afterwards, so the copy is whole only if it isn't read again.
+    let path = world.holder.path(&world.hash);
+    fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
+    let file = fs::File::options().write(true).open(path).unwrap();
+    file.write_all_at(b"damage", PART_BYTES + 10).unwrap();
+
+    world.fetcher.ensure(world.hash).await.unwrap();
+    assert!(world.fetcher.store().verify(&world.hash).unwrap());
+    world.end().await;
+}
+
+#[tokio::test]
 async fn a_render_can_get_some_pages_of_a_chunk_but_not_of_a_damaged_one() {
     let bytes = original();
     let world = world(&bytes, &bytes).await;

@@ -642,7 +642,7 @@ impl Fetcher {
         let path = self.incoming(hash);
         let started = Instant::now();
         let class = transfer.class.subscribe();
-        let received = peer.download(hash, size_bytes, &path, class).await?;
+        let received = peer.download(self, hash, size_bytes, &path, class).await?;
         self.inner.speeds.record(node, received, started.elapsed());
         if self.adopt(hash, size_bytes, path, None).await? {
             return Ok(());

@@ -1,33 +1,28 @@
-//! Disk cache: objects as files in one folder, within a size limit.
+//! Disk cache: objects and blocks of objects as files in one folder, within a size limit.
 //!
-//! Every object can be fetched again, so nothing is synced. Each file begins with the hash of its
-//! contents, and is discarded if they do not match when it is read.
+//! Every object can be fetched again, so nothing is synced. A fetched file begins with the hash of
+//! its contents, and is discarded if they do not match when it is read. A file that this node has
+//! rendered is a hard link to its synced result.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::hash::RandomState;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
-use node_base::runtime::try_blocking;
-use quick_cache::sync::Cache;
-use quick_cache::{Lifecycle, OptionsBuilder, Weighter};
+use node_base::runtime::{blocking, try_blocking};
+use protocol::id::GenerationId;
 use tokio::sync::Semaphore;
 use tracing::{debug, info, warn};
 
-use super::Disk;
+use super::index::{Index, Name};
+use super::{Disk, lock};
 
-/// Maximum concurrent writes. Queued writes would hold their data in memory, so if no slot is free
-/// the object is not written, and is fetched again when needed.
+/// Maximum concurrent writes in the background. Queued writes would hold their data in memory, so if
+/// no slot is free the object is not written, and is fetched again when needed.
 const WRITES_MAX: usize = 8;
-
-/// Estimated disk space per file beyond its contents: directory entry and partly used last block.
-pub(super) const OVERHEAD_BYTES: u64 = 4096;
-
-/// Size of one index shard; each shard has its own lock. A shard must hold many large objects.
-const SHARD_BYTES: u64 = 1 << 30;
 
 /// The cache leaves this multiple of the reserve free. It therefore gives way before the alert about
 /// low disk space, at twice the reserve, and before uploads are refused.
@@ -36,9 +31,6 @@ const RESERVES: u64 = 3;
 /// Bytes of the hash at the start of a file.
 const HEAD: usize = blake3::OUT_LEN;
 
-/// Truncated hash of the object's key.
-type Name = [u8; 16];
-
 #[derive(Debug, Clone)]
 pub(super) struct DiskCache {
     inner: Arc<Inner>,
@@ -46,9 +38,10 @@ pub(super) struct DiskCache {
 
 struct Inner {
     folder: PathBuf,
+    budget_bytes: u64,
     /// Free space that the cache leaves on the disk.
     headroom_bytes: u64,
-    index: Cache<Name, u64, Sizes, RandomState, Evicted>,
+    index: Mutex<Index>,
     writes: Arc<Semaphore>,
     /// Counter for the names of temporary files.
     next: AtomicU64,
@@ -58,35 +51,9 @@ struct Inner {
 
 impl std::fmt::Debug for Inner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Shelf")
+        f.debug_struct("DiskCache")
             .field("folder", &self.folder)
-            .field("used_bytes", &self.index.weight())
             .finish_non_exhaustive()
-    }
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Sizes;
-
-impl Weighter<Name, u64> for Sizes {
-    fn weight(&self, _: &Name, size_bytes: &u64) -> u64 {
-        size_bytes + OVERHEAD_BYTES
-    }
-}
-
-/// Collects evicted entries, so that their files are deleted outside the lock.
-#[derive(Debug, Clone, Copy)]
-struct Evicted;
-
-impl Lifecycle<Name, u64> for Evicted {
-    type RequestState = Vec<Name>;
-
-    fn begin_request(&self) -> Self::RequestState {
-        Vec::new()
-    }
-
-    fn on_evict(&self, gone: &mut Self::RequestState, name: Name, _: u64) {
-        gone.push(name);
     }
 }
 
@@ -95,21 +62,16 @@ impl DiskCache {
     /// in the background.
     pub(super) fn open(disk: Disk) -> io::Result<Self> {
         fs::create_dir_all(&disk.folder)?;
-        let shards = (disk.budget_bytes / SHARD_BYTES).clamp(1, 16);
-        let options = OptionsBuilder::new()
-            .estimated_items_capacity(8192)
-            .weight_capacity(disk.budget_bytes)
-            .shards(1 << shards.ilog2())
-            .build()
-            .expect("both capacities are given");
         let inner = Arc::new(Inner {
             folder: disk.folder,
+            budget_bytes: disk.budget_bytes,
             headroom_bytes: disk.reserve_bytes.saturating_mul(RESERVES),
-            index: Cache::with_options(options, Sizes, RandomState::new(), Evicted),
+            index: Mutex::default(),
             writes: Arc::new(Semaphore::new(WRITES_MAX)),
             next: AtomicU64::new(0),
             failing: AtomicBool::new(false),
         });
+
         let scanned = Arc::clone(&inner);
         tokio::task::spawn_blocking(move || {
             if let Err(error) = scanned.scan() {
@@ -120,20 +82,20 @@ impl DiskCache {
     }
 
     pub(super) fn used_bytes(&self) -> u64 {
-        self.inner.index.weight()
+        self.inner.index().used_bytes()
+    }
+
+    /// Whether an object of this size can stay.
+    pub(super) fn can_hold(&self, size_bytes: u64) -> bool {
+        size_bytes < self.inner.budget_bytes
     }
 
     /// Deletes cached files until the disk has its headroom again. Blocks on the disk.
     pub(super) fn trim(&self) -> io::Result<()> {
         let inner = &self.inner;
-        let mut missing_bytes = inner.headroom_bytes.saturating_sub(inner.free_bytes()?);
-        for (name, size_bytes) in inner.index.iter() {
-            if missing_bytes == 0 {
-                break;
-            }
-            inner.index.remove(&name);
-            drop(fs::remove_file(inner.path(&name)));
-            missing_bytes = missing_bytes.saturating_sub(size_bytes);
+        let missing_bytes = inner.headroom_bytes.saturating_sub(inner.free_bytes()?);
+        if missing_bytes > 0 {
+            inner.shrink_to(self.used_bytes().saturating_sub(missing_bytes));
         }
         Ok(())
     }
@@ -143,54 +105,110 @@ impl DiskCache {
         self.inner.scan().expect("the folder is there");
     }
 
-    /// Returns the object under `key` if it is cached and undamaged.
-    pub(super) async fn get(&self, key: &str) -> Option<Bytes> {
-        let name = name_of(key);
-        self.inner.index.get(&name)?;
-        let inner = Arc::clone(&self.inner);
+    /// The generations that have entries which `counts`.
+    pub(super) fn generations(&self, counts: fn(&Name) -> bool) -> BTreeSet<GenerationId> {
+        let index = self.inner.index();
+        let names = index.names().filter(counts);
+        names.filter_map(|name| name.generation).collect()
+    }
+
+    /// Deletes all entries of `generations`. Blocks.
+    pub(super) fn remove_generations(&self, generations: &BTreeSet<GenerationId>) {
+        let is_doomed = |name: &Name| name.generation.is_some_and(|id| generations.contains(&id));
+        let doomed: Vec<Name> = self.inner.index().names().filter(is_doomed).collect();
+        for name in doomed {
+            self.remove(name);
+        }
+    }
+
+    /// Deletes an entry. Blocks.
+    pub(super) fn remove(&self, name: Name) {
+        self.inner.index().remove(name);
+        self.inner.remove_file(name);
+    }
+
+    pub(super) fn has(&self, name: Name) -> bool {
+        self.inner.index().touch(name)
+    }
+
+    /// Returns a fetched object or block, if it is cached and undamaged.
+    pub(super) async fn get(&self, name: Name) -> Option<Bytes> {
+        self.read_with(name, read).await
+    }
+
+    /// Opens a file that this node has rendered, and returns it with its size.
+    pub(super) async fn open_link(&self, name: Name) -> Option<(File, u64)> {
+        let open = |path: &Path| {
+            let file = File::open(path)?;
+            let size_bytes = file.metadata()?.len();
+            Ok(Some((file, size_bytes)))
+        };
+        self.read_with(name, open).await
+    }
+
+    async fn read_with<T: Send + 'static>(
+        &self,
+        name: Name,
+        read: fn(&Path) -> io::Result<Option<T>>,
+    ) -> Option<T> {
+        if !self.has(name) {
+            return None;
+        }
+
+        let cache = self.clone();
         let read = try_blocking(move || {
-            let path = inner.path(&name);
-            match read(&path) {
-                Ok(Some(bytes)) => Some(bytes),
-                damaged_or_gone => {
-                    debug!(path = %path.display(), ?damaged_or_gone, "ignored a damaged or missing cache file");
-                    inner.index.remove(&name);
-                    drop(fs::remove_file(&path));
-                    None
-                }
+            let found = read(&cache.inner.path(name)).ok().flatten();
+            if found.is_none() {
+                debug!(%name, "ignored a damaged or missing cache file");
+                cache.remove(name);
             }
+            found
         });
         read.await.ok().flatten()
     }
 
-    /// Writes an object in the background; skipped if all write slots are taken or the disk is
-    /// full.
-    pub(super) fn put(&self, key: &str, bytes: Bytes) {
-        let name = name_of(key);
-        if self.inner.index.contains_key(&name) {
-            return;
-        }
-        let Ok(permit) = Arc::clone(&self.inner.writes).try_acquire_owned() else {
+    /// Writes an entry in the background; skipped if all write slots are taken or the disk is full.
+    pub(super) fn put(&self, name: Name, bytes: Bytes) {
+        let permit = Arc::clone(&self.inner.writes).try_acquire_owned();
+        let Some(permit) = permit.ok().filter(|_| !self.has(name)) else {
             return;
         };
+
         let inner = Arc::clone(&self.inner);
         tokio::task::spawn_blocking(move || {
-            match inner.write(name, &bytes) {
-                Ok(()) => inner.failing.store(false, Ordering::Relaxed),
-                Err(error) if !inner.failing.swap(true, Ordering::Relaxed) => {
-                    warn!(folder = %inner.folder.display(), %error, "cannot write to the disk cache");
-                }
-                Err(_) => {}
-            }
+            inner.write(name, &bytes);
             drop(permit);
+        });
+    }
+
+    /// Writes or replaces an entry, unless the disk is full.
+    pub(super) async fn write(&self, name: Name, bytes: Bytes) {
+        let inner = Arc::clone(&self.inner);
+        blocking(move || inner.write(name, &bytes)).await;
+    }
+
+    /// Adds the synced file at `from`, unless the disk is full. Blocks.
+    pub(super) fn link(&self, name: Name, from: &Path, size_bytes: u64) {
+        if self.has(name) {
+            return;
+        }
+        self.inner.add(name, size_bytes, |to| {
+            // The folder can be a link to another disk.
+            fs::hard_link(from, to).or_else(|_| {
+                fs::copy(from, to)?;
+                durable::sync(to)
+            })
         });
     }
 }
 
 impl Inner {
-    fn path(&self, name: &Name) -> PathBuf {
-        let name = u128::from_be_bytes(*name);
-        self.folder.join(format!("{name:032x}"))
+    fn index(&self) -> MutexGuard<'_, Index> {
+        lock(&self.index)
+    }
+
+    fn path(&self, name: Name) -> PathBuf {
+        self.folder.join(name.to_string())
     }
 
     fn free_bytes(&self) -> io::Result<u64> {
@@ -200,37 +218,58 @@ impl Inner {
         Ok(stat.f_bavail.saturating_mul(stat.f_frsize))
     }
 
-    fn write(&self, name: Name, bytes: &[u8]) -> io::Result<()> {
-        if self.free_bytes()? < self.headroom_bytes.saturating_add(bytes.len() as u64) {
-            return Err(io::Error::other("the disk is low on space"));
-        }
-        let number = self.next.fetch_add(1, Ordering::Relaxed);
-        let beside = self.folder.join(format!("{number}.part"));
-        let written = File::create(&beside).and_then(|mut file| {
+    fn write(&self, name: Name, bytes: &[u8]) {
+        self.add(name, bytes.len() as u64, |to| {
+            let mut file = File::create_new(to)?;
             file.write_all(blake3::hash(bytes).as_bytes())?;
-            file.write_all(bytes)?;
-            fs::rename(&beside, self.path(&name))
+            file.write_all(bytes)
         });
-        if written.is_err() {
-            drop(fs::remove_file(&beside));
-        }
-        written?;
-        self.add_to_index(name, bytes.len() as u64);
-        Ok(())
     }
 
-    /// Adds a file to the index, and deletes the files that it evicts.
+    /// Adds the file that `create` makes under a temporary name.
+    fn add(&self, name: Name, size_bytes: u64, create: impl FnOnce(&Path) -> io::Result<()>) {
+        let number = self.next.fetch_add(1, Ordering::Relaxed);
+        let temporary = self.folder.join(format!("{number}.part"));
+        // An earlier process can have left a hard link there, which must never be written to.
+        drop(fs::remove_file(&temporary));
+
+        let added = self.free_bytes().and_then(|free_bytes| {
+            if free_bytes < self.headroom_bytes.saturating_add(size_bytes) {
+                return Err(io::Error::other("the disk is low on space"));
+            }
+            create(&temporary)?;
+            fs::rename(&temporary, self.path(name))
+        });
+
+        let was_failing = self.failing.swap(added.is_err(), Ordering::Relaxed);
+        match added {
+            Ok(()) => self.add_to_index(name, size_bytes),
+            Err(error) => {
+                drop(fs::remove_file(&temporary));
+                if !was_failing {
+                    warn!(folder = %self.folder.display(), %error, "cannot write to the disk cache");
+                }
+            }
+        }
+    }
+
     fn add_to_index(&self, name: Name, size_bytes: u64) {
-        for gone in self.index.insert_with_lifecycle(name, size_bytes) {
-            // Inserting an entry twice reports the entry itself as evicted.
-            if gone == name && self.index.contains_key(&name) {
-                continue;
-            }
-            if let Err(error) = fs::remove_file(self.path(&gone))
-                && error.kind() != io::ErrorKind::NotFound
-            {
-                debug!(%error, "cannot remove a cached file");
-            }
+        self.index().insert(name, size_bytes);
+        self.shrink_to(self.budget_bytes);
+    }
+
+    fn shrink_to(&self, budget_bytes: u64) {
+        let evicted = self.index().shrink_to(budget_bytes);
+        for name in evicted {
+            self.remove_file(name);
+        }
+    }
+
+    fn remove_file(&self, name: Name) {
+        if let Err(error) = fs::remove_file(self.path(name))
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            debug!(%error, "cannot remove a cached file");
         }
     }
 
@@ -245,32 +284,28 @@ impl Inner {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 metadata => metadata?,
             };
-            match name.to_str().and_then(parse) {
-                Some(name) if metadata.len() >= HEAD as u64 => {
-                    found.push((metadata.modified().ok(), name, metadata.len() - HEAD as u64));
-                }
-                // Once this process has started writing, keep temporary files: they may be its own,
-                // which are indexed when they are complete.
-                _ if self.next.load(Ordering::Relaxed) > 0 => {}
-                Some(_) => drop(fs::remove_file(entry.path())),
-                None if name.to_str().is_some_and(is_temporary) => {
-                    drop(fs::remove_file(entry.path()));
-                }
-                // The folder may be a link to one that has other files too.
-                None => {}
+
+            if let Some(name) = name.to_str().and_then(Name::parse) {
+                let head_bytes = if name.is_link { 0 } else { HEAD as u64 };
+                let size_bytes = metadata.len().saturating_sub(head_bytes);
+                found.push((metadata.modified().ok(), name, size_bytes));
+                continue;
+            }
+            // Once this process has started writing, a temporary file may be its own. Other files
+            // stay too, because the folder may be a link to one with other uses.
+            if self.next.load(Ordering::Relaxed) == 0 && name.to_str().is_some_and(is_temporary) {
+                drop(fs::remove_file(entry.path()));
             }
         }
+
         found.sort_unstable();
-        let count = found.len();
+        let files = found.len();
         for (_, name, size_bytes) in found {
             self.add_to_index(name, size_bytes);
         }
-        if count > 0 {
-            info!(
-                files = count,
-                bytes = self.index.weight(),
-                "indexed the disk cache"
-            );
+        if files > 0 {
+            let bytes = self.index().used_bytes();
+            info!(files, bytes, "indexed the disk cache");
         }
         Ok(())
     }
@@ -279,17 +314,6 @@ impl Inner {
 fn is_temporary(name: &str) -> bool {
     let number = name.strip_suffix(".part");
     number.is_some_and(|number| number.parse::<u64>().is_ok())
-}
-
-fn name_of(key: &str) -> Name {
-    let hash = blake3::hash(key.as_bytes());
-    *hash.as_bytes().first_chunk().expect("a hash has 32 bytes")
-}
-
-fn parse(name: &str) -> Option<Name> {
-    let plain = name.len() == 32 && name.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
-    let number = u128::from_str_radix(name, 16).ok().filter(|_| plain)?;
-    Some(number.to_be_bytes())
 }
 
 /// Returns the contents after the hash; `None` if they do not match it.

@@ -1,17 +1,22 @@
-//! Edge cache: keeps segments and images in memory and on disk in front of the origin.
+//! The one way to read a rendered file: from this node, from its site, or else from the origin.
 //!
 //! Only objects that never change under their key are cached, so nothing becomes stale, and cached
 //! objects are served even when the origin is down. The caller must check with the catalogue first
 //! whether an object may be served.
 //!
-//! An object that isn't cached is read from the local renditions if the catalogue says that they can
-//! have it, and otherwise from the origin.
+//! If the origin is far away, a site also keeps large files: those that it has rendered, and those
+//! that it has fetched. One of its nodes fetches each video's files for all of them.
 
+mod blocks;
 mod disk_cache;
+mod index;
+mod peers;
 pub mod prefetch;
+mod rendered;
 mod sources;
+mod upkeep;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::RandomState;
 use std::io;
 use std::ops::Range;
@@ -24,19 +29,21 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use futures::stream::BoxStream;
-use node_base::runtime::{blocking, spawn};
+use node_base::runtime::spawn;
+use protocol::id::GenerationId;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use tokio::sync::Semaphore;
-use tokio_util::sync::CancellationToken;
+use tokio::task::JoinError;
 use tracing::debug;
 
 use crate::bandwidth;
 use crate::origin::{self, Origin};
-use crate::renditions::Renditions;
+use crate::renditions::{OpenFile, Renditions, WHOLE};
 use disk_cache::DiskCache;
+use index::Name;
 use node_telemetry::metrics::{self, EdgeSource};
-use sources::{Caching, Sources};
+use sources::{Caching, Loaded, Sources};
 
 /// Objects larger than this fraction of the memory budget are not cached.
 const OBJECT_SHARE: u64 = 8;
@@ -46,9 +53,6 @@ const READS_MAX: usize = 64;
 
 /// After this time the viewer gets an error and retries, rather than waiting longer for the origin.
 const READ_DEADLINE: Duration = Duration::from_secs(20);
-
-/// Interval between checks of the free disk space.
-const TRIM_EVERY: Duration = Duration::from_secs(5);
 
 /// Maximum concurrent prefetches across all viewers.
 const PREFETCHES_MAX: usize = 4;
@@ -116,7 +120,9 @@ struct Inner {
     memory: Cache<String, Arc<Entry>, Weight>,
     disk_tier: Option<DiskCache>,
     /// Reads in progress: concurrent requests for one object share a single read from the origin.
-    reads: Mutex<BTreeMap<String, Read>>,
+    reads: Mutex<BTreeMap<Name, Read>>,
+    /// Generations with units from this node, whose playlists it has yet to fetch.
+    without_playlists: Mutex<BTreeSet<GenerationId>>,
     /// Sizes of objects that are too large, so that range requests need not look them up each time.
     large: Cache<String, u64>,
     /// Media playlists by their folder.
@@ -188,6 +194,7 @@ impl Edge {
                 ),
                 disk_tier,
                 reads: Mutex::default(),
+                without_playlists: Mutex::default(),
                 large: Cache::new(1024),
                 playlists,
                 origin_reads: Semaphore::new(READS_MAX),
@@ -219,6 +226,11 @@ impl Edge {
         self.origin.current()
     }
 
+    /// See [`origin::Handle::is_far`].
+    pub fn is_origin_far(&self) -> bool {
+        self.origin.is_far()
+    }
+
     /// A handle whose reads from the origin have this priority on a limited link.
     #[must_use]
     pub fn as_class(&self, class: bandwidth::Class) -> Self {
@@ -248,10 +260,13 @@ impl Edge {
     /// # Errors
     /// As [`Edge::get`].
     pub async fn get_uncached(&self, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
+        if let Some(bytes) = self.get_cached(key, max_bytes).await {
+            return Ok(bytes);
+        }
         Ok(self.sources(key).get(max_bytes).await?.bytes)
     }
 
-    /// Streams `range` of an object without caching it.
+    /// Streams `range` of an object, which must be within it.
     ///
     /// # Errors
     /// The object does not exist, or cannot be read.
@@ -260,11 +275,34 @@ impl Edge {
         key: &str,
         range: Range<u64>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
-        self.sources(key).stream(range).await
+        match self.open_cached(key, range.clone()).await {
+            Some(file) => Ok(file.stream),
+            None => self.sources(key).stream(range).await,
+        }
+    }
+
+    /// Opens `range` of an object that is cached as a whole.
+    async fn open_cached(&self, key: &str, range: Range<u64>) -> Option<OpenFile> {
+        if let Some(entry) = self.inner.memory.get(key) {
+            return Some(OpenFile::of_bytes(&entry.bytes, range));
+        }
+        if let Some(file) = self.open_rendered(key, range.clone()).await {
+            return Some(file);
+        }
+        let bytes = self.inner.disk_tier.as_ref()?.get(Name::of_object(key));
+        Some(OpenFile::of_bytes(&bytes.await?, range))
+    }
+
+    async fn get_cached(&self, key: &str, max_bytes: u64) -> Option<Bytes> {
+        let file = self.open_cached(key, WHOLE).await;
+        file.filter(|it| it.size_bytes <= max_bytes)?
+            .bytes()
+            .await
+            .ok()
     }
 
     fn sources<'a>(&'a self, key: &'a str) -> Sources<'a> {
-        Sources::of(&self.inner, self.origin(), self.renditions.as_deref(), key)
+        Sources::of(self, key)
     }
 
     /// As [`Edge::get`], for a segment; also prefetches the segments that follow it.
@@ -282,13 +320,10 @@ impl Edge {
         Ok(bytes)
     }
 
-    /// Caches an object that this node has just rendered, before the first request for it.
+    /// Puts an object that this node has just rendered into memory, before the first request for it.
     pub fn keep(&self, key: &str, bytes: &Bytes) {
         if bytes.len() as u64 <= self.inner.object_max_bytes {
             self.inner.remember(key, bytes.clone());
-            if let Some(disk_tier) = &self.inner.disk_tier {
-                disk_tier.put(key, bytes.clone());
-            }
         }
     }
 
@@ -311,56 +346,70 @@ impl Edge {
         (self.inner.memory.weight(), disk)
     }
 
-    /// Shrinks the disk cache whenever the disk is low on space, until `shutdown`.
-    pub async fn trim_disk(self, shutdown: CancellationToken) {
-        let trim = || {
-            let disk_tier = self.inner.disk_tier.clone();
-            blocking(move || disk_tier.map_or(Ok(()), |cache| cache.trim()))
-        };
-        let work = health::repeat("trimming of the disk cache", TRIM_EVERY, trim);
-        shutdown.run_until_cancelled(work).await;
-    }
-
-    /// Joins the read of `key` in progress, or starts one. It continues if this viewer disconnects.
     async fn read(&self, key: &str) -> Result<Bytes, Error> {
         if let Some(size_bytes) = self.inner.large.get(key) {
             return Err(Error::TooLarge { size_bytes });
         }
-        let read = {
-            let mut reads = lock(&self.inner.reads);
-            if let Some(read) = reads.get(key) {
-                metrics::edge_read(EdgeSource::Joined);
-                read.clone()
-            } else {
-                let read = begin(self.clone(), key.to_owned());
-                reads.insert(key.to_owned(), read.clone());
-                read
-            }
-        };
-        read.await
+        let (edge, owned) = (self.clone(), key.to_owned());
+        let fill = async move { edge.fill(&owned).await };
+        self.share(Name::of_object(key), READ_DEADLINE, fill).await
+    }
+
+    /// Joins the read of `name` in progress, or starts `read`. It continues if its readers disconnect.
+    fn share(
+        &self,
+        name: Name,
+        deadline: Duration,
+        read: impl Future<Output = Result<Bytes, Error>> + Send + 'static,
+    ) -> Read {
+        let mut reads = lock(&self.inner.reads);
+        if let Some(read) = reads.get(&name) {
+            metrics::edge_read(EdgeSource::Joined);
+            return read.clone();
+        }
+
+        let inner = Arc::clone(&self.inner);
+        let task = spawn(async move {
+            let read = bandwidth::timeout(deadline, read).await;
+            // Remove the entry only after the object is cached, or a request in between would start a
+            // second read.
+            lock(&inner.reads).remove(&name);
+            read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())))
+        });
+        let failed = |error: JoinError| Err(Error::Unavailable(error.to_string().into()));
+        let read = task.map(move |result| result.unwrap_or_else(failed));
+        let read = read.boxed().shared();
+        reads.insert(name, read.clone());
+        read
     }
 
     /// Loads an object into memory, from the disk cache or else from its source.
     async fn fill(&self, key: &str) -> Result<Bytes, Error> {
         let inner = &self.inner;
-        if let Some(disk_tier) = &inner.disk_tier
-            && let Some(bytes) = disk_tier.get(key).await
-        {
-            metrics::edge_read(EdgeSource::Disk);
-            inner.remember(key, bytes.clone());
-            return Ok(bytes);
+        if let Some(file) = self.open_cached(key, WHOLE).await {
+            let size_bytes = file.size_bytes;
+            if size_bytes > inner.object_max_bytes {
+                return Err(Error::TooLarge { size_bytes });
+            }
+            if let Ok(bytes) = file.bytes().await {
+                metrics::edge_read(EdgeSource::Disk);
+                inner.remember(key, bytes.clone());
+                return Ok(bytes);
+            }
         }
+
         let loaded = self.sources(key).get(inner.object_max_bytes).await;
         if let Err(Error::TooLarge { size_bytes }) = loaded {
             inner.large.insert(key.to_owned(), size_bytes);
         }
-        let loaded = loaded?;
-        match loaded.caching {
-            Caching::Never => {}
-            Caching::Memory => inner.remember(key, loaded.bytes.clone()),
-            Caching::MemoryAndDisk => self.keep(key, &loaded.bytes),
+        let Loaded { bytes, caching } = loaded?;
+        if caching != Caching::Never {
+            inner.remember(key, bytes.clone());
         }
-        Ok(loaded.bytes)
+        if let Some(disk_tier) = inner.disk_tier.as_ref().filter(|_| caching.includes_disk()) {
+            disk_tier.put(Name::of_object(key), bytes.clone());
+        }
+        Ok(bytes)
     }
 
     /// Prefetches the segments that follow `key` in the playlist.
@@ -372,43 +421,36 @@ impl Edge {
             return;
         };
         let order = String::from_utf8_lossy(&order);
-        for next in prefetch::following(&order, file, self.inner.ahead) {
-            let next = format!("{folder}/{next}");
-            if self.inner.memory.contains_key(&next) {
-                continue;
-            }
+        let following = prefetch::following(&order, file, self.inner.ahead).into_iter();
+        let keys = following.map(|next| format!("{folder}/{next}"));
+        let missing: Vec<String> = keys
+            .filter(|next| !self.inner.memory.contains_key(next))
+            .collect();
+
+        // On a slow link, a later segment would delay the one that the viewer needs next. They are
+        // therefore read one after the other.
+        let per_task = if self.is_origin_far() {
+            self.inner.ahead.max(1)
+        } else {
+            1
+        };
+        for keys in missing.chunks(per_task) {
             // Viewer requests have priority: stop prefetching when all prefetch slots are taken.
             let Ok(permit) = Arc::clone(&self.inner.prefetch_slots).try_acquire_owned() else {
                 return;
             };
-            let edge = self.clone();
+            let (edge, keys) = (self.clone(), keys.to_vec());
             spawn(async move {
-                if let Err(error) = edge.read(&next).await {
-                    debug!(%error, key = next, "cannot prefetch a segment");
+                for key in keys {
+                    if let Err(error) = edge.read(&key).await {
+                        debug!(%error, key, "cannot prefetch a segment");
+                        break;
+                    }
                 }
                 drop(permit);
             });
         }
     }
-}
-
-/// Starts a read that completes even if all its viewers disconnect.
-fn begin(edge: Edge, key: String) -> Read {
-    let task = spawn(async move {
-        let read = bandwidth::timeout(READ_DEADLINE, edge.fill(&key)).await;
-        let read =
-            read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())));
-        // Remove the entry only after the object is cached, or a request in between would start a
-        // second read.
-        lock(&edge.inner.reads).remove(&key);
-        read
-    });
-    async move {
-        task.await
-            .unwrap_or_else(|error| Err(Error::Unavailable(error.to_string().into())))
-    }
-    .boxed()
-    .shared()
 }
 
 impl Inner {

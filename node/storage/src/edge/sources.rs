@@ -1,4 +1,4 @@
-//! Reads an uncached object from the local renditions or from the origin.
+//! Reads an uncached object from the local renditions, from the site's other nodes or from the origin.
 
 use std::future::ready;
 use std::io;
@@ -11,10 +11,13 @@ use bytes::Bytes;
 use futures::future::{Either, select};
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 
-use super::{Error, Inner};
+use super::{Edge, Error};
+use crate::bandwidth::Class;
+use crate::origin::keys::Key;
 use crate::origin::{self, Origin};
 use crate::renditions::{Lookup, OpenFile, Renditions, WHOLE};
 use node_telemetry::metrics::{self, EdgeSource};
+use protocol::cluster::rendition::BLOCK_BYTES;
 use protocol::id::NodeId;
 
 /// If the origin takes longer than this, the nodes with a copy are asked too. That
@@ -23,10 +26,13 @@ const HEDGE_AFTER: Duration = Duration::from_secs(5);
 
 /// The places that can have one object.
 pub(super) struct Sources<'a> {
-    edge: &'a Inner,
-    origin: Origin,
+    edge: &'a Edge,
     renditions: Option<&'a Renditions>,
     lookup: Lookup,
+    /// The node that fetches the object for this site, if that is another one.
+    fetcher: Option<NodeId>,
+    /// Whether the object can be on this node's disk.
+    can_keep: bool,
     key: &'a str,
 }
 
@@ -36,6 +42,7 @@ pub(super) struct Loaded {
 }
 
 /// Where an object can be cached.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caching {
     /// Its key may get other content.
     Never,
@@ -44,18 +51,33 @@ pub(super) enum Caching {
     MemoryAndDisk,
 }
 
+impl Caching {
+    pub(super) fn includes_disk(self) -> bool {
+        self == Self::MemoryAndDisk
+    }
+}
+
 impl<'a> Sources<'a> {
-    pub(super) fn of(
-        edge: &'a Inner,
-        origin: Origin,
-        renditions: Option<&'a Renditions>,
-        key: &'a str,
-    ) -> Self {
+    pub(super) fn of(edge: &'a Edge, key: &'a str) -> Self {
+        let renditions = edge.renditions.as_deref();
+        let mut lookup = renditions.and_then(|it| it.lookup(key));
+        let site = renditions.filter(|_| edge.is_origin_far());
+        let neighbours = site.map(|it| it.neighbours(key)).unwrap_or_default();
+
+        if !neighbours.nodes.is_empty() {
+            let lookup = lookup.get_or_insert_with(Lookup::cacheable);
+            lookup
+                .before
+                .retain(|node| !neighbours.nodes.contains(node));
+            lookup.before.extend(neighbours.nodes);
+        }
+        let generation = renditions.zip(Key::parse(key));
         Self {
             edge,
-            origin,
             renditions,
-            lookup: renditions.and_then(|it| it.lookup(key)).unwrap_or_default(),
+            lookup: lookup.unwrap_or_default(),
+            fetcher: neighbours.fetcher,
+            can_keep: generation.is_none_or(|(it, key)| it.can_keep(key.generation)),
             key,
         }
     }
@@ -74,11 +96,51 @@ impl<'a> Sources<'a> {
             let range = range.clone();
             Box::pin(async move { Ok(self.open_local(nodes, range).await?.stream) })
         };
+        let is_immutable = Key::parse(self.key).is_some_and(|key| key.is_immutable());
         let origin = Box::pin(async {
-            let object = self.origin.open_object(self.key, Some(range.clone()));
+            if is_immutable && self.edge.is_origin_far() {
+                return self.edge.stream_blocks(self.key, range.clone()).await;
+            }
+            let origin = self.edge.origin();
+            let object = origin.open_object(self.key, Some(range.clone()));
             Ok(object.await?.stream.map_err(io::Error::other).boxed())
         });
         self.first(local, origin).await
+    }
+
+    /// Reads one block of a file that no node at this site has as a whole.
+    pub(super) async fn get_block(&self, number: u64) -> Result<Loaded, Error> {
+        let start = number.saturating_mul(BLOCK_BYTES);
+        let range = start..start.saturating_add(BLOCK_BYTES);
+        if let Some(loaded) = self.get_from_fetcher(range.clone(), BLOCK_BYTES).await {
+            return Ok(loaded);
+        }
+
+        let read = |origin: Origin| {
+            let range = range.clone();
+            async move {
+                let object = origin.open_object(self.key, Some(range)).await?;
+                let bytes = object_store::collect_bytes(object.stream, None).await;
+                bytes.map_err(origin::Error::of("read", self.key))
+            }
+        };
+        self.read_origin(read).await
+    }
+
+    async fn get_from_fetcher(&self, range: Range<u64>, max_bytes: u64) -> Option<Loaded> {
+        let class = self.edge.origin.class().unwrap_or(Class::Viewer);
+        let file = self
+            .renditions?
+            .fetch_through(self.fetcher?, self.key, range, class);
+        let bytes = file
+            .await
+            .filter(|it| it.length <= max_bytes)?
+            .bytes()
+            .await
+            .ok()?;
+
+        metrics::edge_read(EdgeSource::Renditions);
+        Some(Loaded::of(bytes, Caching::Memory))
     }
 
     /// Tries the reads in the lookup's order. The object counts as missing only if all say so.
@@ -129,26 +191,56 @@ impl<'a> Sources<'a> {
     }
 
     async fn get_from_origin(&self, max_bytes: u64) -> Result<Loaded, Error> {
-        let permit = self.edge.origin_reads.acquire().await;
+        if let Some(loaded) = self.get_from_fetcher(WHOLE, max_bytes).await {
+            return Ok(loaded);
+        }
+
+        let permit = self.edge.inner.origin_reads.acquire().await;
         let _permit = permit.expect("the semaphore is never closed");
+        let read = |origin: Origin| async move { origin.get(self.key, max_bytes).await };
+        self.read_origin(read).await
+    }
+
+    /// Runs `read` through the relay if there is one, and directly if that fails.
+    async fn read_origin<F>(&self, read: impl Fn(Origin) -> F) -> Result<Loaded, Error>
+    where
+        F: Future<Output = Result<Bytes, origin::Error>>,
+    {
         metrics::edge_read(EdgeSource::Origin);
-        self.edge.origin_read_count.fetch_add(1, Ordering::Relaxed);
-        match self.origin.get(self.key, max_bytes).await {
-            Ok(bytes) => {
-                // A delayed write has replaced the final playlist, which will be restored.
-                let caching = if is_growing_playlist(&bytes) {
-                    Caching::Never
-                } else {
-                    Caching::MemoryAndDisk
-                };
-                Ok(Loaded { bytes, caching })
-            }
+        let count = &self.edge.inner.origin_read_count;
+        count.fetch_add(1, Ordering::Relaxed);
+
+        let origin = self.edge.origin();
+        let relayed = match self.edge.origin.relayed() {
+            Some(relayed) => Some(Box::pin(read(relayed)).await),
+            None => None,
+        };
+        let result = match relayed.filter(|it| !it.as_ref().is_err_and(origin::Error::is_outage)) {
+            Some(result) => result,
+            None => Box::pin(read(origin.clone())).await,
+        };
+
+        match result {
+            Ok(bytes) if self.can_keep => Ok(Loaded::of(bytes, Caching::MemoryAndDisk)),
+            Ok(bytes) => Ok(Loaded::of(bytes, Caching::Memory)),
             Err(origin::Error::NotFound { .. }) => {
-                let doubt = self.origin.reason_to_doubt_missing().await;
+                let doubt = origin.reason_to_doubt_missing().await;
                 Err(doubt.map_or(Error::NotFound, |why| Error::Unavailable(why.into())))
             }
             Err(error) => Err(error.into()),
         }
+    }
+}
+
+impl Loaded {
+    fn of(bytes: Bytes, caching: Caching) -> Self {
+        // A delayed write has replaced the final playlist, which will be restored.
+        let caching = if is_growing_playlist(&bytes) {
+            Caching::Never
+        } else {
+            caching
+        };
+        Self { bytes, caching }
     }
 }
 

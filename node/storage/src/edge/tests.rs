@@ -2,6 +2,12 @@
 
 use std::path::Path;
 
+use futures::TryStreamExt as _;
+use media::hls::names;
+use protocol::cluster::rendition::BLOCK_BYTES;
+use protocol::id::BlobHash;
+use testkit::world::{at_ms, video_id};
+
 use super::*;
 
 const KEY: &str = "hls/v/g/720p/000001-0011223344556677.m4s";
@@ -106,7 +112,7 @@ async fn cached_objects_are_served_during_an_outage() {
     }
     // Only a few of them fit in memory; the others are on disk.
     let edge = Edge::open(origin.clone(), options(Some(&cache), 100_000)).unwrap();
-    let entry_bytes = 10_000 + disk_cache::OVERHEAD_BYTES;
+    let entry_bytes = 10_000 + index::OVERHEAD_BYTES;
     for (done, key) in (1..).zip(&objects) {
         edge.get(key).await.unwrap();
         until(|| edge.used_bytes().1 >= done * entry_bytes).await;
@@ -155,12 +161,13 @@ async fn a_damaged_file_is_fetched_again() {
 async fn a_file_found_while_it_is_written_is_kept() {
     let data = tempfile::tempdir().unwrap();
     let edge = Edge::open(Origin::in_memory(), options(Some(data.path()), 1 << 20)).unwrap();
-    edge.keep(KEY, &Bytes::from_static(b"made here"));
-    until(|| edge.used_bytes().1 > 0).await;
     let disk_tier = edge.inner.disk_tier.as_ref().unwrap();
+    disk_tier
+        .write(Name::of_object(KEY), "fetched".into())
+        .await;
     for _ in 0..3 {
         disk_tier.scan_again();
-        assert!(disk_tier.get(KEY).await.is_some());
+        assert!(disk_tier.get(Name::of_object(KEY)).await.is_some());
     }
 }
 
@@ -168,8 +175,8 @@ async fn a_file_found_while_it_is_written_is_kept() {
 async fn the_disk_cache_is_dropped_only_if_the_disk_is_low_on_space() {
     let data = tempfile::tempdir().unwrap();
     let edge = Edge::open(Origin::in_memory(), options(Some(data.path()), 1 << 20)).unwrap();
-    edge.keep(KEY, &Bytes::from_static(b"cached"));
-    until(|| edge.used_bytes().1 > 0).await;
+    let disk_tier = edge.inner.disk_tier.as_ref().unwrap();
+    disk_tier.write(Name::of_object(KEY), "cached".into()).await;
     for (reserve_bytes, files) in [(0, 1), (u64::MAX, 0)] {
         let disk = Disk {
             folder: data.path().to_owned(),
@@ -194,8 +201,10 @@ async fn the_disk_stays_within_its_budget_and_incomplete_files_are_removed() {
     let edge = Edge::open(origin.clone(), options).unwrap();
     until(|| !data.path().join("7.part").exists()).await;
     for number in 0..30 {
-        edge.keep(&format!("hls/{number}"), &Bytes::from(vec![number; 20_000]));
-        until(|| edge.inner.disk_tier.as_ref().unwrap().used_bytes() <= 200_000).await;
+        let disk_tier = edge.inner.disk_tier.as_ref().unwrap();
+        let name = Name::of_object(&format!("hls/{number}"));
+        disk_tier.write(name, vec![number; 20_000].into()).await;
+        assert!(disk_tier.used_bytes() <= 200_000);
     }
     let on_disk = || -> u64 {
         let files = std::fs::read_dir(data.path()).unwrap();
@@ -249,4 +258,70 @@ async fn a_growing_playlist_is_not_cached() {
         assert_eq!(edge.get(key).await.unwrap(), text);
     }
     assert!(edge.inner.memory.contains_key(key));
+}
+
+/// A proxy of two and a half blocks, and its key.
+fn large_file() -> (String, Vec<u8>) {
+    let bytes: Vec<u8> = (0..=250).cycle().take(5 << 19).collect();
+    let name = format!("proxy-{}.mov", BlobHash::of(&bytes).short());
+    let generation = GenerationId::derived(at_ms(0), 1, 0);
+    (names::key(video_id(1), generation, &name), bytes)
+}
+
+fn far_edge(origin: &Origin, folder: &Path) -> Edge {
+    let mut options = options(Some(folder), 1 << 20);
+    options.disk.as_mut().unwrap().budget_bytes = 1 << 30;
+    Edge::open(origin::Handle::far(origin.clone()), options).unwrap()
+}
+
+async fn download(edge: &Edge, key: &str, range: Range<u64>) -> io::Result<Vec<u8>> {
+    let stream = edge.stream(key, range).await.map_err(io::Error::other)?;
+    Ok(stream.try_collect::<Vec<_>>().await?.concat())
+}
+
+#[tokio::test]
+async fn each_block_of_a_large_file_crosses_the_link_once() {
+    let (data, (key, bytes)) = (tempfile::tempdir().unwrap(), large_file());
+    let origin = origin_with(&[(&key, bytes.clone())]).await;
+    let edge = far_edge(&origin, data.path());
+    let reads = || edge.inner.origin_read_count.load(Ordering::Relaxed);
+
+    let part = download(&edge, &key, BLOCK_BYTES - 5..BLOCK_BYTES + 5).await;
+    assert_eq!(part.unwrap(), bytes[(1 << 20) - 5..][..10]);
+    assert_eq!(reads(), 2);
+
+    let whole = || download(&edge, &key, 0..bytes.len() as u64);
+    for file in futures::future::join_all([whole(), whole(), whole()]).await {
+        assert!(file.unwrap() == bytes);
+    }
+    origin.delete(&key).await.unwrap();
+    assert!(whole().await.unwrap() == bytes);
+    assert_eq!(reads(), 3);
+}
+
+#[tokio::test]
+async fn a_file_that_is_shorter_than_its_manifest_says_is_an_error() {
+    let (data, (key, bytes)) = (tempfile::tempdir().unwrap(), large_file());
+    let origin = origin_with(&[(&key, bytes[..bytes.len() - 1].to_vec())]).await;
+    let edge = far_edge(&origin, data.path());
+    assert!(download(&edge, &key, 0..bytes.len() as u64).await.is_err());
+}
+
+#[tokio::test]
+async fn a_rendered_file_is_served_from_its_link_unless_it_is_damaged() {
+    let (data, (key, bytes)) = (tempfile::tempdir().unwrap(), large_file());
+    let origin = origin_with(&[(&key, bytes.clone())]).await;
+    let edge = far_edge(&origin, &data.path().join("cache"));
+    let (rendered, size_bytes) = (data.path().join("proxy.mov"), bytes.len() as u64);
+    std::fs::write(&rendered, &bytes).unwrap();
+    let disk_tier = edge.inner.disk_tier.as_ref().unwrap();
+    disk_tier.link(Name::of_link(&key), &rendered, size_bytes);
+
+    let whole = || download(&edge, &key, 0..size_bytes);
+    assert!(whole().await.unwrap() == bytes);
+    assert_eq!(edge.inner.origin_read_count.load(Ordering::Relaxed), 0);
+
+    std::fs::write(&rendered, vec![0; bytes.len()]).unwrap();
+    assert!(whole().await.is_err());
+    assert!(whole().await.unwrap() == bytes);
 }

@@ -147,7 +147,7 @@ impl Error {
         self
     }
 
-    pub(super) fn of(action: &'static str, key: &str) -> impl FnOnce(object_store::Error) -> Self {
+    pub(crate) fn of(action: &'static str, key: &str) -> impl FnOnce(object_store::Error) -> Self {
         let key = key.to_owned();
         move |error| {
             let mut chain = vec![error.to_string()];

@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::peer::Route;
+use super::peer::relay::{self, Finder};
 use super::{Error, Handle, Origin};
 use crate::bandwidth::{Link, OriginSite};
 
@@ -95,6 +96,7 @@ pub struct Follower {
     opener: Opener,
     catalog: raft::Handle,
     current: watch::Sender<Origin>,
+    path: watch::Sender<relay::Path>,
     warnings: watch::Sender<Vec<String>>,
 }
 
@@ -102,14 +104,16 @@ impl Follower {
     /// `first` must come from [`Opener::current`].
     pub fn new(opener: Opener, catalog: raft::Handle, first: Origin) -> (Self, Handle) {
         opener.link.set_origin_site(opener.site_of(&first));
-        let (current, receiver) = watch::channel(first);
+        let (current, path) = (watch::Sender::new(first), watch::Sender::default());
+        let handle = Handle::new(current.subscribe(), path.subscribe());
         let follower = Self {
             opener,
             catalog,
             current,
+            path,
             warnings: watch::Sender::default(),
         };
-        (follower, Handle::new(receiver))
+        (follower, handle)
     }
 
     /// Warnings for `/readyz`.
@@ -136,7 +140,23 @@ impl Follower {
                 self.wait().await;
             }
         };
-        shutdown.run_until_cancelled(follow).await;
+        let both = futures::future::join(Box::pin(follow), Box::pin(self.find_paths()));
+        shutdown.run_until_cancelled(both).await;
+    }
+
+    async fn find_paths(&self) {
+        let mut origins = self.current.subscribe();
+        loop {
+            let finder = Finder {
+                opener: &self.opener,
+                catalog: &self.catalog,
+                origin: origins.borrow_and_update().clone(),
+            };
+            tokio::select! {
+                () = finder.run(&self.path) => {}
+                _ = origins.changed() => {}
+            }
+        }
     }
 
     async fn follow(&self, moved: Moved) {

@@ -3,6 +3,7 @@
 use tokio::sync::watch;
 
 use super::Origin;
+use super::peer::relay::{Path, Relay};
 use crate::bandwidth::Class;
 
 /// Services keep this handle, and take an [`Origin`] from it for each piece of work. That work then
@@ -10,31 +11,73 @@ use crate::bandwidth::Class;
 #[derive(Debug, Clone)]
 pub struct Handle {
     current: watch::Receiver<Origin>,
+    path: watch::Receiver<Path>,
     class: Option<Class>,
 }
 
 impl Handle {
-    pub(super) const fn new(current: watch::Receiver<Origin>) -> Self {
+    pub(super) const fn new(current: watch::Receiver<Origin>, path: watch::Receiver<Path>) -> Self {
         Self {
             current,
+            path,
             class: None,
         }
     }
 
     pub fn current(&self) -> Origin {
-        let origin = self.current.borrow();
-        match self.class {
-            Some(class) => origin.as_class(class),
-            None => origin.clone(),
+        self.with_class(&self.current.borrow())
+    }
+
+    /// The current origin through a node next to it, if that is the faster path for rendered files.
+    pub fn relayed(&self) -> Option<Origin> {
+        self.relay().map(|relay| self.with_class(&relay.origin))
+    }
+
+    /// The nodes through which rendered files go to and from the origin.
+    pub fn through(&self) -> Vec<String> {
+        let current = self.current();
+        if current.is_forwarded() {
+            return current.location().nodes.clone();
         }
+        self.relay().map(|relay| relay.node).into_iter().collect()
+    }
+
+    /// Whether the origin is across a link, so that its files are worth keeping at this site.
+    pub fn is_far(&self) -> bool {
+        self.path.borrow().is_far
+    }
+
+    pub(crate) const fn class(&self) -> Option<Class> {
+        self.class
+    }
+
+    fn relay(&self) -> Option<Relay> {
+        let relay = self.path.borrow().relay.clone()?;
+        let is_current = relay.origin.version() == self.current.borrow().version();
+        (is_current && !relay.is_failing()).then_some(relay)
+    }
+
+    fn with_class(&self, origin: &Origin) -> Origin {
+        self.class
+            .map_or_else(|| origin.clone(), |class| origin.as_class(class))
+    }
+
+    /// A handle to an origin that counts as far away.
+    #[cfg(any(test, feature = "testing"))]
+    pub fn far(origin: Origin) -> Self {
+        let path = Path {
+            is_far: true,
+            relay: None,
+        };
+        Self::new(watch::channel(origin).1, watch::channel(path).1)
     }
 
     /// See [`Origin::as_class`].
     #[must_use]
     pub fn as_class(&self, class: Class) -> Self {
         Self {
-            current: self.current.clone(),
             class: Some(class),
+            ..self.clone()
         }
     }
 
@@ -51,6 +94,6 @@ impl Handle {
 /// A handle to an origin that never moves.
 impl From<Origin> for Handle {
     fn from(origin: Origin) -> Self {
-        Self::new(watch::channel(origin).1)
+        Self::new(watch::channel(origin).1, watch::channel(Path::default()).1)
     }
 }

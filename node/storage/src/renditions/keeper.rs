@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use catalog::Effect;
 use catalog::render::generation::{Generation, Stage};
-use catalog::upload::offline::ItemId;
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
 use protocol::cluster::rendition::ReadFile;
@@ -186,10 +185,10 @@ impl Service {
         let stored = blocking(move || videos.into_iter().map(list).collect::<io::Result<Vec<_>>>());
         // The order matters. An item is pending before it has files, and until the catalogue has its
         // generation.
-        let (mut later, mut due): (Vec<_>, Vec<_>) = stored
-            .await?
-            .into_iter()
-            .partition(|(video, _)| self.catalog.pending().get(ItemId::File(*video)).is_some());
+        let stored = stored.await?.into_iter();
+        let pending = self.catalog.pending().videos();
+        let (mut later, mut due): (Vec<_>, Vec<_>) =
+            stored.partition(|(video, _)| pending.contains(video));
         let has_files = due.iter().any(|(_, stored)| !stored.is_empty());
         if has_files && self.catalog.linearize().await.is_err() {
             later.append(&mut due);
@@ -340,9 +339,8 @@ impl Service {
     ) -> bool {
         let request = ReadFile {
             key: origin::last_written(generation),
-            offset: 0,
-            length: 0,
             fingerprint: Some(fingerprint),
+            ..ReadFile::default()
         };
         matches!(self.renditions.ask(nodes, &request).await, Ok(Some(_)))
     }
@@ -412,7 +410,10 @@ impl Service {
     async fn fetch_generation(&self, generation: &Arc<Generation>) -> Result<(), fetch::Error> {
         let fetch = Fetch {
             renditions: &self.renditions,
-            origin: &self.origin.current(),
+            origin: &self
+                .origin
+                .relayed()
+                .unwrap_or_else(|| self.origin.current()),
             reserve_bytes: self.reserve_bytes,
             generation,
         };

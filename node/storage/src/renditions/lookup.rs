@@ -35,6 +35,15 @@ pub(crate) struct Lookup {
 }
 
 impl Lookup {
+    /// For a file that is in the origin and never changes.
+    pub(crate) fn cacheable() -> Self {
+        Self {
+            can_cache: true,
+            is_in_origin: true,
+            ..Self::default()
+        }
+    }
+
     /// Returns `None` if only the origin can have the file. With `has_second_copies`, any voter or
     /// learner can have a published file.
     pub(super) fn of(
@@ -109,9 +118,10 @@ impl Lookup {
     }
 }
 
-/// The nodes whose outbox can have the file, while outboxes are played.
+/// The nodes whose outbox can have the file, while outboxes are played. A proxy is always read from
+/// there, because its site can have it delivered before it has crossed the link.
 fn outboxes_with(catalog: &Catalog, generation: &Generation, key: Key<'_>) -> BTreeSet<NodeId> {
-    if !plays_outboxes(catalog, generation) {
+    if !plays_outboxes(catalog, generation) && !generation.units.contains_key(&Unit::Proxy) {
         return BTreeSet::new();
     }
 

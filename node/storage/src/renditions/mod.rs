@@ -10,10 +10,12 @@ mod lookup;
 mod peers;
 mod placement;
 mod server;
+mod site;
 mod store;
 #[cfg(test)]
 mod tests;
 
+use std::fs::File;
 use std::io::{self, Seek as _, SeekFrom};
 use std::ops::Range;
 use std::path::Path;
@@ -34,11 +36,12 @@ use protocol::cluster::rendition::ReadFile;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 pub use server::{AccessCheck, Server, access_as_origin};
+pub(crate) use site::Neighbours;
 pub use store::{Folder, Store};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::watch;
 
-use crate::bandwidth::Link;
+use crate::bandwidth::{Class, Link};
 use crate::origin::{self, keys::Key};
 use node_cluster::node_status::{Table, is_online};
 use node_cluster::rpc;
@@ -75,6 +78,8 @@ pub struct SecondCopies {
 pub struct OpenFile {
     /// Size of the whole file.
     pub size_bytes: u64,
+    /// Size of the range.
+    pub length: u64,
     pub stream: BoxStream<'static, io::Result<Bytes>>,
 }
 
@@ -177,6 +182,61 @@ impl Renditions {
         Some(lookup)
     }
 
+    /// The other nodes at this site that can have the file `key` in their caches.
+    pub(crate) fn neighbours(&self, key: &str) -> Neighbours {
+        let me = self.catalog.node();
+        let found = Key::parse(key).filter(|_| !self.catalog.has_no_replica());
+
+        let find = |catalog: &Catalog| {
+            let key = found?;
+            let generation = catalog.generation(key.generation)?;
+            let is_final = key.is_immutable() || generation.stage == Stage::Published;
+            (is_final && site::can_keep(catalog, me, generation))
+                .then(|| Neighbours::of(catalog, me, generation, |node| self.is_online(node)))
+        };
+        self.catalog.read(find).unwrap_or_default()
+    }
+
+    /// Whether this node can have a generation's files in its cache, and send them to other nodes.
+    pub(crate) fn can_keep(&self, id: GenerationId) -> bool {
+        let (me, has_replica) = (self.catalog.node(), !self.catalog.has_no_replica());
+        self.catalog.read(|catalog| match catalog.generation(id) {
+            Some(generation) => site::can_keep(catalog, me, generation),
+            // A worker knows only the generations of its jobs.
+            None => !has_replica,
+        })
+    }
+
+    /// Whether a generation that is missing from the catalogue has been deleted.
+    pub(crate) fn knows_all_generations(&self) -> bool {
+        !self.catalog.has_no_replica() && self.catalog.has_caught_up()
+    }
+
+    pub(crate) fn generation(&self, id: GenerationId) -> Option<Arc<Generation>> {
+        self.catalog.read(|catalog| catalog.generation(id).cloned())
+    }
+
+    /// Has `fetcher` fetch `range` of a file for this site. `None` if it doesn't send it.
+    pub(crate) async fn fetch_through(
+        &self,
+        fetcher: NodeId,
+        key: &str,
+        range: Range<u64>,
+        class: Class,
+    ) -> Option<OpenFile> {
+        let request = ReadFile {
+            key: key.to_owned(),
+            offset: range.start,
+            length: range.end - range.start,
+            fingerprint: None,
+            fetch: Some(class),
+        };
+        // An older node would ignore the field, and send a file from an incomplete copy.
+        let is_supported = self.catalog.read(|all| all.level().manages_origin());
+        let fetchers = is_supported.then_some(fetcher);
+        self.ask(fetchers.as_slice(), &request).await.ok()?
+    }
+
     fn is_origin_failing(&self) -> bool {
         let origin = self.origin.as_ref().map(origin::Handle::current);
         origin.is_some_and(|it| it.read_problem().is_some() || it.trouble().borrow().is_some())
@@ -198,12 +258,13 @@ impl Renditions {
             offset: range.start,
             length: range.end.saturating_sub(range.start),
             fingerprint,
+            fetch: None,
         };
         let (own, others): (Vec<NodeId>, Vec<NodeId>) =
             nodes.iter().partition(|node| **node == self.catalog.node());
 
         if !own.is_empty()
-            && let Some((file, _)) = open_local(&self.store, request.clone()).await
+            && let Some(file) = open_local(&self.store, request.clone()).await
         {
             return Ok(Some(file));
         }
@@ -267,6 +328,31 @@ impl std::fmt::Debug for OpenFile {
 }
 
 impl OpenFile {
+    /// Reads the part of `range` that is within `file`.
+    pub(crate) fn of_file(mut file: File, size_bytes: u64, range: Range<u64>) -> io::Result<Self> {
+        let offset = range.start.min(size_bytes);
+        let length = range.end.clamp(offset, size_bytes) - offset;
+        file.seek(SeekFrom::Start(offset))?;
+
+        Ok(Self {
+            size_bytes,
+            length,
+            stream: chunks(tokio::fs::File::from_std(file), length),
+        })
+    }
+
+    /// The part of `range` that is within `bytes`.
+    pub(crate) fn of_bytes(bytes: &Bytes, range: Range<u64>) -> Self {
+        let within = |at: u64| usize::try_from(at).map_or(bytes.len(), |at| at.min(bytes.len()));
+        let part = bytes.slice(within(range.start)..within(range.end.max(range.start)));
+
+        Self {
+            size_bytes: bytes.len() as u64,
+            length: part.len() as u64,
+            stream: futures::stream::iter([Ok(part)]).boxed(),
+        }
+    }
+
     pub async fn bytes(mut self) -> io::Result<Bytes> {
         let mut bytes = BytesMut::new();
         while let Some(chunk) = self.stream.try_next().await? {
@@ -277,18 +363,12 @@ impl OpenFile {
     }
 }
 
-/// Opens a range of a file in `store`, and returns it with the length of the range.
-async fn open_local(store: &Store, request: ReadFile) -> Option<(OpenFile, u64)> {
-    let store = store.clone();
-    let (file, size_bytes, length) = blocking(move || {
-        let (mut file, size_bytes) = store.open_file(&request.key, request.fingerprint)?;
-        let offset = request.offset.min(size_bytes);
-        file.seek(SeekFrom::Start(offset)).ok()?;
-        Some((file, size_bytes, request.length.min(size_bytes - offset)))
-    })
-    .await?;
-    let stream = chunks(tokio::fs::File::from_std(file), length);
-    Some((OpenFile { size_bytes, stream }, length))
+/// Opens a range of a file in `store`.
+async fn open_local(store: &Store, request: ReadFile) -> Option<OpenFile> {
+    let (store, range) = (store.clone(), request.range());
+    let open = move || store.open_file(&request.key, request.fingerprint);
+    let (file, size_bytes) = blocking(open).await?;
+    OpenFile::of_file(file, size_bytes, range).ok()
 }
 
 /// Streams exactly `length` bytes of `reader`, or ends with an error.

@@ -15,8 +15,11 @@ use node_cluster::rpc;
 
 /// Timeout for the response of a node at the same site. It is short, because the origin is next.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
-/// The same for a node at another site, which is the last resort.
+/// The same for a node at another site.
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The time that a node has for fetching the file. If the reader gave up sooner on a slow link, the
+/// file would cross it twice.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(90);
 
 #[derive(Debug)]
 pub(super) struct Peers {
@@ -60,30 +63,36 @@ impl Peers {
     ) -> Result<Option<OpenFile>, rpc::Error> {
         let catalog = &self.client.catalog;
         let me = catalog.node();
-        let within = if catalog.read(|catalog| catalog.sites_between(me, node).is_some()) {
+        let is_remote = catalog.read(|catalog| catalog.sites_between(me, node).is_some());
+        let within = if is_remote {
             REMOTE_TIMEOUT
         } else {
             LOCAL_TIMEOUT
         };
+        let responds_within = request.fetch.map_or(within, |_| FETCH_TIMEOUT);
         let exchange = async {
-            let connection = self.client.connect(node).await?;
+            let connection = tokio::time::timeout(within, self.client.connect(node)).await;
+            let connection = connection.map_err(|_| stream::Error::Deadline)??;
             let meter = self.meters.of(node, &connection);
             let (mut send, mut receive) = connection.open_bi().await?;
-            stream::write_frame(&mut send, request, within).await?;
+            stream::write_frame_at(transport::level(&connection), &mut send, request, within)
+                .await?;
             drop(send.finish());
             let response: FileResponse =
-                stream::read_frame(&mut receive, MESSAGE_MAX, within).await?;
+                stream::read_frame(&mut receive, MESSAGE_MAX, responds_within).await?;
             Ok::<_, rpc::Error>((response, receive, meter))
         };
-        let exchanged = tokio::time::timeout(within, Box::pin(exchange)).await;
+        let exchanged = tokio::time::timeout(responds_within, Box::pin(exchange)).await;
         let (response, receive, meter) = exchanged.map_err(|_| stream::Error::Deadline)??;
         let FileResponse::Found { size_bytes, length } = response else {
             return Ok(None);
         };
-        let stream = chunks(receive, length.min(size_bytes));
+        let length = length.min(size_bytes);
+        let stream = chunks(receive, length);
         let stream = stream.and_then(move |chunk| pace(meter.clone(), chunk));
         Ok(Some(OpenFile {
             size_bytes,
+            length,
             stream: stream.boxed(),
         }))
     }

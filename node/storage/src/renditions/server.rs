@@ -1,4 +1,4 @@
-//! Serves this node's local renditions to other nodes.
+//! Serves this node's local renditions and cached files to other nodes.
 
 use std::io;
 
@@ -14,8 +14,9 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 use transport::{Admit, Handler, stream};
 
-use super::{STALL_TIMEOUT, Store, open_local};
+use super::{OpenFile, STALL_TIMEOUT, Store, open_local};
 use crate::bandwidth::{Class, Direction, Link, Meter};
+use crate::edge::Edge;
 use crate::origin;
 use crate::origin::peer::{self, Access};
 
@@ -41,6 +42,7 @@ pub fn access_as_origin(
 /// The handler of the `RENDITION` protocol.
 pub struct Server {
     pub store: Store,
+    pub edge: Edge,
     pub link: Link,
     pub is_allowed: AccessCheck,
     pub admit: Admit,
@@ -74,6 +76,15 @@ impl Server {
         }
     }
 
+    async fn open(&self, request: ReadFile) -> Option<OpenFile> {
+        if request.fetch.is_none()
+            && let Some(file) = open_local(&self.store, request.clone()).await
+        {
+            return Some(file);
+        }
+        self.edge.open_for_peer(&request).await
+    }
+
     async fn send_file(
         &self,
         node: NodeId,
@@ -84,20 +95,20 @@ impl Server {
         let request = stream::read_frame::<ReadFile>(&mut receive, MESSAGE_MAX, STALL_TIMEOUT);
         let request = request.await.map_err(io::Error::other)?;
         let found = if (self.is_allowed)(node, &request.key) {
-            open_local(&self.store, request).await
+            Box::pin(self.open(request)).await
         } else {
             None
         };
         let response = match &found {
-            Some((file, length)) => FileResponse::Found {
+            Some(file) => FileResponse::Found {
                 size_bytes: file.size_bytes,
-                length: *length,
+                length: file.length,
             },
             None => FileResponse::Missing,
         };
         let written = stream::write_frame(&mut send, &response, STALL_TIMEOUT).await;
         written.map_err(io::Error::other)?;
-        if let Some((mut file, _)) = found {
+        if let Some(mut file) = found {
             while let Some(mut chunk) = file.stream.try_next().await? {
                 while !chunk.is_empty() {
                     let credit = meter.credit(Direction::Out, Class::Viewer, chunk.len() as u64);

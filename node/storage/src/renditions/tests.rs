@@ -106,6 +106,7 @@ async fn another_node_reads_whole_files_and_ranges() {
     let (endpoint, address) = fixture::endpoint(&identity, RENDITION);
     let server = Server {
         store,
+        edge: crate::edge::Edge::in_memory(origin::Origin::in_memory(), 1 << 20),
         link: Link::unlimited(),
         is_allowed: Box::new(|_, _| true),
         admit: Box::new(move |_| Some(me)),
@@ -129,7 +130,7 @@ async fn another_node_reads_whole_files_and_ranges() {
             key: key.to_owned(),
             offset,
             length,
-            fingerprint: None,
+            ..ReadFile::default()
         };
         match Box::pin(peers.open(nodes, &request)).await? {
             Some(file) => Ok(Some(file.bytes().await.unwrap().to_vec())),

@@ -1,6 +1,8 @@
 //! Pure: the file of an edit proxy: a generation with a single unit.
 
-use protocol::id::{GenerationId, RuleId, VideoId};
+use std::sync::Arc;
+
+use protocol::id::{GenerationId, NodeId, RuleId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
 use protocol::preset::Preset;
@@ -8,10 +10,32 @@ use protocol::preset::Preset;
 use super::Proxy;
 use crate::Catalog;
 use crate::context::Context;
-use crate::render::generation::Generation;
+use crate::render::generation::{Generation, UnitState};
 use crate::render::job::{Job, Kind};
 
 impl Catalog {
+    /// The generation with the file that users can download.
+    pub fn file_of_proxy(&self, proxy: &Proxy) -> Option<&Arc<Generation>> {
+        let published = proxy.rendered.and_then(|id| self.generation(id));
+        published.or_else(|| self.offline_file(proxy))
+    }
+
+    /// The generation whose file is finished but not in the origin yet, and the node that has it.
+    pub fn unpublished_file(&self, proxy: &Proxy) -> Option<(&Arc<Generation>, NodeId)> {
+        let file = self.generation(proxy.rendering?)?;
+        match file.units.get(&Unit::Proxy)? {
+            UnitState::Rendered { node, .. } => Some((file, *node)),
+            UnitState::Pending | UnitState::Published { .. } => None,
+        }
+    }
+
+    /// A file that a disconnected node has rendered. That node serves it until it is in the origin,
+    /// which can take days.
+    pub(super) fn offline_file(&self, proxy: &Proxy) -> Option<&Arc<Generation>> {
+        let (file, node) = self.unpublished_file(proxy)?;
+        (file.rendered_offline_on == Some(node)).then_some(file)
+    }
+
     /// Creates the generation of an edit proxy's file, and its job. Call [`Self::split_file`] once the
     /// proxy refers to it.
     pub(crate) fn queue_file(

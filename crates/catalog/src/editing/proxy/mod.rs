@@ -250,6 +250,8 @@ impl Catalog {
     pub fn status_of_proxy(&self, proxy: &Proxy) -> Status {
         if proxy.failure.is_some() {
             Status::Failed
+        } else if self.offline_file(proxy).is_some() {
+            Status::Ready
         } else if let Some(generation) = proxy.rendering {
             if self.has_file_started(generation) {
                 Status::Rendering

@@ -73,7 +73,7 @@ impl Catalog {
     /// The values of the placeholders in `preset` at the time `at`. Empty values are left out, as
     /// are those that the worker derives from the probe result. With subtitles, the transcript's
     /// revision is included, so that a correction outdates the proxy like a changed field.
-    pub(super) fn placeholder_values(
+    pub(crate) fn placeholder_values(
         &self,
         video: &Video,
         preset: &Preset,

@@ -135,7 +135,7 @@ impl Catalog {
             let made = made.entry(rule).or_default();
             if proxy.failure.is_some() {
                 made.failed += 1;
-            } else if proxy.rendered.is_some() {
+            } else if self.file_of_proxy(proxy).is_some() {
                 made.ready += 1;
             } else {
                 made.waiting += 1;
@@ -215,7 +215,6 @@ impl Catalog {
 
     /// Up to `most` of the proxies that rules have yet to queue, for the newest videos.
     pub(crate) fn due_proxies(&self, most: usize) -> Vec<(&Rule, &Video)> {
-        let index = &self.index.videos.by_text;
         let mut due = Vec::new();
         let mut left = most;
 
@@ -230,13 +229,39 @@ impl Catalog {
                     && !proxies.any(|proxy| self.is_proxy_current(proxy, &preset))
             };
 
-            let (found, _) = self.unhandled_by(rule);
-            let newest = index.first_of(&found, Sort::Created, true, None, left);
+            let newest = self.newest_unhandled(rule, left);
             left = left.saturating_sub(newest.len());
-            let videos = newest.iter().filter_map(|named| self.media_file(named.id));
+            let videos = newest.into_iter().filter_map(|id| self.media_file(id));
             due.extend(videos.filter(gets_proxy).map(|video| (rule, video)));
         }
         due
+    }
+
+    /// Up to `most` of the videos that `rule` is due for, newest first.
+    pub(crate) fn newest_unhandled(&self, rule: &Rule, most: usize) -> Vec<VideoId> {
+        let (index, (found, _)) = (&self.index.videos.by_text, self.unhandled_by(rule));
+        let newest = index.first_of(&found, Sort::Created, true, None, most);
+        newest.iter().map(|named| named.id).collect()
+    }
+
+    /// Whether a rule is rendering the first proxy of a video, or can be about to.
+    pub fn expects_first_proxy(&self, id: VideoId) -> bool {
+        let Some(video) = self.media_file(id) else {
+            return false;
+        };
+        let is_due = |rule: &Rule| {
+            let only = self
+                .index
+                .videos
+                .by_text
+                .set_of([(video.created_at, id)].into_iter());
+            video.probe.is_none() || !self.unhandled_by(rule).0.is_disjoint(&only)
+        };
+
+        let mut rules = self.rules().filter(|rule| rule.is_on);
+        let mut proxies = self.proxies_of_video(id);
+        proxies.any(|it| it.rule.is_some() && it.rendered.is_none() && it.failure.is_none())
+            || (video.rules.is_empty() && rules.any(is_due))
     }
 
     /// Number of videos that a rule skips until a user who can change their review links saves it.

@@ -552,11 +552,32 @@ impl Catalog {
         }
         work(self);
         for trashed in trashed {
-            if let Ok(mut video) = self.video_or_refuse(trashed.video.id) {
-                video.folder = trashed.video.folder;
-                video.destination.clone_from(&trashed.video.destination);
-                self.move_to_trash(&mut context, Trashed { video, ..trashed });
-            }
+            self.return_to_trash(&mut context, trashed);
+        }
+    }
+
+    /// Temporarily restores one video, runs `work`, and moves it back to the trash.
+    pub(crate) fn while_restored<T>(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        work: impl FnOnce(&mut Self, &mut Context) -> T,
+    ) -> T {
+        let trashed = self.trashed(id).cloned();
+        self.restore_temporarily(context, id);
+        let result = work(self, context);
+
+        if let Some(trashed) = trashed {
+            self.return_to_trash(context, trashed);
+        }
+        result
+    }
+
+    fn return_to_trash(&mut self, context: &mut Context, trashed: Trashed) {
+        if let Ok(mut video) = self.video_or_refuse(trashed.video.id) {
+            video.folder = trashed.video.folder;
+            video.destination.clone_from(&trashed.video.destination);
+            self.move_to_trash(context, Trashed { video, ..trashed });
         }
     }
 }

@@ -12,7 +12,7 @@ use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 
 use super::Decision;
-use super::node_choice::{Candidate, Chooser};
+use super::node_choice::{AWAY_DELAY_MS, Candidate, Chooser};
 use super::obstacle::{Rules, load_of};
 use super::view::{Load, RunningJob, View};
 use crate::render::job::{Class, Kind};
@@ -98,8 +98,13 @@ pub(super) fn plan(rules: Rules<'_>, mut loads: BTreeMap<NodeId, Load>) -> Vec<D
         };
         let margin = if is_measured { 1 } else { UNMEASURED_MARGIN };
         let own_ms = slot.ms.saturating_mul(margin);
+        let saving_ms = if slot.is_away {
+            AWAY_DELAY_MS.max(SAVING_MIN_MS)
+        } else {
+            SAVING_MIN_MS
+        };
         let is_late = now.since(attempt.started_at).as_millis() >= own_ms / 2
-            && remaining_ms >= own_ms.saturating_mul(2).saturating_add(SAVING_MIN_MS);
+            && remaining_ms >= own_ms.saturating_mul(2).saturating_add(saving_ms);
         if is_suspended || is_late {
             decisions.push(Decision::Duplicate {
                 job: job.id,

@@ -5,6 +5,9 @@
 //! slot can finish its current work and this job before any free slot could. If the free slot is at
 //! a site without the original, the same applies to every slot at a site that has it. It also
 //! applies to a pool worker that has already fetched the original.
+//!
+//! A render leaves the site that has received its video only to save [`AWAY_DELAY_MS`]. That site's
+//! editors are the ones who wait for it, and its result would have to come back over the link.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -26,6 +29,12 @@ use crate::render::job::{Class, Estimate, Placement, SpeedBasis, Work};
 const WORTH_WAITING_PERCENT: u64 = 150;
 /// A piece may take this long, in percent, to avoid adding an encoder family to its video.
 const SAME_ENCODER_PERCENT: u64 = 125;
+/// A render may finish this much later, to run at the site that has received its video.
+pub(super) const AWAY_DELAY_MS: u64 = 60_000;
+/// For this long, such a render also waits behind more urgent jobs and those without an estimate.
+const HOME_PATIENCE_MS: u64 = 600_000;
+/// The assumed remaining time of a job without an estimate, such as a probe or a poster.
+const UNESTIMATED_MS: u64 = 1000;
 /// Number of slots of each site, pool and processor that are estimated for a job, fastest first.
 /// The nodes that have the original are always estimated too.
 const SLOTS_COMPARED: usize = 8;
@@ -58,6 +67,8 @@ pub(super) struct Candidate<'a> {
     pub remote_source: Option<NodeId>,
     /// Whether it would fetch an original that a pool worker has already fetched.
     repeats_transfer: bool,
+    /// Whether it is a permanent node away from the site that has received the video.
+    pub is_away: bool,
     speed: Speed,
     /// Busy slots of this processor, in permille.
     share: u64,
@@ -65,11 +76,12 @@ pub(super) struct Candidate<'a> {
     pub ms: u64,
 }
 
-/// A slot that is running a render.
+/// A slot that is running a job.
 struct BusySlot<'a> {
     node: &'a NodeView,
     processor: Processor,
-    priority: Priority,
+    /// `None` if it runs something other than a render with an estimate.
+    priority: Option<Priority>,
     remaining_ms: u64,
     /// Time for the queued jobs that are waiting for this slot.
     booked_ms: u64,
@@ -109,15 +121,19 @@ impl<'a> Chooser<'a> {
         for job in view.attempts() {
             let at_work = chooser.at_work.entry(job.video).or_default();
             at_work.insert(job.node);
-            if let (Class::Bulk, Some(placement)) = (job.class, job.placement)
-                && let Some(node) = view.nodes.get(&job.node)
-                && !lease::is_expired(job, now)
-            {
+            let node = view.nodes.get(&job.node);
+            let Some(node) = node.filter(|_| !lease::is_expired(job, now)) else {
+                continue;
+            };
+
+            if let (Class::Bulk, Some(placement)) = (job.class, job.placement) {
                 // An overdue job is expected to need as long again as it is overdue, so that other
                 // jobs soon stop waiting for a slot that hangs.
                 let elapsed_ms = now.since(job.started_at).as_millis();
                 let remaining_ms = elapsed_ms.abs_diff(placement.estimate_ms.into());
-                chooser.occupy(node, placement.processor, job.priority, remaining_ms);
+                chooser.occupy(node, placement.processor, Some(job.priority), remaining_ms);
+            } else if view.takes_slot(job) && !job.class.is_on_demand() {
+                chooser.occupy(node, job.processor(), None, UNESTIMATED_MS);
             }
         }
         chooser
@@ -147,7 +163,10 @@ impl<'a> Chooser<'a> {
                 matches!(obstacle, None | Some(Obstacle::SlotsBusy { .. }))
                     && estimator.allows(other)
             };
-            if let Some(busy) = estimator.book_faster(&mut self.busy, &self.nodes, &slot, accepts) {
+            let is_patient =
+                rules.now.since(job.due.max(job.created_at)).as_millis() < HOME_PATIENCE_MS;
+            let busy = (self.busy.as_mut_slice(), self.nodes.as_slice());
+            if let Some(busy) = estimator.book_faster(busy, &slot, is_patient, accepts) {
                 let free = slot.estimate();
                 return Some(Choice::Wait(Wait { busy, free }));
             }
@@ -236,7 +255,11 @@ impl<'a> Chooser<'a> {
         if let Some(source) = slot.remote_source.and_then(|id| view.nodes.get(&id)) {
             self.links.add(&source.site, &node.site);
         }
-        if job.workload.is_none() || node.has_unreported_gpu() {
+        let has_estimate = job.workload.is_some() && !node.has_unreported_gpu();
+        if !(job.class.is_on_demand() || (has_estimate && job.class == Class::Bulk)) {
+            self.occupy(node, processor, None, UNESTIMATED_MS);
+        }
+        if !has_estimate {
             return None;
         }
         if job.work == Work::Piece && !job.class.is_on_demand() {
@@ -245,7 +268,7 @@ impl<'a> Chooser<'a> {
         }
         let estimate_ms = slot.estimate().ms;
         if job.class == Class::Bulk {
-            self.occupy(node, processor, job.priority, estimate_ms.into());
+            self.occupy(node, processor, Some(job.priority), estimate_ms.into());
         }
         Some(Placement {
             processor,
@@ -266,7 +289,7 @@ impl<'a> Chooser<'a> {
         &mut self,
         node: &'a NodeView,
         processor: Processor,
-        priority: Priority,
+        priority: Option<Priority>,
         remaining_ms: u64,
     ) {
         self.busy[self.indexes[&node.id]].push(BusySlot {
@@ -350,7 +373,8 @@ impl Candidate<'_> {
             100
         };
         let penalty_ms = CACHED_DELAY_MS * u64::from(self.repeats_transfer);
-        self.ms.saturating_add(penalty_ms).saturating_mul(percent)
+        let cost = self.ms.saturating_add(penalty_ms).saturating_mul(percent);
+        cost.saturating_add(100 * AWAY_DELAY_MS * u64::from(self.is_away))
     }
 
     pub(super) fn estimate(&self) -> Estimate {
@@ -394,6 +418,7 @@ impl Estimator<'_> {
                     .families
                     .is_some_and(|used| !used.contains(&node.family(processor))),
             repeats_transfer: self.transfers.repeats_transfer(node),
+            is_away: node.pool.is_none() && self.job.home_site.is_some() && !self.is_home(node),
             speed,
             share,
             ms: transfer.ms.saturating_add(slowed_ms),
@@ -420,6 +445,10 @@ impl Estimator<'_> {
         slot
     }
 
+    fn is_home(&self, node: &NodeView) -> bool {
+        self.job.home_site.as_ref() == Some(&node.site)
+    }
+
     /// Whether `slot` should fetch the original for the job.
     fn allows(&self, slot: &Candidate<'_>) -> bool {
         self.transfers
@@ -429,9 +458,9 @@ impl Estimator<'_> {
     /// Books the busy slot that would finish the job first, if it beats the slot `free`.
     fn book_faster(
         &self,
-        busy: &mut [Vec<BusySlot<'_>>],
-        nodes: &[&NodeView],
+        (busy, nodes): (&mut [Vec<BusySlot<'_>>], &[&NodeView]),
         free: &Candidate<'_>,
+        is_patient: bool,
         accepts: impl Fn(&Candidate<'_>) -> bool,
     ) -> Option<Estimate> {
         let least = free
@@ -439,8 +468,16 @@ impl Estimator<'_> {
             .megapixels_per_s
             .saturating_mul(WORTH_WAITING_PERCENT);
         let least = least.div_ceil(100);
-        let compared = free.remote_source.map_or(0, |_| nodes.len());
-        let nearer = (0..compared).filter(|index| self.transfers.is_at_site_of(nodes[*index]));
+        let is_remote = free.remote_source.is_some();
+        let compared = if is_remote || free.is_away {
+            nodes.len()
+        } else {
+            0
+        };
+        let nearer = (0..compared).filter(|index| {
+            let node = nodes[*index];
+            self.is_home(node) || (is_remote && self.transfers.is_at_site_of(node))
+        });
         let cached_on = self
             .transfers
             .cached_on
@@ -457,8 +494,10 @@ impl Estimator<'_> {
                 let is_faster =
                     speed.basis != SpeedBasis::Assumed && speed.megapixels_per_s >= least;
                 // A stream of more urgent jobs could keep their slot busy indefinitely.
+                let can_wait = slot.priority.is_some_and(|it| it <= self.job.priority)
+                    || (is_patient && free.is_away && self.is_home(slot.node));
                 if !(is_faster || is_nearer)
-                    || slot.priority > self.job.priority
+                    || !can_wait
                     || !slot.node.offers(slot.processor, self.job)
                 {
                     continue;

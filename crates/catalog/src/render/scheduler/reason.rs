@@ -309,6 +309,12 @@ fn wait_sentence(view: &View, Wait { busy, free }: &Wait) -> String {
             name(&busy.node)
         );
     }
+    if free.ms <= busy.ms {
+        return format!(
+            "Waiting for {}, which is busy but is at the site that received the video.",
+            name(&busy.node)
+        );
+    }
     format!(
         "Waiting for {}, which is busy but should finish this job in {}; {} is free but would take {}.",
         processor_name(name(&busy.node), busy.processor),

@@ -120,6 +120,10 @@ impl<'a> Transfers<'a> {
             return self.has_original(node);
         }
         let (job, transfer) = (self.job, self.to(node));
+        // The parts that a pull reads are as large as its result, which may have to cross back.
+        if job.is_pull && self.waits_for_site && transfer.remote_source.is_some() {
+            return false;
+        }
         if self.waits_for_holder || (self.waits_for_site && transfer.remote_source.is_some()) {
             let reads_part = job.source_bytes < job.original_bytes;
             return transfer.ms == 0

@@ -120,6 +120,10 @@ pub struct WaitingJob {
     /// Nodes that store the original or can read it from external storage. For a join, these are the
     /// nodes at the origin's site, if the settings name one.
     pub copies: Vec<NodeId>,
+    /// The site that has received the video, if that still has the original and this is a render.
+    pub home_site: Option<String>,
+    /// Whether it copies a range of the original for a pull.
+    pub is_pull: bool,
     /// The external storage folder that holds the original, if no node stores a copy.
     pub folder: Option<String>,
     /// What it is waiting for, if it is parked.
@@ -832,6 +836,11 @@ impl WaitingJob {
             copies: nodes_near_pieces(catalog, job)
                 .or_else(|| video.map(|video| catalog.media_holders(video)))
                 .unwrap_or_default(),
+            home_site: video
+                .filter(|_| job.class() == Class::Bulk)
+                .and_then(|video| catalog.home_site(video))
+                .map(str::to_owned),
+            is_pull: catalog.pull_of_job(job).is_some(),
             folder: video
                 .filter(|video| video.copies.is_empty())
                 .and_then(|video| Some(video.in_place.as_deref()?.folder.clone()))

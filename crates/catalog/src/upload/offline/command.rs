@@ -11,7 +11,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId};
 use protocol::job::Unit;
 
-use super::{CardReport, EmptyFile, File, Item, PendingManifest, Render, SignIn};
+use super::{CardReport, EmptyFile, File, Item, PendingManifest, PendingProxy, Render, SignIn};
 use crate::Catalog;
 use crate::access::users::UseCode;
 use crate::command::{Command, UnitTotals};
@@ -56,14 +56,18 @@ pub enum SyncStep {
     Manifest(Box<PendingManifest>) = 6,
     #[since(5)]
     UsedCode(UseCode) = 7,
+    /// Adopts a finished proxy, which is in the outbox of its node.
+    #[since(6)]
+    Proxy(Box<PendingProxy>) = 8,
 }
 
 impl SyncStep {
     /// The node that the step refers to in the catalogue.
-    const fn node(&self) -> Option<NodeId> {
+    fn node(&self) -> Option<NodeId> {
         match self {
             Self::File { copy, .. } => *copy,
             Self::Plan { node, .. } | Self::Units { node, .. } => Some(*node),
+            Self::Proxy(proxy) => Some(proxy.node),
             Self::EmptyFile(_)
             | Self::SignIn(_)
             | Self::CardReport(_)
@@ -82,7 +86,20 @@ impl Item {
     /// The commands with which `node` syncs this item, in order. `has_copy` and `has_render` say
     /// whether `node` has a file's original, and its finished units in the outbox.
     pub fn commands(&self, node: NodeId, has_copy: bool, has_render: bool) -> Vec<Command> {
-        let steps = match self {
+        self.commands_with_proxies(node, has_copy, has_render, Vec::new())
+    }
+
+    /// Like [`Self::commands`], followed by the adoption of `proxies`, which are in the outbox. A file
+    /// brings its proxies along, because the leader would otherwise start to render them.
+    pub fn commands_with_proxies(
+        &self,
+        node: NodeId,
+        has_copy: bool,
+        has_render: bool,
+        proxies: Vec<PendingProxy>,
+    ) -> Vec<Command> {
+        let mut steps = match self {
+            Self::Proxy(_) => Vec::new(),
             Self::File(file) => file_steps(file, node, has_copy, has_render),
             Self::EmptyFile(empty) => vec![SyncStep::EmptyFile(Box::new(empty.clone()))],
             Self::SignIn(sign_in) => vec![SyncStep::SignIn(Box::new(sign_in.clone()))],
@@ -90,6 +107,9 @@ impl Item {
             Self::UsedCode(used) => vec![SyncStep::UsedCode(used.code)],
             Self::Manifest(manifest) => vec![SyncStep::Manifest(Box::new(manifest.clone()))],
         };
+        let adoption = |proxy| SyncStep::Proxy(Box::new(PendingProxy { node, ..proxy }));
+        steps.extend(proxies.into_iter().map(adoption));
+
         let mut commands: Vec<Vec<SyncStep>> = Vec::new();
         let mut free_bytes = 0;
         for step in steps {
@@ -154,28 +174,21 @@ impl Catalog {
         for node in steps.iter().filter_map(SyncStep::node) {
             self.permanent_member_or_refuse(node)?;
         }
+        // A held upload is in the trash at once. Its render and its proxies have to follow it there.
+        let with_proxies = steps.iter().find_map(|step| match step {
+            SyncStep::Proxy(proxy) => Some(proxy.video),
+            _ => None,
+        });
+
         let mut has_changed = false;
         for step in steps {
-            has_changed |= match step {
-                SyncStep::File {
-                    file,
-                    copy,
-                    render_follows,
-                } => self.import_file(context, &file, copy, render_follows),
-                SyncStep::Plan { node, blob, render } => {
-                    self.adopt_plan(context, node, blob, *render)
-                }
-                SyncStep::Units {
-                    node,
-                    generation,
-                    finished,
-                    is_last,
-                } => self.adopt_units(context, node, generation, &finished, is_last),
-                SyncStep::EmptyFile(empty) => self.import_empty_file(context, &empty),
-                SyncStep::SignIn(sign_in) => self.import_sign_in(context, &sign_in),
-                SyncStep::CardReport(report) => self.import_report(&report),
-                SyncStep::UsedCode(code) => self.import_used_code(code),
-                SyncStep::Manifest(manifest) => self.import_manifest(&manifest),
+            let is_import = matches!(step, SyncStep::File { .. });
+            let held = with_proxies.filter(|video| !is_import && self.is_held_upload(*video));
+            has_changed |= match held {
+                Some(video) => self.while_restored(context, video, |catalog, context| {
+                    catalog.sync_step(context, step)
+                }),
+                None => self.sync_step(context, step),
             };
         }
         Ok(if has_changed {
@@ -183,5 +196,29 @@ impl Catalog {
         } else {
             Reply::Already
         })
+    }
+
+    /// Returns whether the step has changed anything.
+    fn sync_step(&mut self, context: &mut Context, step: SyncStep) -> bool {
+        match step {
+            SyncStep::File {
+                file,
+                copy,
+                render_follows,
+            } => self.import_file(context, &file, copy, render_follows),
+            SyncStep::Plan { node, blob, render } => self.adopt_plan(context, node, blob, *render),
+            SyncStep::Units {
+                node,
+                generation,
+                finished,
+                is_last,
+            } => self.adopt_units(context, node, generation, &finished, is_last),
+            SyncStep::Proxy(proxy) => self.adopt_proxy(context, &proxy),
+            SyncStep::EmptyFile(empty) => self.import_empty_file(context, &empty),
+            SyncStep::SignIn(sign_in) => self.import_sign_in(context, &sign_in),
+            SyncStep::CardReport(report) => self.import_report(&report),
+            SyncStep::UsedCode(code) => self.import_used_code(code),
+            SyncStep::Manifest(manifest) => self.import_manifest(&manifest),
+        }
     }
 }

@@ -4,12 +4,12 @@ use std::fmt;
 
 use protocol::Record;
 use protocol::failure::Failure;
-use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
+use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, ProxyId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::CardLocation;
 use protocol::upload::{FileKey, Intake};
 
-use super::Render;
+use super::{PendingProxy, Render};
 use crate::access::caller::Actor;
 use crate::access::users::{self, User};
 use crate::upload::manifest::ManifestPart;
@@ -27,6 +27,8 @@ pub enum Item {
     Manifest(PendingManifest) = 4,
     #[since(5)]
     UsedCode(UsedCode) = 5,
+    #[since(6)]
+    Proxy(Box<PendingProxy>) = 6,
 }
 
 /// Identifies an item on all nodes. Append only.
@@ -46,6 +48,8 @@ pub enum ItemId {
     /// The key of its receipt.
     #[since(5)]
     UsedCode(BlobHash) = 5,
+    #[since(6)]
+    Proxy(ProxyId) = 6,
 }
 
 /// An upload, finished or not.
@@ -133,6 +137,7 @@ impl Item {
         };
         match self {
             Self::File(file) => ItemId::File(file.video),
+            Self::Proxy(proxy) => ItemId::Proxy(proxy.id),
             Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.location)),
             Self::CardReport(report) => ItemId::CardReport(hash(&report.location)),
             Self::UsedCode(used) => ItemId::UsedCode(used.code.key()),
@@ -150,6 +155,7 @@ impl Item {
             | Self::UsedCode(UsedCode { node, .. })
             | Self::Manifest(PendingManifest { node, .. })
             | Self::SignIn(SignIn { node, .. }) => *node,
+            Self::Proxy(proxy) => proxy.node,
         }
     }
 
@@ -160,8 +166,31 @@ impl Item {
             | Self::CardReport(_)
             | Self::Manifest(_)
             | Self::UsedCode(_)
+            | Self::Proxy(_)
             | Self::SignIn(_) => None,
         }
+    }
+
+    pub fn as_proxy(&self) -> Option<&PendingProxy> {
+        if let Self::Proxy(proxy) = self {
+            Some(proxy)
+        } else {
+            None
+        }
+    }
+
+    /// The video of a file or a proxy.
+    pub fn video(&self) -> Option<VideoId> {
+        let of_file = self.as_file().map(|file| file.video);
+        of_file.or_else(|| Some(self.as_proxy()?.video))
+    }
+
+    /// The generation that its node renders for a file or a proxy.
+    pub fn generation(&self) -> Option<GenerationId> {
+        let of_file = self
+            .as_file()
+            .and_then(|file| Some(file.render.as_ref()?.generation));
+        of_file.or_else(|| Some(self.as_proxy()?.generation))
     }
 
     /// Whether it can be imported, which is false only for an unfinished upload.
@@ -169,7 +198,7 @@ impl Item {
         self.as_file().is_none_or(|file| file.blob.is_some())
     }
 
-    /// The sort key for imports: sign-ins and manifests, files, empty files and then reports, each
+    /// The sort key for imports: sign-ins and manifests, files, empty files and proxies, and then reports, each
     /// oldest first.
     pub const fn order(&self) -> (u8, Timestamp) {
         match self {
@@ -178,6 +207,7 @@ impl Item {
             Self::Manifest(manifest) => (0, manifest.at),
             Self::File(file) => (1, file.at),
             Self::EmptyFile(empty) => (2, empty.at),
+            Self::Proxy(proxy) => (2, proxy.at),
             Self::CardReport(report) => (3, report.at),
         }
     }
@@ -187,6 +217,7 @@ impl Item {
         match self {
             Self::File(file) => file.blob.map(|blob| file.receipt_key(blob)),
             Self::EmptyFile(empty) => Some(empty.receipt_key()),
+            Self::Proxy(proxy) => Some(proxy.receipt_key()),
             Self::CardReport(report) => Some(report.receipt_key()),
             Self::UsedCode(used) => Some(used.code.key()),
             Self::Manifest(manifest) => Some(manifest.receipt_key()),
@@ -256,6 +287,7 @@ impl fmt::Display for ItemId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(video) => write!(f, "file-{video}"),
+            Self::Proxy(proxy) => write!(f, "proxy-{proxy}"),
             Self::EmptyFile(hash) => write!(f, "empty-{hash}"),
             Self::CardReport(hash) => write!(f, "report-{hash}"),
             Self::UsedCode(hash) => write!(f, "code-{hash}"),

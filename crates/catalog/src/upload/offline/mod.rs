@@ -2,7 +2,7 @@
 //!
 //! The node stores each as an [`Item`]. Until the majority is back, the items appear only in a local
 //! view of the catalogue (`view`). They then enter the catalogue through idempotent commands
-//! (`command`, `import`, `adopt`). An upload that is no longer permitted is held in the trash
+//! (`command`, `import`, `adopt`, `proxy`). An upload that is no longer permitted is held in the trash
 //! (`held`).
 
 mod adopt;
@@ -11,6 +11,7 @@ mod command;
 mod held;
 mod import;
 mod item;
+mod proxy;
 mod view;
 
 use imbl::OrdMap;
@@ -21,6 +22,7 @@ pub use adopt::{ADOPT_WITHIN, Render};
 pub use command::SyncStep;
 pub use held::{HELD_UNTIL, Held, HoldReason};
 pub use item::{CardReport, EmptyFile, File, Item, ItemId, PendingManifest, SignIn, UsedCode};
+pub use proxy::PendingProxy;
 
 use crate::Catalog;
 

@@ -102,6 +102,7 @@ impl Catalog {
             Item::UsedCode(used) => drop(self.use_code(used.code)),
             Item::Manifest(manifest) => self.merge_manifest(&manifest.part, manifest.at),
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
+            Item::Proxy(proxy) => drop(self.insert_proxy(context, proxy)),
         }
     }
 

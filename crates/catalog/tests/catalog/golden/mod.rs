@@ -1452,6 +1452,7 @@ fn stored_bytes_never_change() {
         "command_archive_report_present",
         &archive::report_of_presence(),
     );
+    offline::check_proxies(&mut golden);
     archive::names::check(&mut golden);
     intake::check(&mut golden);
     ca::check_join_records(&mut golden);

@@ -2,15 +2,17 @@
 
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users;
+use catalog::library::video::Video;
 use catalog::snapshot::Record;
-use catalog::upload::offline::{EmptyFile, File, Item, Receipt, SignIn};
+use catalog::upload::offline::{EmptyFile, File, Item, PendingProxy, Receipt, SignIn, SyncStep};
 use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
-use protocol::id::NodeId;
+use protocol::id::{NodeId, RuleId};
 use protocol::job::Unit;
 use protocol::upload::card::CardLocation;
+use testkit::golden::Golden;
 use testkit::world::{
-    World, at_ms, blob, card_id, file_key, offline_file, probe, totals, video_id,
+    World, at_ms, blob, card_id, file_key, offline_file, preset, probe, proxy_id, totals, video_id,
 };
 
 use crate::users::user;
@@ -95,4 +97,30 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         ("receipt", Record::Receipt(receipt)),
         ("held_upload", held.expect("the upload is held")),
     ]
+}
+
+pub(super) fn check_proxies(golden: &mut Golden) {
+    let proxy = Box::new(PendingProxy {
+        id: proxy_id(1),
+        video: video_id(3),
+        blob: blob(3),
+        generation: super::generation_id(),
+        rule: RuleId::derived(at_ms(0), 1, 60),
+        revision: 2,
+        preset: preset("dailies", 1080),
+        values: protocol::preset::template::Values::default(),
+        totals: Some(catalog::command::UnitTotals::default()),
+        failure: None,
+        at: at_ms(5),
+        node: NodeId(1),
+    });
+    golden.check_since(6, "pending_proxy", &Item::Proxy(proxy.clone()));
+    let adoption = Command::Offline(vec![SyncStep::Proxy(proxy)]);
+    golden.check("command_offline_proxy", &adoption);
+
+    let video = Video {
+        received_by: Some(NodeId(2)),
+        ..Video::default()
+    };
+    golden.check("record_video_received_by", &Record::Video(video));
 }

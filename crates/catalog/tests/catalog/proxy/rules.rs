@@ -19,7 +19,12 @@ fn rule_id(number: u64) -> RuleId {
     RuleId::derived(at_ms(0), number, 60)
 }
 
-fn rule(number: u64, filter: &[(&str, &str)], preset: &str, is_for_past: bool) -> PutRule {
+pub(super) fn rule(
+    number: u64,
+    filter: &[(&str, &str)],
+    preset: &str,
+    is_for_past: bool,
+) -> PutRule {
     let filter = filter.iter();
     PutRule {
         rule: rule_id(number),
@@ -35,35 +40,36 @@ fn rule(number: u64, filter: &[(&str, &str)], preset: &str, is_for_past: bool) -
     }
 }
 
-struct Library {
-    world: World,
+pub(super) struct Library {
+    pub(super) world: World,
     now: i64,
 }
 
 impl Library {
     fn new() -> Self {
-        let mut library = Self {
-            world: World::default(),
-            now: 0,
-        };
+        Self::of(World::default())
+    }
+
+    pub(super) fn of(world: World) -> Self {
+        let mut library = Self { world, now: 0 };
         let announced = library.apply(commands::announce(node(1)));
         announced.expect("a new node");
         library
     }
 
-    fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
+    pub(super) fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.now += 1000;
         self.world.apply(at_ms(self.now), command).reply
     }
 
-    fn put(&mut self, rule: PutRule) {
+    pub(super) fn put(&mut self, rule: PutRule) {
         let put = RuleCommand::Put(Box::new(rule));
         let put = self.apply(Command::Rule(put));
         put.expect("a sound rule");
     }
 
     /// Uploads and probes a video from `camera` at the current time.
-    fn shoot(&mut self, number: u64, camera: &str) {
+    pub(super) fn shoot(&mut self, number: u64, camera: &str) {
         self.now += 1000;
         add(&mut self.world, number, "a.mov", self.now);
         complete(&mut self.world, number);
@@ -73,7 +79,7 @@ impl Library {
     }
 
     /// Applies the rules, as the leader does, until none is due. Returns the number of commands.
-    fn settle(&mut self) -> usize {
+    pub(super) fn settle(&mut self) -> usize {
         let mut commands = 0;
         loop {
             let due = self.world.catalog.due_rule_applications();
@@ -89,18 +95,18 @@ impl Library {
         }
     }
 
-    fn proxies(&self, video: u64) -> Vec<&Proxy> {
+    pub(super) fn proxies(&self, video: u64) -> Vec<&Proxy> {
         let proxies = self.world.catalog.proxies_of_video(video_id(video));
         proxies.map(AsRef::as_ref).collect()
     }
 
-    fn presets(&self, video: u64) -> Vec<&str> {
+    pub(super) fn presets(&self, video: u64) -> Vec<&str> {
         let proxies = self.proxies(video);
         proxies.iter().map(|one| one.preset.name.as_str()).collect()
     }
 
     /// The queued jobs of edit proxies.
-    fn waiting(&self) -> Vec<Job> {
+    pub(super) fn waiting(&self) -> Vec<Job> {
         let jobs = self.world.catalog.jobs();
         let is_proxy = |job: &&Job| {
             let unit = Unit::Proxy;
@@ -115,7 +121,7 @@ impl Library {
     }
 
     /// Renders the queued edit proxies.
-    fn render(&mut self) {
+    pub(super) fn render(&mut self) {
         self.render_jobs(self.waiting());
     }
 
@@ -226,9 +232,7 @@ fn another_preset_makes_everything_again_and_deletes_the_old_files_at_last() {
 
 #[test]
 fn the_old_preset_finishing_first_does_not_delete_the_new_proxy() {
-    let mut library = Library::new();
-    library.world = World::at_level(FormatLevel::NEWEST);
-    library.apply(commands::announce(node(1))).unwrap();
+    let mut library = Library::of(World::at_level(FormatLevel::NEWEST));
     library.put(rule(1, &[], "prores-proxy", true));
     library.shoot(1, "Sony FX6");
     library.settle();

@@ -175,3 +175,36 @@ fn a_pool_at_an_excluded_site_gets_no_jobs() {
         ["This job can't run in pool night, because the video's project excludes the pool's site."]
     );
 }
+
+#[test]
+fn a_render_leaves_the_site_that_received_its_video_only_to_save_a_minute() {
+    // Both sites have the original, and a piece takes 2 s.
+    let nodes = |pieces: u64| -> Vec<u64> {
+        let mut view = two_sites((0..pieces).map(|number| piece(number, 1)).collect());
+        for job in view.waiting.keys().copied().collect::<Vec<_>>() {
+            let job = view.waiting.get_mut(&job).expect("queued");
+            job.copies.push(NodeId(2));
+            job.home_site = Some("remote".to_owned());
+        }
+        assigned(&view, at_ms(0)).iter().map(|job| job.1).collect()
+    };
+    assert_eq!(nodes(1), [2]);
+    assert_eq!(nodes(20), [2]);
+    assert_eq!(nodes(60), [2, 1]);
+}
+
+#[test]
+fn a_pull_waits_for_the_site_of_its_original_even_on_a_fast_link() {
+    let placed = |is_pull| {
+        let job = WaitingJob {
+            is_pull,
+            ..waiting(1, 1, Class::Audio)
+        };
+        let mut view = two_sites(vec![job]);
+        node_mut(&mut view, 1).load.audio = 1;
+        node_mut(&mut view, 2).links = [(NodeId(1), 100_000_000)].into();
+        assigned(&view, at_ms(0))
+    };
+    assert_eq!(placed(false), [(1, 2)]);
+    assert_eq!(placed(true), []);
+}

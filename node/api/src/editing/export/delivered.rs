@@ -105,6 +105,7 @@ fn expected(catalog: &Catalog, delivery: &DeliveryFolder, video: VideoId) -> Opt
         restricted: restricted.map(|one| one.id).collect(),
         preset: delivery.preset.clone(),
         files: delivery.files.clone(),
+        nearby: BTreeSet::new(),
     };
     let write = expected_proxy(catalog, &rules, video)?;
     let Source::Proxy { proxy, .. } = write.source else {

@@ -1,4 +1,4 @@
-//! The `CHECK` protocol: a node verifies and repairs its copies because a user asked for it.
+//! The `CHECK` protocol: a node verifies and repairs its copies, or hashes one, for a user.
 
 use std::time::Duration;
 
@@ -27,6 +27,13 @@ impl rpc::Responder for Fetcher {
 
     fn respond(&self, _: NodeId, request: Request) -> BoxFuture<'_, Response> {
         Box::pin(async move {
+            if let Some((blob, algorithm)) = request.blobs.first().zip(request.digest) {
+                return Response {
+                    digest: Box::pin(self.digest_for_peer(*blob, &algorithm)).await,
+                    ..Response::default()
+                };
+            }
+
             let mut results = Vec::new();
             for blob in request.blobs {
                 let result = if request.reads {
@@ -42,7 +49,10 @@ impl rpc::Responder for Fetcher {
                 verified_at: store.verified_at(&blob),
             };
             let copies = blocking(move || results.into_iter().map(with_time).collect()).await;
-            Response { copies }
+            Response {
+                copies,
+                digest: None,
+            }
         })
     }
 }

@@ -7,6 +7,7 @@
 mod access;
 mod client;
 mod failure;
+pub(super) mod relay;
 mod route;
 mod server;
 #[cfg(test)]

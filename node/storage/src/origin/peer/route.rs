@@ -1,6 +1,7 @@
 //! Finds the nearest node that serves the origin, and fails over to the others.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coordinator::raft;
 use futures::FutureExt as _;
@@ -86,6 +87,16 @@ impl Route {
                 peers.collect()
             })
         })
+    }
+
+    pub(super) fn all_peers(&self) -> Vec<Peer> {
+        self.peers.read()
+    }
+
+    /// The shortest round-trip time to `peer`.
+    pub(super) async fn round_trip(&self, peer: &Peer) -> Option<Duration> {
+        let connected = self.reads.connect(peer).await.ok()?;
+        Some(connected.connection.stats().path.min_rtt)
     }
 
     /// The known nodes among `names`.

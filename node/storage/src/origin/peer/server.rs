@@ -223,7 +223,7 @@ impl Session {
         if origin.version() != version {
             return Err(Forwarded::unavailable("the origin has just moved"));
         }
-        if origin.is_forwarded() || origin.location().nodes.is_empty() {
+        if origin.is_forwarded() {
             return Err(Forwarded::unavailable(
                 "it doesn't serve the origin; use the same [origin] on all nodes",
             ));
