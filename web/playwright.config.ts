@@ -1,5 +1,5 @@
 // Browser tests against real nodes. REELMESH names the binary, and LONG=1 runs the tests tagged @long instead.
-// The default set must fit CI's time limit (see CONTRIBUTING.md), so less central tests are tagged too.
+// The default set must fit CI's time limit (docs/internals/testing.md), so less central tests are tagged too.
 // A failed test leaves a screenshot and its nodes' logs. `--trace on` also records a trace.
 
 import { defineConfig } from "@playwright/test";
