@@ -18,7 +18,7 @@ backend node {
 acl purgers { "127.0.0.1"; }  # CHANGE: addresses that can purge the cache
 
 sub vcl_recv {
-  # delivery.purge_command = ["curl", "-fsS", "-X", "BAN", "-H", ...]: see docs/reference/hls.md.
+  # delivery.purge_command = ["curl", "-fsS", "-X", "BAN", "-H", ...]: see docs/reference/cdn.md.
   if (req.method == "BAN") {
     if (client.ip !~ purgers) { return (synth(405)); }
     if (req.http.X-Tag !~ "^[vr]-[0-9a-f-]+$") { return (synth(400)); }
