@@ -73,6 +73,7 @@ const interview = one("show", "interview.mp4");
 
 section("help, version and completions", () => {
   assert.match(text("help"), /upload[\s\S]*comments/);
+  assert.match(text("help", "--all"), /upload[\s\S]*bins[\s\S]*webhooks/);
   assert.match(text("help", "bins"), /rename/);
   assert.match(text("version"), /\d+\.\d+\.\d+.*format level \d+/);
   assert.match(text("completions", "bash"), /complete .*reelmesh/);

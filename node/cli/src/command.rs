@@ -57,10 +57,10 @@ pub(crate) enum Command {
     #[command(alias = "bin", after_help = examples!("bins create Selects"))]
     Bins(library::bins::Args),
 
-    /// Create, download, import and export subclips.
+    /// Create and download subclips, or import and export them as timelines.
     #[command(alias = "subclip", after_help = examples!("subclips create interview.mov --in 10s --out 25s"))]
     Subclips(editing::subclip::Args),
-    /// Download the frames of the originals that a cut uses.
+    /// Download the frames that a cut (EDL, XML or OTIO) uses, at full quality.
     ///
     /// The frames are copied without re-encoding, unless you name a preset. The folder also gets a
     /// pull list and ASC MHL checksums. Run the command again to resume, or after a recut to get

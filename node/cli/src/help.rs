@@ -18,7 +18,17 @@ macro_rules! examples {
     };
 }
 
-/// The headings of the help, with their commands. The client-only binary lacks some of them.
+/// The commands that `--help` lists, in the order of the work.
+const MAIN_GROUPS: [(&str, &str); 3] = [
+    (
+        "From the camera to the cut",
+        "upload ls proxies rules download subclips pull",
+    ),
+    ("Review and jobs", "links comments jobs"),
+    ("Cluster", "login setup serve status doctor"),
+];
+
+/// The headings of `help --all`, with their commands. The client-only binary lacks some of them.
 pub const GROUPS: [(&str, &str); 6] = [
     (
         "Media",
@@ -45,21 +55,34 @@ pub const GROUPS: [(&str, &str); 6] = [
 
 const FOOTER: &str = concat!(
     examples!(
-        "upload interview.mov --wait",
-        "show interview",
-        "links create interview.mov --expires 14d"
+        "upload /media/A001 --wait",
+        "proxies create --card A001",
+        "pull cut.edl -o Pulls"
     ),
-    "\n\nYou can refer to a video by its name, its ID, or a unique part of either. Commands that delete\n",
-    "need the exact name or the full ID. Run `reelmesh help COMMAND` for help with a command.",
-    "\n\nEvery node serves the manual at /manual/, for example http://127.0.0.1:8080/manual/"
+    "\n\nRun `reelmesh help COMMAND` for help with a command, and `reelmesh help --all` for all commands.",
+    "\nEvery node serves the manual at /manual/, for example http://127.0.0.1:8080/manual/"
 );
 
-/// Replaces the flat list of commands in the help with [`GROUPS`].
-pub(crate) fn with_groups(program: Command) -> Command {
+const ALL_FOOTER: &str = "\
+You can refer to a video by its name, its ID, or a unique part of either. Commands that delete
+need the exact name or the full ID. Run `reelmesh help COMMAND` for help with a command.";
+
+/// Replaces the flat list of commands in the help with [`MAIN_GROUPS`].
+pub(crate) fn with_main_commands(program: Command) -> Command {
+    with_groups(program, &MAIN_GROUPS).after_help(FOOTER)
+}
+
+/// Prints the help with every command.
+pub(crate) fn print_all(program: Command, is_json: bool) -> ExitCode {
+    let program = with_groups(program, &GROUPS).after_help(ALL_FOOTER);
+    print(program, &[], is_json)
+}
+
+fn with_groups(program: Command, groups: &[(&str, &str)]) -> Command {
     let styles = program.get_styles();
     let (header, literal) = (*styles.get_header(), *styles.get_literal());
     let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
-    for (title, names) in GROUPS {
+    for (title, names) in groups {
         _ = writeln!(text, "\n{header}{title}:{header:#}");
         for command in names
             .split(' ')
@@ -73,7 +96,7 @@ pub(crate) fn with_groups(program: Command) -> Command {
     }
     _ = writeln!(text, "\n{header}Options:{header:#}");
     text.push_str("{options}{after-help}");
-    program.help_template(text).after_help(FOOTER)
+    program.help_template(text)
 }
 
 /// Prints the help of the command at `path`, as `--help` does.
@@ -169,7 +192,8 @@ mod tests {
 
     #[test]
     fn the_client_only_help_has_no_server_or_hidden_commands() {
-        let help = definition::<ClientOnly>().render_help().to_string();
+        let mut program = with_groups(definition::<ClientOnly>(), &GROUPS);
+        let help = program.render_help().to_string();
         assert!(help.contains("\nEditing:\n  subclips "), "{help}");
         for hidden in ["\n  serve ", "\n  clip ", "__", "--to "] {
             assert!(!help.contains(hidden), "{help}");

@@ -58,12 +58,15 @@ enum AnyCommand<N: Subcommand> {
     Client(Box<Command>),
     #[command(flatten)]
     Node(N),
-    /// Show help for a command.
-    #[command(after_help = examples!("help", "help subclips create"))]
+    /// Show help for a command, or list all commands.
+    #[command(after_help = examples!("help --all", "help subclips create"))]
     Help {
         /// Command to show help for.
         #[arg(value_name = "COMMAND")]
         path: Vec<String>,
+        /// List all commands.
+        #[arg(short, long, conflicts_with = "path")]
+        all: bool,
     },
     /// Print the version, the commit and the format level.
     #[command(after_help = examples!("version"))]
@@ -162,7 +165,8 @@ pub fn main<N: NodeCommands>(commit: Option<&str>) -> ExitCode {
     let result = match command {
         AnyCommand::Client(command) => command.run(&shared),
         AnyCommand::Node(command) => command.run(&shared),
-        AnyCommand::Help { path } => Ok(help::print(definition::<N>(), &path, shared.json)),
+        AnyCommand::Help { all: true, .. } => Ok(help::print_all(definition::<N>(), shared.json)),
+        AnyCommand::Help { path, .. } => Ok(help::print(definition::<N>(), &path, shared.json)),
         AnyCommand::Version => Ok(help::print_version(&shared, commit)),
         AnyCommand::Completions { shell } => {
             Ok(man_pages::print_completions(shell, definition::<N>()))
@@ -208,7 +212,7 @@ pub fn definition<N: NodeCommands>() -> clap::Command {
         all.mut_subcommand(name, |local| local.args(connection.clone()))
     });
     let all = all.mut_subcommands(manual::link_help);
-    help::with_groups(command::with_synonyms(all))
+    help::with_main_commands(command::with_synonyms(all))
 }
 
 /// Installs a panic hook that exits quietly on a broken pipe, as in `ls | head`.

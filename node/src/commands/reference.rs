@@ -98,10 +98,13 @@ fn describe(command: &Command, heading: &str, blocks: &mut Vec<String>) {
     let forms: Vec<&str> = forms.map(str::trim).collect();
     blocks.push(format!("```text\n{}\n```", forms.join("\n")));
     blocks.extend(table("Argument", command.get_positionals()));
-    let options = command
+    let mut options: Vec<_> = command
         .get_arguments()
-        .filter(|arg| !arg.is_positional() && !arg.is_global_set() && arg.get_id() != "help");
-    blocks.extend(table("Option", options));
+        .filter(|arg| !arg.is_positional() && !arg.is_global_set() && arg.get_id() != "help")
+        .collect();
+    // As in the help, the options without a heading come first.
+    options.sort_by_key(|arg| arg.get_help_heading().is_some());
+    blocks.extend(table("Option", options.into_iter()));
     blocks.push(format!("```sh\n{}\n```", examples(command).join("\n")));
     for subcommand in visible(command) {
         describe(subcommand, "####", blocks);

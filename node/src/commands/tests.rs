@@ -70,6 +70,28 @@ fn every_visible_command_is_in_exactly_one_group() {
 }
 
 #[test]
+fn the_help_fits_a_screen_and_follows_the_work() {
+    let help = program().render_help().to_string();
+    assert!(help.lines().count() <= 45, "{help}");
+    assert!(help.contains("EDL"), "{help}");
+
+    let order = "upload proxies subclips pull links jobs setup serve status doctor";
+    let position = |name| help.find(&format!("\n  {name} ")).expect("it is listed");
+    assert!(order.split(' ').map(position).is_sorted(), "{help}");
+}
+
+#[test]
+fn the_options_of_a_command_come_before_its_filters() {
+    let mut program = program();
+    let download = program.find_subcommand_mut("download").expect("it exists");
+    let help = download.render_help().to_string();
+
+    let (options, filters) = help.split_once("\nFilters:").expect("it has filters");
+    assert!(options.contains("--output <PATH>"), "{help}");
+    assert!(filters.contains("--card <NAME>"), "{help}");
+}
+
+#[test]
 fn released_command_lines_still_parse() {
     let lines = include_str!("released.txt").lines();
     for line in lines.filter(|line| !line.starts_with('#')) {

@@ -181,7 +181,10 @@ export class Round {
   async #olderCommands() {
     const { folder, config, nodes } = this.cluster;
     const { level } = await levelAt(nodes[0]);
-    const help = (await run(this.older, ["--help"])).stdout;
+    const hasTrash = await run(this.older, ["trash", "--help"]).then(
+      () => true,
+      () => false,
+    );
     for (const { url, name: node } of this.#sampledNodes) {
       // Unique names and contents, because deleted videos stay in the trash.
       const label = `${node} level ${level}`;
@@ -222,7 +225,7 @@ export class Round {
         ["trail"],
         ["rm", "--forever", name],
       ];
-      if (help.includes("  trash ")) for (const words of later) await command(...words);
+      if (hasTrash) for (const words of later) await command(...words);
     }
     this.say(`the older CLI works at format level ${level}`);
   }

@@ -14,10 +14,13 @@ use crate::client::matching::Accept;
 use crate::upload::cards;
 use crate::{Error, Kind};
 
+/// The heading that lists the filters after a command's own options.
+const FILTERS: &str = "Filters";
+
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct Filter {
     /// Only videos with this status.
-    #[arg(long, value_parser = [
+    #[arg(long, help_heading = FILTERS, value_parser = [
         PossibleValue::new("uploading"),
         PossibleValue::new("analysing").alias("probing"),
         PossibleValue::new("rendering"),
@@ -27,11 +30,11 @@ pub(crate) struct Filter {
     ])]
     status: Option<String>,
     /// Only items of this kind.
-    #[arg(long, value_parser = ["video", "audio", "still", "sequence", "document"])]
+    #[arg(long, help_heading = FILTERS, value_parser = ["video", "audio", "still", "sequence", "document"])]
     kind: Option<String>,
     /// Only videos whose original lacks a required copy (`at-risk`), is only on offline nodes
     /// (`unreachable`), or is on no node (`lost`). `unsafe` means any of these.
-    #[arg(long, value_name = "STATE", value_parser = [
+    #[arg(long, help_heading = FILTERS, value_name = "STATE", value_parser = [
         PossibleValue::new("at-risk").alias("at_risk"),
         PossibleValue::new("unreachable"),
         PossibleValue::new("lost"),
@@ -39,69 +42,69 @@ pub(crate) struct Filter {
     ])]
     original: Option<String>,
     /// Only videos whose original is in an archive and no longer on the nodes.
-    #[arg(long)]
+    #[arg(long, help_heading = FILTERS)]
     archived: bool,
     /// Only videos with this tag. Repeat the option for several tags.
-    #[arg(long, value_name = "TAG")]
+    #[arg(long, help_heading = FILTERS, value_name = "TAG")]
     tag: Vec<String>,
     /// Only videos with at least this many stars. Use 0 for unrated videos.
-    #[arg(long, value_name = "STARS", value_parser = clap::value_parser!(u8).range(..=5))]
+    #[arg(long, help_heading = FILTERS, value_name = "STARS", value_parser = clap::value_parser!(u8).range(..=5))]
     rating: Option<u8>,
     /// Only videos with this field value, such as `shot=sh010`. Repeat the option for several fields.
-    #[arg(long, value_name = "NAME=VALUE", value_parser = protocol::fields::label::parse_pair)]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME=VALUE", value_parser = protocol::fields::label::parse_pair)]
     field: Vec<(String, String)>,
     /// Only videos in this bin or its sub-bins.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     bin: Option<String>,
     /// Only videos from the card with this name or ID.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     card: Option<String>,
     /// Only videos whose originals are in this folder on external storage, such as "san/Day 4".
     /// With --card, it can be a folder of that card, such as "Day 1/Interviews".
-    #[arg(long, value_name = "PATH")]
+    #[arg(long, help_heading = FILTERS, value_name = "PATH")]
     folder: Option<String>,
     /// Only videos in this folder of the project, such as "Footage/Day 1".
-    #[arg(long, value_name = "PATH")]
+    #[arg(long, help_heading = FILTERS, value_name = "PATH")]
     in_folder: Option<String>,
     /// With --in-folder, --folder or --card, leave out the videos in subfolders.
-    #[arg(long)]
+    #[arg(long, help_heading = FILTERS)]
     no_subfolders: bool,
     /// Only videos in this project.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     project: Option<String>,
     /// Only videos from this camera, by make and model.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     camera: Option<String>,
     /// Only videos from this reel.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     reel: Option<String>,
     /// Only videos recorded on this date, such as 2026-12-20.
-    #[arg(long = "recorded", alias = "shot", value_name = "DATE")]
+    #[arg(long = "recorded", help_heading = FILTERS, alias = "shot", value_name = "DATE")]
     shot: Option<String>,
     /// Only videos added on or after this date.
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, help_heading = FILTERS, value_name = "DATE", value_parser = day)]
     from: Option<Date>,
     /// Only videos added on or before this date.
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, help_heading = FILTERS, value_name = "DATE", value_parser = day)]
     until: Option<Date>,
     /// Only videos with this frame rate, such as 25 or 29.97.
-    #[arg(long, value_name = "FPS")]
+    #[arg(long, help_heading = FILTERS, value_name = "FPS")]
     rate: Option<String>,
     /// Only videos with this approval status. Use `pending` for videos that are awaiting approval.
-    #[arg(long = "approval", alias = "review", value_name = "STATUS", value_parser = [
+    #[arg(long = "approval", help_heading = FILTERS, alias = "review", value_name = "STATUS", value_parser = [
         PossibleValue::new("pending").alias("waiting"),
         PossibleValue::new("changes-requested").alias("needs_changes"),
         PossibleValue::new("approved"),
     ])]
     review: Option<String>,
     /// Only videos awaiting approval from this user. Use `me` for yourself.
-    #[arg(long = "awaiting", alias = "waits-for", value_name = "USER")]
+    #[arg(long = "awaiting", help_heading = FILTERS, alias = "waits-for", value_name = "USER")]
     waits_for: Option<String>,
     /// Only the latest version of each video.
-    #[arg(long, alias = "newest")]
+    #[arg(long, help_heading = FILTERS, alias = "newest")]
     latest: bool,
     /// Only videos that match this saved search.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, help_heading = FILTERS, value_name = "NAME")]
     saved: Option<String>,
 }
 
