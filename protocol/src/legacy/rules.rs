@@ -321,6 +321,8 @@ rules! {
     hashes_for_peers = 6,
     /// A disconnected node renders the proxies of its rules.
     renders_proxies_offline = 6,
+    /// The backup policy of a removed project can be disabled and enabled.
+    toggles_retained_policies = 6,
 }
 
 impl FormatLevel {

@@ -12,7 +12,7 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::archive::policy::{Planned, Policy, PolicyCommand};
 use catalog::{Catalog, Command};
-use protocol::id::{PolicyId, VideoId};
+use protocol::id::{PolicyId, ProjectId, VideoId};
 use protocol::name::{is_same, natural_key};
 use protocol::time::{Span, Timestamp};
 use protocol::usage::ArchiveTraffic;
@@ -205,16 +205,20 @@ fn problem(catalog: &Catalog, policy: &Policy) -> Option<String> {
 }
 
 /// The policies that the caller can see. Those of a restricted project are for its managers, and all
-/// others for administrators.
+/// others for administrators. A removed project's are for those who manage its held uploads.
 fn visible<'a>(catalog: &'a Catalog, access: &'a Access) -> impl Iterator<Item = &'a Policy> {
-    let policies = catalog.storage_policies();
-    policies.filter(move |policy| {
+    let retained = catalog.retained_storage_policies().filter(move |policy| {
+        let manages = |project| catalog.manages_held(&access.0, project);
+        access.0.is_admin && policy.project.is_some_and(manages)
+    });
+    let current = catalog.storage_policies().filter(move |policy| {
         let project = policy.project.and_then(|id| catalog.project(id));
         (access.0.is_admin || project.is_some_and(|project| project.is_restricted))
             && policy
                 .project
                 .is_none_or(|id| catalog.manages(&access.0, id))
-    })
+    });
+    current.chain(retained)
 }
 
 fn check_exists(api: &Api, access: &Access, id: PolicyId) -> Result<(), Error> {
@@ -248,7 +252,8 @@ fn validated(
         return Err(Error::bad_request("policy_frees_everything", detail));
     }
     api.catalog.read(|catalog| {
-        let is_hidden = |id| catalog.project(id).is_none() || !catalog.manages(&access.0, id);
+        let is_missing = |id| catalog.project(id).is_none() && !catalog.is_policy_toggle(&policy);
+        let is_hidden = |id| is_missing(id) || !catalog.manages(&access.0, id);
         if let Some(project) = policy.project.filter(|id| is_hidden(*id)) {
             return Err(Error::project_not_found(project));
         }
@@ -284,7 +289,12 @@ async fn save(
 }
 
 fn shown(catalog: &Catalog, policy: &Policy) -> StoragePolicy {
-    let project = policy.project.and_then(|id| catalog.project(id));
+    let project_name = policy.project.and_then(|id| match catalog.project(id) {
+        Some(project) => Some(project.name.clone()),
+        // The default project has no record until the first user exists.
+        None if id == ProjectId::LIBRARY => None,
+        None => Some(format!("Removed project {id}")),
+    });
     StoragePolicy {
         id: policy.id,
         settings: PolicySettings {
@@ -297,7 +307,7 @@ fn shown(catalog: &Catalog, policy: &Policy) -> StoragePolicy {
             is_disabled: policy.is_disabled,
             everything: policy.frees_everything(),
         },
-        project_name: project.map(|project| project.name.clone()),
+        project_name,
         problem: problem(catalog, policy),
     }
 }

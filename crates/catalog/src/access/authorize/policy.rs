@@ -37,12 +37,8 @@ impl Catalog {
             let mut projects = old.project.into_iter().chain(new.project);
             projects.find(|project| !self.manages(&permissions, *project))
         });
-        let toggled = Policy {
-            is_disabled: new.is_disabled,
-            ..old.clone()
-        };
         let is_toggle = matches!(action, Action::PolicyChange)
-            && *new == toggled
+            && self.is_policy_toggle(new)
             && self.level().lets_managers_disable_policies();
         let restricted = new.project.filter(|id| {
             is_toggle

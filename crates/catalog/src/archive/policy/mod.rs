@@ -97,21 +97,36 @@ impl Catalog {
             .filter(|policy| self.removed_project_of(policy).is_none())
     }
 
-    /// The enabled policies, including those of removed projects that have held uploads.
-    pub fn active_storage_policies(&self) -> impl Iterator<Item = &Policy> {
+    /// The backup policies of removed projects that have held uploads.
+    pub fn retained_storage_policies(&self) -> impl Iterator<Item = &Policy> {
         let with_held_uploads = LazyCell::new(move || {
             self.held_uploads()
                 .map(|held| held.video.project)
                 .collect::<BTreeSet<ProjectId>>()
         });
-        let retained = self.archive.policies.values().filter(move |policy| {
+
+        self.archive.policies.values().filter(move |policy| {
             self.removed_project_of(policy)
                 .is_some_and(|project| with_held_uploads.contains(&project))
-        });
+        })
+    }
 
+    /// The enabled policies, including retained ones.
+    pub fn active_storage_policies(&self) -> impl Iterator<Item = &Policy> {
         self.storage_policies()
+            .chain(self.retained_storage_policies())
             .filter(|policy| !policy.is_disabled)
-            .chain(retained)
+    }
+
+    /// Whether `policy` differs from the stored one in nothing but `is_disabled`.
+    pub fn is_policy_toggle(&self, policy: &Policy) -> bool {
+        self.storage_policy(policy.id).is_some_and(|old| {
+            let toggled = Policy {
+                is_disabled: policy.is_disabled,
+                ..old.clone()
+            };
+            toggled == *policy
+        })
     }
 
     pub fn storage_policy(&self, id: PolicyId) -> Option<&Policy> {
@@ -184,8 +199,11 @@ impl Catalog {
     fn put_policy(&mut self, policy: Policy) -> Result<Reply, Rejection> {
         limits::check_line("the policy's name", &policy.name, NAME_MAX_CHARS)?;
         self.archive_or_refuse(&policy.archive)?;
+        let is_toggle = self.level().toggles_retained_policies() && self.is_policy_toggle(&policy);
         // The default project has no record until the first user exists.
-        if let Some(project) = policy.project.filter(|id| *id != ProjectId::LIBRARY) {
+        if let Some(project) = policy.project.filter(|id| *id != ProjectId::LIBRARY)
+            && !is_toggle
+        {
             self.project_or_refuse(project)?;
         }
         let old = self.storage_policy(policy.id);

@@ -7,7 +7,11 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::archive::{ArchiveCommand, Details, Mount};
+use catalog::upload::offline::Item;
+use protocol::id::ProjectId;
+use protocol::time::Timestamp;
 use serde_json::json;
+use testkit::{commands, world};
 
 use crate::storage::last_use;
 use crate::tests::access::users::test_project;
@@ -85,6 +89,43 @@ async fn a_restricted_project_is_hidden_from_other_administrators() {
     hidden.check_problem(404, "project_not_found");
     let all: PolicyPreview = node.by("admin", "POST", PREVIEW, COPY_ALL).await.json();
     assert_eq!((all.files, all.notes.len()), (0, 1));
+}
+
+#[tokio::test]
+async fn the_backup_policy_of_a_removed_project_with_held_uploads_can_be_disabled() {
+    let (node, _) = Node::studio().await;
+    mount(&node).await;
+    let project = ProjectId::derived(Timestamp::from_millis(1), 70, 2);
+    node.users(commands::create_project(project, "Coast")).await;
+    let mut body = json!({"name": "Own", "archive": "nas", "project": project, "keep_local": true});
+    let created = node.by("admin", "POST", POLICIES, &body.to_string()).await;
+    let one = format!("{POLICIES}/{}", created.json::<StoragePolicy>().id);
+
+    node.users(UserCommand::RemoveProject { project }).await;
+    let listed =
+        async || -> Page<StoragePolicy> { node.by("admin", "GET", POLICIES, "").await.json() };
+    assert_eq!(listed().await.total, 0);
+    let mut file = world::offline_file(900);
+    file.by = Some(commands::actor(world::blob(50), project));
+    for command in Item::File(file).commands(node.catalog.node(), true, true) {
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+    }
+    let name = listed().await.items.remove(0).project_name;
+    assert_eq!(name, Some(format!("Removed project {project}")));
+
+    for is_disabled in [true, false] {
+        body["is_disabled"] = is_disabled.into();
+        let changed = node.by("admin", "PUT", &one, &body.to_string()).await;
+        assert_eq!(changed.status, StatusCode::OK);
+        let active = node
+            .catalog
+            .read(|all| all.active_storage_policies().count());
+        assert_eq!(active, usize::from(!is_disabled));
+    }
+
+    body["keep_local"] = false.into();
+    let refused = node.by("admin", "PUT", &one, &body.to_string()).await;
+    refused.check_problem(404, "project_not_found");
 }
 
 #[tokio::test]
