@@ -119,6 +119,13 @@ fn videos_and_proxies_outlive_the_node_with_the_origin() {
             .filter(|it| it["publish_problem"].is_string());
         (failing.count() >= 2).then_some(())
     });
+    let unmounted = format!("c:{}", cluster.path("raid/origin").display());
+    cluster.run(1, &["origin", "move", &unmounted, "--lost", "--no-wait"]);
+    eventually("the missing parent folder is reported", || {
+        let status: serde_json::Value = cluster.json(1, "/api/v1/origin")?;
+        let problems = status["moving"]["problems"].to_string();
+        problems.contains("there is no folder").then_some(())
+    });
     let moved = cluster.run(1, &["origin", "move", "c", "--lost"]);
     assert!(moved.contains("nodes = [\"c\"]"), "{moved}");
     assert!(cluster.path(&format!("c/origin{playlist}")).exists());

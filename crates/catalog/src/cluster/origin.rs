@@ -74,6 +74,9 @@ impl OriginCommand {
     /// Describes an administrator's command for the audit log; `None` for those of nodes.
     pub(crate) fn subject(&self) -> Option<String> {
         match self {
+            Self::Move(plan) if plan.is_lost => {
+                Some(format!("began to replace the lost origin with {}", plan.to))
+            }
             Self::Move(plan) => Some(format!("began to move the origin to {}", plan.to)),
             Self::CancelMove => Some("cancelled a move of the origin".to_owned()),
             Self::Advance { .. } | Self::Reopen { .. } | Self::PlayOutboxes(_) => None,

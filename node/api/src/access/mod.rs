@@ -6,7 +6,7 @@ pub(crate) mod audit_log;
 pub(crate) mod authenticate;
 pub(crate) mod branding;
 pub(crate) mod device_login;
-mod offline_sign_in;
+pub(crate) mod offline_sign_in;
 pub(crate) mod permissions;
 pub(crate) mod project;
 pub(crate) mod recovery;

@@ -33,7 +33,7 @@ pub(super) fn time_left(api: &Api) -> Option<Span> {
 }
 
 /// Whether a sign-in now creates a pending session.
-pub(super) fn is_open(api: &Api) -> bool {
+pub(crate) fn is_open(api: &Api) -> bool {
     time_left(api).is_some()
 }
 

@@ -267,7 +267,7 @@ pub(super) fn needed_because(api: &Api, name: &str) -> Option<String> {
     });
     if servers.iter().any(|it| it == name) && has_others && !has_other_server {
         return Some(format!(
-            "No other node can access the origin without node {name}. Move it first, with `reelmesh origin move`."
+            "No other node can access the origin without node {name}. Move it first, with `reelmesh origin move`; add `--lost` if the node is lost."
         ));
     }
 

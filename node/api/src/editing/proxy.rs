@@ -22,6 +22,7 @@ use protocol::preset::Preset;
 
 use super::error::EditError;
 use crate::access::permissions::Access;
+use crate::access::permissions::check_synced;
 use crate::error::Error;
 use crate::library::original;
 use crate::server::extract::{Id, Json, Query};
@@ -90,6 +91,8 @@ pub(crate) async fn make(
     if let Some(known) = known {
         return shown(&api, known).map(|proxy| (StatusCode::OK, Json(proxy)));
     }
+    api.catalog.read(|catalog| check_synced(catalog, video))?;
+
     let id = ProxyId::from_uuid(new_id());
     let command = Command::Proxy(ProxyCommand::Create(CreateProxy {
         proxy: id,

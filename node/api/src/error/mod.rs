@@ -621,6 +621,11 @@ impl Error {
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
 
+    pub(super) fn proxy_at_other_site() -> Self {
+        let detail = "The proxy isn't at this site, which is disconnected. Try again when the connection is back.";
+        Self::unavailable("origin_failed", detail)
+    }
+
     fn origin_failed() -> Self {
         Self::unavailable(
             "origin_failed",

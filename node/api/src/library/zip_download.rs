@@ -304,7 +304,7 @@ pub(super) async fn of_sequence(api: &Api, id: VideoId) -> Result<Response, Erro
     Ok(archive(api, &name, files).await)
 }
 
-/// Separates the files that can be read from the originals that can't, which are
+/// Separates the files that can be read from those that can't, which are
 /// returned with their paths. Fails if that leaves no file.
 async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String, Error)>), Error> {
     let checks = stream::iter(all).map(|file| check(api, file));
@@ -313,7 +313,11 @@ async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String,
     for (file, error) in checked {
         match error {
             None => files.push(file),
-            Some(error) if error.is_original_unavailable() => missing.push((file.path, error)),
+            Some(error)
+                if error.is_original_unavailable() || matches!(file.content, Content::Proxy(_)) =>
+            {
+                missing.push((file.path, error));
+            }
             Some(error) => return Err(error),
         }
     }
@@ -335,7 +339,7 @@ async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String,
     Ok((files, missing))
 }
 
-/// Returns the file with the reason why it can't be read, if it is such an original.
+/// Returns the file with the reason why it can't be read, if there is one.
 async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
     let error = match file.content {
         Content::Sequence(id, _) => match readable_frames(api, id).await {
@@ -348,6 +352,16 @@ async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
         },
         // This finds known damage too. The stream reads nothing until it is polled.
         Content::Original(_) => file.content.open(api, file.size_bytes, None).await.err(),
+        // A disconnected site has only some proxies, and the others must not break the download.
+        Content::Proxy(ref key) if api.catalog.is_disconnected() => {
+            let last_byte = file.size_bytes.saturating_sub(1)..file.size_bytes;
+            let is_here = match key {
+                Some(key) => api.edge.stream(key, last_byte).await.is_ok(),
+                None => false,
+            };
+            (!is_here).then(Error::proxy_at_other_site)
+        }
+        Content::Proxy(None) => Some(Error::proxy_at_other_site()),
         Content::Folder | Content::Text(_) | Content::Proxy(_) => None,
     };
     (file, error)
@@ -400,8 +414,8 @@ enum Content {
     Original(VideoId),
     /// A folder of frames, which [`check`] loads.
     Sequence(VideoId, Option<Frames>),
-    /// Key of an edit proxy in the origin.
-    Proxy(String),
+    /// Key of an edit proxy in the origin; `None` if a disconnected node can't read its manifest.
+    Proxy(Option<String>),
 }
 
 impl File {
@@ -456,10 +470,12 @@ impl File {
             MediaFiles::Originals => return Ok(None),
             MediaFiles::Proxies => {
                 let Some(proxy) = proxy else { return Ok(None) };
-                let made = proxy::RenderedProxy::of(api, proxy).await?;
-                file.size_bytes = made.proxy.object.size_bytes;
                 file.path = view::proxy_name(&file.path);
-                file.content = Content::Proxy(made.key);
+                (file.size_bytes, file.content) = match proxy::RenderedProxy::of(api, proxy).await {
+                    Ok(made) => (made.proxy.object.size_bytes, Content::Proxy(Some(made.key))),
+                    Err(_) if api.catalog.is_disconnected() => (0, Content::Proxy(None)),
+                    Err(error) => return Err(error),
+                };
             }
         }
         Ok(Some(file))
@@ -482,7 +498,8 @@ impl Content {
             Self::Folder => Ok(stream::empty().boxed()),
             Self::Text(text) => Ok(stream::iter([Ok(text.clone())]).boxed()),
             Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
-            Self::Proxy(key) => Ok(api.edge.stream(key, 0..size_bytes).await?),
+            Self::Proxy(Some(key)) => Ok(api.edge.stream(key, 0..size_bytes).await?),
+            Self::Proxy(None) => Err(Error::proxy_at_other_site()),
         }
     }
 }

@@ -86,7 +86,9 @@ async fn edited_video(request: &mut Request) -> Option<VideoId> {
     if request.method().is_safe() {
         return None;
     }
-    let route = request.extensions().get::<MatchedPath>()?;
+    // The route that creates a proxy also returns existing ones, and checks for itself.
+    let route = request.extensions().get::<MatchedPath>();
+    let route = route.filter(|route| !route.as_str().ends_with("/{id}/proxies"))?;
     match PERMISSIONS.find(request.method(), route.as_str())? {
         RouteAccess::On(Object::Video, act) if act != Permission::Watch => {}
         _ => return None,
@@ -126,6 +128,8 @@ fn refusal(api: &Api, blocked: Blocked, is_user: bool) -> Option<Error> {
     }
     let advice = match blocked {
         Blocked::SignOut => "",
+        // The node has noticed the outage only during this request.
+        Blocked::SignIn if crate::access::offline_sign_in::is_open(api) => " Try again.",
         Blocked::Change | Blocked::Download if is_user && connection::works_offline(api) => {
             " You can upload and watch."
         }

@@ -4,6 +4,7 @@ use api_types::estimate::CardProgress;
 use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::Catalog;
+use catalog::editing::proxy;
 use catalog::library::video::Status;
 use protocol::id::CardId;
 
@@ -53,7 +54,8 @@ pub(super) fn of(
         for proxy in proxies.filter(|proxy| !catalog.has_successor(proxy)) {
             let has_failed = proxy.failure.is_some();
             progress.proxies += 1;
-            progress.proxies_ready += u64::from(!has_failed && proxy.rendering.is_none());
+            progress.proxies_ready +=
+                u64::from(catalog.status_of_proxy(proxy) == proxy::Status::Ready);
             progress.failed += u64::from(has_failed);
         }
 

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::Catalog;
 use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
+use catalog::upload::card::Slot;
 use node_base::config::FileKind;
 use node_base::delivery_journal::record::{File, OnCard, Source, Subject};
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
@@ -99,6 +100,9 @@ pub struct DesiredFiles {
     pub(super) cards: BTreeMap<CardId, Card>,
     /// The in-place videos in the trash.
     pub(super) trashed: BTreeSet<VideoId>,
+    /// The videos with a delivered proxy that no longer exist. An upload from an outage ends like
+    /// this if the other side has received the same file, whose proxy then gets its name.
+    pub(super) vanished: BTreeSet<VideoId>,
 }
 
 /// An original on a card.
@@ -329,10 +333,14 @@ pub fn is_gone(catalog: &Catalog, file: &File) -> bool {
         {
             false
         }
-        Subject::Proxy { video, .. } => match file.source {
-            // An offline proxy can be lost with its node. Its file stays until the rule replaces it.
+        Subject::Proxy { video, on } => match file.source {
+            // An offline proxy can be lost with its node, or with a video that the other side has
+            // received too. Its file stays until the rule replaces it.
             Source::Proxy { proxy, .. } => {
-                catalog.proxy(proxy).is_none() && !catalog.expects_first_proxy(*video)
+                let slot = on.clone().map(|OnCard { card, path }| Slot { card, path });
+                let successor = slot.and_then(|slot| catalog.file_at(&slot));
+                catalog.proxy(proxy).is_none()
+                    && !catalog.expects_first_proxy(successor.unwrap_or(*video))
             }
             _ => catalog.video(*video).is_none(),
         },

@@ -24,6 +24,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use catalog::editing::proxy::Proxy;
 use changes::ChangeTracker;
 use checksum_file::Next;
 use claims::PeerClaims;
@@ -406,6 +407,7 @@ impl Service {
             let in_place = all.trash().filter(|one| one.video.in_place.is_some());
             in_place.map(|one| one.video.id).collect()
         });
+        self.desired.vanished = self.vanished_videos();
         let (desired, state) = (std::mem::take(&mut self.desired), Arc::clone(&self.state));
         let conflicts = self.options.name_conflicts;
         let (plan, desired) = blocking(move || {
@@ -454,9 +456,23 @@ impl Service {
         self.is_outdated = false;
     }
 
-    /// Keeps the writes of proxies that aren't in the origin yet, and that replace no file. The other
-    /// side of an outage can share the folder, and may have replaced or removed any other file.
+    fn vanished_videos(&self) -> BTreeSet<VideoId> {
+        let state = lock(&self.state);
+        let files = state.journals.delivered().files();
+        let videos = files.filter_map(|(_, file)| match file.subject {
+            Subject::Proxy { video, .. } => Some(video),
+            Subject::Subclip { .. } | Subject::ChecksumFile { .. } => None,
+        });
+
+        let unwanted = videos.filter(|video| !self.desired.videos.contains_key(video));
+        self.catalog
+            .read(|all| unwanted.filter(|id| all.original(*id).is_none()).collect())
+    }
+
+    /// Keeps the writes of proxies from this site that replace no file. The other side of an outage can
+    /// share the folder, and may have replaced or removed any other file.
     fn keep_additions(&self, writes: &mut Vec<Write>) {
+        let nearby = self.nearby_nodes();
         let state = lock(&self.state);
         let files = state.journals.delivered().files();
         let taken: BTreeSet<&str> = files.map(|(path, _)| plan::path_stem(path)).collect();
@@ -466,7 +482,11 @@ impl Service {
                 let Source::Proxy { proxy, .. } = write.source else {
                     return false;
                 };
-                all.proxy(proxy).is_some_and(|it| it.rendered.is_none())
+                let is_from_here = |proxy: &Proxy| {
+                    let receiver = all.video(proxy.video).and_then(|it| it.received_by);
+                    proxy.rendered.is_none() || receiver.is_some_and(|it| nearby.contains(&it))
+                };
+                all.proxy(proxy).is_some_and(|it| is_from_here(it))
                     && !taken.contains(&*write.path_stem)
             });
         });

@@ -153,7 +153,8 @@ fn assign_stems<'a>(
             || matches!(&file.subject, Subject::Proxy { video, .. } if desired.trashed.contains(video));
         if is_obsolete && present.contains(&key) {
             vacated.insert(key);
-        } else {
+        } else if !matches!(&file.subject, Subject::Proxy { video, .. } if desired.vanished.contains(video))
+        {
             taken.insert(key, file.subject.clone());
         }
     }

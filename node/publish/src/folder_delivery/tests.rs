@@ -684,3 +684,19 @@ async fn a_disconnected_node_leaves_the_files_of_the_other_side_alone() {
     node.run(20).await;
     world.check(&[("Proxy/replaced.mov", "new")]);
 }
+
+#[tokio::test]
+async fn a_proxy_takes_the_name_of_one_whose_video_no_longer_exists() {
+    let world = World::new().await;
+    let (cluster, mut node) = (&world.cluster, world.start(|_| {}));
+    let video = cluster.video(CARD, "C0001.MXF").await;
+    cluster.proxy(video, "prores-proxy", "first").await;
+    node.run(0).await;
+
+    cluster.trash(TrashCommand::Put { video }).await;
+    cluster.trash(TrashCommand::Delete { video }).await;
+    let successor = cluster.video(CARD, "C0001.MXF").await;
+    cluster.proxy(successor, "prores-proxy", "second").await;
+    node.run(10).await;
+    world.check(&[("A001/Proxy/C0001.mov", "second")]);
+}

@@ -61,6 +61,16 @@ impl Opener {
             let text = format!("there is no folder {path}; mount the share, and create the folder");
             return Err(Error::Described { text });
         }
+        // The same goes for a node's own disk, where only the folder itself is created.
+        let parent = share.and_then(|path| Path::new(path).parent());
+        let parent = parent.filter(|it| it.is_absolute() && location.is_direct_on(&self.node));
+        if let Some(parent) = parent.filter(|it| !it.is_dir()) {
+            let text = format!(
+                "there is no folder {}; mount or create it",
+                parent.display()
+            );
+            return Err(Error::Described { text });
+        }
         self.open(&section, 0)
     }
 

@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use super::{health, node};
+use super::{connection, health, node};
 use crate::server::extract::Json;
 use crate::state::{Api, LiveStats};
 use conditions::{Cluster, Found};
@@ -152,6 +152,15 @@ fn check(api: &Api) -> Outcome {
     let exported: Vec<Condition> = found.0.iter().filter(is_exported).cloned().collect();
     metrics::alerts(&monitor.exported, &exported);
     monitor.exported = exported;
+
+    // Their advice is to remove lost nodes, but the other side of the link is probably running.
+    if api.catalog.is_disconnected() && !connection::unreachable_sites(api).is_empty() {
+        let misleading = [
+            "ReelmeshOriginalsUnreachable",
+            "ReelmeshOriginalsUnderReplicated",
+        ];
+        found.0.retain(|it| !misleading.contains(&it.name.as_str()));
+    }
 
     let offline = nodes.iter().filter(|node| node.state != "up");
     let offline: BTreeSet<&str> = offline.map(|node| node.name.as_str()).collect();
