@@ -3,7 +3,8 @@
 //   node tests/run-release-check.mjs [--only NAME,NAME] [--jobs N]
 //   node tests/run-release-check.mjs --status
 //
-// The binary is REELMESH, or else a release build. A second run resumes with the tests that haven't passed.
+// The binary is REELMESH, or else a release build. It runs only the tests that have no valid pass: a pass stays
+// valid until a commit changes a path that the test covers, except for tests that declare @final.
 // --status runs nothing: it prints the recorded results, and succeeds if the check has passed on HEAD.
 
 import { spawnSync } from "node:child_process";
@@ -15,7 +16,7 @@ import { sha256 } from "./support/files.mjs";
 import { declaredSeconds, shortened, UsageError } from "./support/runner/declaration.mjs";
 import { build, isOptimised, runCommand, runTests, setUp } from "./support/runner/execution.mjs";
 import { blocksRelease, countsFor, rowsOf, statusTable } from "./support/runner/release-status.mjs";
-import { readAttempts, resultsFolder, saveAttempt } from "./support/runner/release-store.mjs";
+import { currentAttempts, resultsFolder, saveAttempt } from "./support/runner/release-store.mjs";
 import { findTests, headCommit, isClean } from "./support/runner/repository.mjs";
 import { selectByName } from "./support/runner/selection.mjs";
 
@@ -63,9 +64,11 @@ async function check(only, jobs) {
     console.log(`This run won't count for a release, because ${mismatch}.`);
   }
 
-  const earlier = readAttempts(commit);
-  const resumed = only || mismatch ? [] : earlier.filter((attempt) => countsFor(attempt, binary.hash));
-  const pending = rowsOf(tests, resumed, () => true)
+  const earlier = currentAttempts(tests);
+  const canResume = !only && !mismatch;
+  /** @type {(attempt: Attempt, test: Test) => boolean} */
+  const isResumed = (attempt, test) => canResume && countsFor(attempt, test, binary.hash);
+  const pending = rowsOf(tests, earlier, isResumed)
     .filter((row) => row.result.outcome !== "passed")
     .map((row) => row.test);
 
@@ -73,18 +76,27 @@ async function check(only, jobs) {
   const attempts = [];
   mkdirSync(LOGS, { recursive: true });
   await runWith(binary, pending, jobs, ({ name }, result, output) => {
-    const attempt = { ...result, name, binaryHash: binary.hash, endedMs: Date.now(), isTrial: only !== "" };
+    const attempt = {
+      ...result,
+      name,
+      commit,
+      binaryHash: binary.hash,
+      isOptimised: binary.isOptimised,
+      endedMs: Date.now(),
+      isTrial: only !== "",
+    };
     attempts.push(attempt);
     writeFileSync(join(LOGS, `${name}.log`), output);
 
     mismatch ??= treeMismatch(commit);
     if (mismatch) console.log(`== ${name}: not recorded, because ${mismatch}`);
-    else saveAttempt(commit, attempt, output);
+    else saveAttempt(attempt, output);
   });
 
-  const current = new Set([...resumed, ...attempts]);
-  const rows = rowsOf(tests, [...earlier, ...attempts], (attempt) => current.has(attempt));
-  console.log(`\n${statusTable(rows)}\n\nThe logs are in ${mismatch ? LOGS : resultsFolder(commit)}.`);
+  /** @type {(attempt: Attempt, test: Test) => boolean} */
+  const isCurrent = (attempt, test) => attempts.includes(attempt) || isResumed(attempt, test);
+  const rows = rowsOf(tests, [...earlier, ...attempts], isCurrent);
+  console.log(`\n${statusTable(rows, commit)}\n\nThe logs are in ${mismatch ? LOGS : resultsFolder(commit)}.`);
   if (!binary.isOptimised) console.log("Speed and memory limits weren't checked, because this is a debug binary.");
 
   const blocking = rows.filter(blocksRelease).map((row) => row.test.name);
@@ -144,13 +156,13 @@ async function runWith(binary, tests, jobs, onResult) {
 function printStatus() {
   const tests = findTests(FOLDER, true);
   const commit = headCommit();
-  const attempts = readAttempts(commit);
+  const attempts = currentAttempts(tests);
 
   const hashes = new Set(attempts.map((attempt) => attempt.binaryHash).reverse());
-  const checks = [...hashes].map((hash) => rowsOf(tests, attempts, (attempt) => countsFor(attempt, hash)));
+  const checks = [...hashes].map((hash) => rowsOf(tests, attempts, (attempt, test) => countsFor(attempt, test, hash)));
   const passed = checks.find((rows) => !rows.some(blocksRelease));
 
-  if (checks.length > 0) console.log(`${statusTable(passed ?? checks[0])}\n`);
+  if (checks.length > 0) console.log(`${statusTable(passed ?? checks[0], commit)}\n`);
   else console.log("No results are recorded for this commit. Start the check with `make release-check`.");
   console.log(`The release check ${passed ? "has" : "hasn't"} passed on ${commit}.`);
   return passed !== undefined;

@@ -31,6 +31,7 @@
 //                        the line can be repeated
 //   @records             a changed Rust file with a record selects it too
 //   @required            the release check fails if any part of it is skipped
+//   @final               the release check runs it on the final commit, whatever has changed
 //   @alone               no other test runs beside it, because it checks speed or memory, or makes its own load
 //   @root                skip the test unless it runs as root
 

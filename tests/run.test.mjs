@@ -210,9 +210,9 @@ test("--changed uses the short size and the debug binary, without speed limits",
   assert.match(long("").output, /release\/reelmesh 0 one\n/);
 });
 
-test("the release check resumes, shows earlier failures, and allows the release of its commit only", () => {
-  const { shell, write, commit, check } = repository({
-    "a.sh": '# @short x\n[ "$1" = x ]',
+test("the release check resumes, shows earlier failures, and then allows the release", () => {
+  const { shell, write, check } = repository({
+    "a.sh": '# @final\n# @short x\n[ "$1" = x ]',
     "b.sh": "[ -e target/fixed ]",
   });
   assert.equal(check().status, 1);
@@ -227,11 +227,47 @@ test("the release check resumes, shows earlier failures, and allows the release 
 
   shell("echo '# another build' >>target/release/reelmesh");
   const rebuilt = check();
-  assert.deepEqual(started(rebuilt), ["a", "b"]);
+  assert.deepEqual(started(rebuilt), ["a"]);
   assert.match(rebuilt.output, /FAILED BEFORE/);
+});
 
-  commit();
+test("a pass stays valid until a commit changes a path that the test covers", () => {
+  const { shell, write, commit, build, check } = repository({
+    "a.sh": "# @covers one",
+    "b.sh": "# @covers two\n[ ! -e target/broken ]",
+    "upgrade.sh": "# @final",
+  });
+  const change = (path) => {
+    write(path, "changed");
+    commit();
+    build();
+  };
+  assert.equal(check().status, 0);
+
+  change("one");
   assert.equal(check("--status").status, 1);
+  const second = check();
+  assert.deepEqual([second.status, started(second)], [0, ["a", "upgrade"]]);
+  assert.match(second.output, /^b +passed .*from [0-9a-f]{8}/m);
+  assert.equal(check("--status").status, 0);
+
+  // A later failure cancels the pass, also on the commits that follow.
+  write("target/broken", "");
+  check("--only b");
+  change("README.md");
+  shell("rm target/broken");
+  assert.deepEqual(started(check()), ["b", "upgrade"]);
+
+  change("Cargo.lock");
+  assert.deepEqual(started(check()), ["a", "b", "upgrade"]);
+});
+
+test("a pass with a debug binary doesn't count for a release build", () => {
+  const { shell, check } = repository({ "a.sh": "" });
+  shell("mkdir target/debug; cp target/release/reelmesh target/debug; echo '# debug' >>target/debug/reelmesh");
+  assert.equal(shell("REELMESH=$PWD/target/debug/reelmesh node tests/run-release-check.mjs").status, 0);
+
+  assert.deepEqual(started(check()), ["a"]);
 });
 
 test("with several jobs, a test with speed limits still runs alone and checks them", () => {
@@ -282,9 +318,10 @@ test("a subset, a changed tree or another commit's binary never passes the relea
 });
 
 test("a skipped part of a required test blocks a release, and so does a later failure", () => {
+  const counts = (attempt, test) => countsFor(attempt, test, "1");
   const blocks = (source, ...results) => {
     const attempts = results.map((result) => ({ name: "a", binaryHash: "1", ...result }));
-    return rowsOf([parseTest("a.sh", source)], attempts, (attempt) => countsFor(attempt, "1")).some(blocksRelease);
+    return rowsOf([parseTest("a.sh", source)], attempts, counts).some(blocksRelease);
   };
 
   for (const status of [0, 3]) {

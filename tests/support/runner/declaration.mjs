@@ -18,6 +18,7 @@ import { basename, dirname, parse } from "node:path";
  * @property {boolean} needsRoot
  * @property {boolean} isRequired
  * @property {boolean} runsAlone
+ * @property {boolean} needsFinalBinary
  */
 
 const DIRECTIVES = [
@@ -32,6 +33,7 @@ const DIRECTIVES = [
   "root",
   "required",
   "alone",
+  "final",
 ];
 
 /** A mistake in the command line or in a test's directives. */
@@ -73,6 +75,7 @@ export function parseTest(file, source) {
     needsRoot: values.has("root"),
     isRequired: values.has("required"),
     runsAlone: values.has("alone"),
+    needsFinalBinary: values.has("final"),
   };
 }
 

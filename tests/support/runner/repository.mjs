@@ -22,6 +22,12 @@ export const readIfExists = (path) =>
 /** @type {() => string} */
 export const headCommit = () => git("rev-parse", "HEAD").trim();
 
+/**
+ * HEAD, followed by its ancestors.
+ * @type {(count: number) => string[]}
+ */
+export const recentCommits = (count) => git("rev-list", `--max-count=${count}`, "HEAD").trim().split("\n");
+
 /** @type {() => boolean} */
 export const isClean = () => git("status", "--porcelain", "--untracked-files=normal") === "";
 

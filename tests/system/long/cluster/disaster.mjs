@@ -9,6 +9,7 @@
 //
 // @setup faults
 // @required
+// @final
 // @short --seeds 5 --faults 3 --jobs 5
 // @seconds 210
 // @covers crates/catalog/src/deletion crates/catalog/src/archive coordinator/src/raft/clock.rs

@@ -4,6 +4,7 @@
 #
 # @setup test
 # @required
+# @final
 # @seconds 70
 # @covers tests/released protocol/src/format_level.rs protocol/src/legacy crates/catalog/src/legacy
 # @covers crates/catalog/src/snapshot.rs crates/catalog/src/index coordinator/src/legacy

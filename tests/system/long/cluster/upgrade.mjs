@@ -13,6 +13,7 @@
 // @build release
 // @records
 // @required
+// @final
 // @short --short
 // @seconds 45
 // @covers protocol/src crates/record-derive crates/transport/src crates/catalog/src coordinator/src node/cluster/src
