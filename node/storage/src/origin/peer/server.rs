@@ -143,14 +143,21 @@ impl Session {
             return;
         };
         // Another node may be able to do what this one can't, for example with a read-only mount.
-        let is_broken = self.shared.origin.current().publish_problem().is_some();
-        if is_broken && failure.kind == FailureKind::Other {
+        if failure.kind == FailureKind::Other && self.is_origin_broken().await {
             failure.kind = FailureKind::Unavailable;
         }
 
         if let Err(error) = stream.write(&Response::Failed(failure)).await {
             debug!(node = %self.node, %error, "cannot answer a request for the origin");
         }
+    }
+
+    /// Whether this node can't write to its origin at all. A test write finds that out before the
+    /// next periodic check does.
+    async fn is_origin_broken(&self) -> bool {
+        let origin = self.shared.origin.current();
+        let me = self.shared.catalog.node();
+        origin.publish_problem().is_some() || origin.probe_write(me).await.is_err()
     }
 
     async fn run(&self, request: Request, stream: &mut Stream) -> Result<(), Forwarded> {

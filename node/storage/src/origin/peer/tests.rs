@@ -254,6 +254,23 @@ async fn a_node_whose_origin_is_in_doubt_serves_nothing() {
 }
 
 #[tokio::test]
+async fn a_failed_write_is_an_outage_only_if_the_node_can_write_nothing() {
+    let cluster = Cluster::with_folder().await;
+    let (client, server) = (&cluster.client, &cluster.servers[0].0);
+    // A folder can't have an object below a file.
+    server.put("file", pattern(1)).await.unwrap();
+    let error = client.put("file/a", pattern(1)).await.unwrap_err();
+    assert!(!error.is_outage(), "{error}");
+
+    let cluster = Cluster::with_folder().await;
+    let (client, server) = (&cluster.client, &cluster.servers[0].0);
+    // The test writes go below `nodes` too.
+    server.put("nodes", pattern(1)).await.unwrap();
+    let error = client.put("nodes/a", pattern(1)).await.unwrap_err();
+    assert!(error.is_outage(), "{error}");
+}
+
+#[tokio::test]
 async fn no_key_leaves_the_origin() {
     let cluster = Cluster::with_folder().await;
     let store = &cluster.client.inner.store;
