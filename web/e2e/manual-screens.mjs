@@ -22,7 +22,6 @@ import {
   openVideo,
   pollVideo,
   press,
-  selectVideos,
 } from "./support/ui.mjs";
 
 /** The videos on the card: their start in the trailer in seconds, and their timecode. */
@@ -153,7 +152,7 @@ export async function stageManual(cluster, trailer) {
         `/stringouts/${stringout.id}?frame=${inTeaser}`,
         (page) => page.locator(".player[data-status=ready]").waitFor(),
       ],
-      ["card", "/?sort=filename", selectCard],
+      ["card", "/?sort=filename", openCardProxies],
       ["relink-check", `/videos/${shot.id}`, (page) => playable(page).then(() => openRelinkCheck(page))],
       ["pull", "/import", planPull],
       ["review-link", atComment, fillReviewLink],
@@ -176,14 +175,12 @@ async function showSubclips(page) {
   await page.getByRole("tab", { name: /^Subclips/ }).click();
 }
 
-async function selectCard(page) {
+async function openCardProxies(page) {
   await page
     .getByRole("link", { name: /^A001\b/ })
     .first()
     .click();
   await expectVideoCount(page, SHOTS.length);
-  await selectVideos(page, 0);
-  await press(page, "Control+a");
   await button(page, "Proxies").click();
 }
 
@@ -218,6 +215,6 @@ async function fillReviewLink(page) {
 }
 
 export async function openRelinkCheck(page) {
-  await button(page, "Download").click();
+  await button(page, "Proxies").click();
   await button(page, /^Relink check/).click();
 }

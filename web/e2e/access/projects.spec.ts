@@ -43,7 +43,7 @@ test(
     await expect(button(library, "Save")).toBeDisabled();
 
     await page.goto(`/videos/${videos.main.id}`);
-    await button(page, "Download").click();
+    await button(page, "Proxies").click();
     await button(page, "Create proxy").press("Enter");
     await expect(menuItem(page, /project default/)).toBeFocused();
     await press(page, "Enter");

@@ -217,7 +217,8 @@ for (const locale of ["en", "de", "fr"])
         await dialog("KeySheet", key("?"));
         await dialog("ExportDialog", T.SUBCLIPS.export);
         await dialog("AddDialog", key("Shift+R"));
-        await open("ProxyDialog", T.VIDEO.more, T.VIDEO.proxies);
+        await act(T.VIDEO.proxies, () => page.locator(".proxy").first().waitFor());
+        await check("proxies");
         await dialog("RelinkReport", RegExp(T.PROXIES.reportLabel(".+")), () =>
           page.locator("dialog .report").waitFor(),
         );

@@ -1,7 +1,16 @@
 import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, test } from "../support/fixtures.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
-import { button, download, dropFiles, expectText, selectionBar, selectVideos } from "../support/ui.mjs";
+import {
+  button,
+  download,
+  dropFiles,
+  expectText,
+  openVideo,
+  press,
+  selectionBar,
+  selectVideos,
+} from "../support/ui.mjs";
 
 const event = (number, range, file) => `${number}  AX  V  C  ${range} ${range}\n* FROM CLIP NAME: ${file}`;
 
@@ -39,7 +48,7 @@ test("pulls a timeline, and downloads it without its missing event only on reque
   for (const entry of ["shot_001.", ".csv", ".mhl"]) expect(text).toContain(entry);
 });
 
-test("pulls the selected subclips", async ({ page, api, videos }) => {
+test("pulls the selected subclips, selected videos and a marked range", async ({ page, api, videos }) => {
   for (const { id } of [videos.main, videos.second])
     await api.post(`/videos/${id}/clips`, { name: "Select", in_frame: 30, out_frame: 40 });
   await page.goto("/subclips");
@@ -58,4 +67,17 @@ test("pulls the selected subclips", async ({ page, api, videos }) => {
 
   const { text } = await download(page, () => button(dialog, "Download ZIP").click());
   for (const source of ["A003_C011_", "A003_C012_"]) expect(text).toContain(source);
+
+  await page.goto("/?q=A003");
+  await selectVideos(page, 0, 1);
+  await button(selectionBar(page), "Pull…").click();
+  await expectText(page.getByRole("dialog", { name: "Pull 2 videos" }), /^2 files, about /);
+  await expect(page.getByLabel("Handles")).toHaveCount(0);
+
+  await openVideo(page, videos.main);
+  await press(page, "i");
+  await expect(page.locator(".player-poster"), "a mark shows its frame").toHaveCount(0);
+  await press(page, "Shift+ArrowRight", "i", "Shift+ArrowRight", "o");
+  await button(page, "Pull…").click();
+  await expectText(page.getByRole("dialog", { name: "Pull A003_C012" }), "A003_C012_01000100.mov");
 });

@@ -66,8 +66,8 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   await expect(page.getByRole("link", { name: /^Download Harbour at dawn/ })).toBeVisible();
   await expect(button(page, "Change format of Harbour at dawn")).toBeFocused();
 
-  await tabTo(page, "Delete Harbour at dawn");
-  await press(page, "Enter");
+  await tabTo(page, "Actions for Harbour at dawn");
+  await press(page, "Enter", "End", "Enter");
   await expect(page.locator(".clip")).toHaveCount(3);
   await press(page, "Control+z");
   await expect(page.locator(".clip")).toHaveCount(4);

@@ -27,6 +27,8 @@ inEachLayout(() => {
     }
 
     await button(page, "Download").click();
+    await expectAccessibleWith(page, ".download");
+    await button(page, "Proxies").click();
     await expectAccessibleWith(page, ".proxy");
     await breakRelinkReport(page);
     await button(page, /^Relink check/).click();

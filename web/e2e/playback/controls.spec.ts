@@ -3,6 +3,7 @@ import { CLIPBOARD, expect, poll, test } from "../support/fixtures.mjs";
 import { shownFrame } from "../support/page.mjs";
 import {
   button,
+  chooseFromMenu,
   enter,
   expectFrame,
   expectText,
@@ -258,7 +259,7 @@ test.describe("with the clipboard", () => {
       await press(page, "Shift+2", "i", "Shift+ArrowRight", "o", "c");
       const rangeLink = await copiedLink("the marked range");
       await page.getByRole("tab", { name: "Subclips" }).click();
-      await button(page, "Copy link to Crane").click();
+      await chooseFromMenu(page, "Actions for Crane", "Copy link");
       const clipLink = await copiedLink("the subclip");
       await page.getByRole("tab", { name: "Comments" }).click();
       await button(page, "Copy link to Boom in shot").click();

@@ -214,7 +214,7 @@ test("frames can be uploaded as separate images, and a sequence without frames s
 test("a review file can be updated when a field changes", { tag: "@long" }, async ({ page, api, node }) => {
   const { id } = await uploadShot({ page, api, node });
   await showVideo(page, { id });
-  await button(page, "Download").click();
+  await button(page, "Proxies").click();
   await button(page, "Create proxy").click();
   await expect(menuItem(page, /^review/)).toBeInViewport({ ratio: 1 });
   await expect(menuItem(page, /^DNxHR/)).toBeInViewport({ ratio: 1 });

@@ -100,6 +100,17 @@ test("shows a card's progress and the queue's estimate, and raises the card's pr
   await drain(api, false);
   await expectText(page, "The queue is empty");
   await expect(line).toHaveText("1 of 1 ready, 1 of 1 proxy");
+
+  await test.step("the card's folder is its page, with proxies and pulls", async () => {
+    await page.goto(`/?card=${video.cards[0].card}`);
+    await expect(page).toHaveURL(`/?project=${video.project}&in_folder=${video.folder_id}`);
+    await expect(line).toHaveText("1 of 1 ready, 1 of 1 proxy");
+    await expect(page.getByRole("link", { name: "Download folder" })).toBeVisible();
+    await chooseFromMenu(page, "Proxies", "Download finished proxies");
+    await expectText(page, "Downloading 1 proxy.");
+    await button(page, "Pull…").click();
+    await expectText(page.getByRole("dialog", { name: "Pull A001" }), /^1 file, about /);
+  });
 });
 
 test("says when and where jobs failed, and retries all failures", async ({ page }) => {
@@ -144,7 +155,7 @@ test.describe("with users", () => {
     await navigate(reviewer, `/?card=${video.cards[0].card}`);
     const line = reviewer.locator(".card-line");
     await expect(line).toContainText("1 of 1 ready, 0 of 1 proxy, no estimate.");
-    await expect(line.getByRole("button")).toHaveCount(0);
+    await expect(reviewer.locator(".card-header").getByRole("button")).toHaveCount(0);
   });
 });
 

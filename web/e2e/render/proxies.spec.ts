@@ -1,15 +1,34 @@
 import { expect, poll, test } from "../support/fixtures.mjs";
+import { NODE_NAME } from "../support/seeds.mjs";
 import {
   breakRelinkReport,
   button,
   chooseFromMenu,
   expectText,
   menuItem,
+  openLibrary,
   openVideo,
   press,
   runCommand,
+  selectVideos,
   tabTo,
 } from "../support/ui.mjs";
+
+test("creates proxies for a selection and for a video", async ({ page, api, videos }) => {
+  // A draining node renders nothing, which keeps the test short.
+  await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+  await openLibrary(page, "?q=A003");
+  await expect(page.getByRole("link", { name: "Proxy rules" })).toHaveAttribute("href", "/rules");
+  await selectVideos(page, 0, 1);
+  await chooseFromMenu(page, "Proxies", /^Create H\.264 All-Intra proxies/);
+  await expectText(page, "Creating H.264 All-Intra proxies for 2 videos.");
+
+  await openVideo(page, videos.main);
+  await button(page, "Proxies").click();
+  await expect(page.locator(".proxy")).toContainText(["H.264 All-Intra"]);
+  await chooseFromMenu(page, "Create proxy", /^DNxHR LB/);
+  await expect(page.locator(".proxy")).toHaveCount(2);
+});
 
 test(
   "creates, checks and deletes an edit proxy with the keyboard",
@@ -18,9 +37,8 @@ test(
     await api.put("/presets/dailies", { codec: "prores_lt", lines: 540, look: true });
     const proxies = poll(() => api.list(`/videos/${videos.main.id}/proxies`));
     await openVideo(page, videos.main);
-    await button(page, "Download").press("Enter");
-    await expect(page.getByRole("link", { name: /^Original/ })).toBeVisible();
-    await tabTo(page, "Create proxy");
+    await button(page, "Proxies").press("Enter");
+    await expect(button(page, "Create proxy")).toBeFocused();
     await press(page, "Enter");
     await expect(menuItem(page, /^dailies.* video’s LUT baked in/)).toBeFocused();
     await press(page, "ArrowDown", "Enter");
@@ -47,7 +65,7 @@ test(
 
     await breakRelinkReport(page);
     await page.reload();
-    await button(page, "Download").press("Enter");
+    await button(page, "Proxies").press("Enter");
     await button(page, /^Relink check/).press("Enter");
     await expectText(report, "This proxy won’t relink in: Avid");
     await expectText(report, "Must match: reel name.");

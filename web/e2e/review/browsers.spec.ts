@@ -119,7 +119,7 @@ for (const [name, launch] of [
 
         const linked = await open(link);
         await linked.painted.toBe(40);
-        expect(await linked.page.evaluate(() => document.querySelector(".timeline-range") !== null)).toBe(
+        await poll(() => linked.page.evaluate(() => document.querySelector(".timeline-range") !== null)).toBe(
           true,
         );
       });

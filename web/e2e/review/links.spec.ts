@@ -104,7 +104,7 @@ test("shares a selection, a bin and a subclip", { tag: "@long" }, async ({ page,
 
   await openVideo(page, videos.main);
   await page.getByRole("tab", { name: /^Subclips/ }).click();
-  await button(page, "Create review link for Harbour").click();
+  await chooseFromMenu(page, "Actions for Harbour", "Create review link");
   expect(await submit()).toMatchObject({ items: [{ clip: clip.id }], restrict_subclips: true });
 });
 
@@ -135,8 +135,11 @@ test.describe("with users", () => {
 
     await press(page, "Escape");
     await showVideo(page, videos.main);
-    await button(page, "Download").click();
+    await button(page, "Proxies").click();
     await expect(button(page, "Create proxy")).toBeVisible();
+    await expect(button(page, "Pull…")).toHaveCount(0);
+    await button(page, "Download").click();
+    await expect(page.locator(".download").first()).toBeVisible();
     await expect(page.getByRole("link", { name: /^(Original|Checksum)/ })).toHaveCount(0);
   });
 });

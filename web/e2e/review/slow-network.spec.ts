@@ -1,7 +1,7 @@
 // Responses that arrive after the user or a colleague has done something else.
 
 import { expect, poll, test } from "../support/fixtures.mjs";
-import { button, enter, openVideo, press } from "../support/ui.mjs";
+import { button, chooseFromMenu, enter, openVideo, press } from "../support/ui.mjs";
 
 /** Holds back the response to the next request for `url`, until the returned function is called. */
 async function holdResponse(page, url) {
@@ -70,7 +70,7 @@ test("a late response keeps new input, and deletions and restores by others", as
     await expect(page.getByTestId("mark-out")).toHaveText("01:00:02:00");
 
     const [{ id }] = (await api.get(path)).clips;
-    await button(page, "Delete Gulls").click();
+    await chooseFromMenu(page, "Actions for Gulls", "Delete");
     await button(page.getByRole("region", { name: "Notifications" }), "Dismiss")
       .last()
       .click();

@@ -13,19 +13,19 @@ const user = (...levels: AccessLevel[]) =>
 test.each([
   ["a user without projects", user(), false, "account projects"],
   ["a reviewer", user("viewer", "reviewer"), false, "account projects"],
-  ["an editor", user("viewer", "editor"), true, "account projects uploadLinks rules"],
-  ["a manager", user("manager"), true, "account projects uploadLinks rules webhooks storage activity"],
+  ["an editor", user("viewer", "editor"), true, "account projects uploadLinks"],
+  ["a manager", user("manager"), true, "account projects uploadLinks webhooks storage activity"],
   [
     "an admin",
     { ...user(), is_admin: true },
     true,
-    "account projects users uploadLinks branding rules webhooks storage activity",
+    "account projects users uploadLinks branding webhooks storage activity",
   ],
   [
     "sign-in off",
     { ...user(), has_people: false, is_admin: true },
     true,
-    "account uploadLinks branding rules webhooks storage",
+    "account uploadLinks branding webhooks storage",
   ],
 ])("uploads and settings for %s", (_, me, uploads, pages) => {
   expect(canUpload(me)).toBe(uploads);
@@ -40,6 +40,6 @@ test("hides the upload links from an editor who can't share in any project", () 
     viewers_download: false,
   };
   const names = (me: Me) => settingsPages(me, [project]).map(({ name }) => name);
-  expect(names(user("editor"))).toEqual(["account", "projects", "rules"]);
+  expect(names(user("editor"))).toEqual(["account", "projects"]);
   expect(names(user("editor", "manager"))).toContain("uploadLinks");
 });

@@ -2,7 +2,7 @@
 
 import type { Me } from "../api/types";
 import { allowedIn, type Settings } from "./permissions";
-import { canUpload, hasRole } from "./projectRole";
+import { hasRole } from "./projectRole";
 
 const canManage = (me: Me) => me.is_admin || (me.has_people && hasRole(me, "manager"));
 const canShare = (me: Me, settings: readonly Settings[]) =>
@@ -14,7 +14,6 @@ const PAGES = [
   { path: "/people", name: "users", icon: "user", isFor: (me: Me) => me.has_people && me.is_admin },
   { path: "/upload-links", name: "uploadLinks", icon: "upload", isFor: canShare },
   { path: "/branding", name: "branding", icon: "tag", isFor: (me: Me) => me.is_admin },
-  { path: "/rules", name: "rules", icon: "film", isFor: canUpload },
   { path: "/webhooks", name: "webhooks", icon: "export", isFor: canManage },
   { path: "/nodes/storage", name: "storage", icon: "archive", isFor: canManage },
   { path: "/history", name: "activity", icon: "clock", isFor: (me: Me) => me.has_people && canManage(me) },

@@ -15,7 +15,6 @@ export const ACCESS = texts("ACCESS", {
   activity: "Activity",
   webhooks: "Webhooks",
   storage: "Storage",
-  rules: "Proxy rules",
   loadFailed: "Could not load this list",
   save: "Save",
   cancel: "Cancel",

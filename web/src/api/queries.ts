@@ -9,7 +9,7 @@ import { firstGap, nextParam, placed, type Infinite, type PageParam } from "./pa
 import type { Page, Video } from "./types";
 
 /** The first page fills a window and arrives fast. The others have the largest size that the API allows. */
-const FIRST_PAGE_SIZE = 60;
+export const FIRST_PAGE_SIZE = 60;
 const PAGE_SIZE = 200;
 const POLL_MS = 4000;
 

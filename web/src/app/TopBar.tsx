@@ -126,7 +126,7 @@ function InboxButton({ isCurrent }: { isCurrent: boolean }) {
 function isCurrent(path: string, page: string): boolean {
   // Storage is a settings page, despite its path.
   if (path === "/nodes/storage") return false;
-  return page === "/" ? ["/", "/import", "/sound", "/trash"].includes(path) : path.startsWith(page);
+  return page === "/" ? ["/", "/import", "/rules", "/sound", "/trash"].includes(path) : path.startsWith(page);
 }
 
 function UploadButton({ isPrimary }: { isPrimary: boolean }) {

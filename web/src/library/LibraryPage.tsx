@@ -157,15 +157,14 @@ export function Library() {
     onDelete: remove,
     onMenu: (request: MenuRequest) => isLoadingAll || setMenu(request),
   };
+  const listed = { view, videos: items, total, isStale: !isLoaded, load: videos.loadRange };
   const chips = (filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
     <div className="chips">
       <Suspense fallback={null}>
-        {filterCount > 0 && (
-          <Chips view={view} total={total} isWholeFolder={isWholeFolder} onChange={change} />
-        )}
+        {filterCount > 0 && <Chips view={view} isWholeFolder={isWholeFolder} onChange={change} />}
       </Suspense>
       <Suspense fallback={null}>
-        <ViewActions view={view} videos={items} />
+        <ViewActions view={view} videos={items} isWholeFolder={isWholeFolder} />
       </Suspense>
       <Suspense fallback={null}>
         {canAddAll && (
@@ -224,9 +223,9 @@ export function Library() {
         {!isWholeFolder && chips}
         <Suspense fallback={null}>
           {view.card || view.folder ? (
-            <FolderNav view={view} total={total} />
+            <FolderNav {...listed} />
           ) : (
-            view.project && <ProjectFolderNav view={view} videos={items} />
+            view.project && <ProjectFolderNav {...listed} />
           )}
         </Suspense>
         {videos.isPending ? (

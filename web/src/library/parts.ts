@@ -22,3 +22,11 @@ export function totalBytes(video: Parameters<typeof filesOf>[0]): number {
 export function hasOriginal({ blake3, sequence }: Pick<Video, "blake3" | "sequence">): boolean {
   return sequence ? sequence.files > 0 : blake3 !== null;
 }
+
+/** Whether proxies and pulls can be made of it: it has been analysed, and isn't a still. */
+export function isFootage({
+  duration_frames,
+  is_still,
+}: Pick<Video, "duration_frames" | "is_still">): boolean {
+  return duration_frames !== null && !is_still;
+}

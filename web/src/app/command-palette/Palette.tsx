@@ -51,6 +51,7 @@ const links = (me: Me | undefined, projects?: readonly Project[]): Entry[] => [
   link(PALETTE.trash, "/trash", "trash"),
   link(PALETTE.audioSync, "/sound", "volume"),
   ...(canUpload(me) ? [link(PALETTE.upload, "/upload", "upload")] : []),
+  ...(canUpload(me) ? [link(PALETTE.proxyRules, "/rules", "proxy")] : []),
   link(PALETTE.importTimeline, "/import", "queue"),
   link(PALETTE.failedVideos, "/?status=failed", "alert"),
   link(PALETTE.renderingVideos, "/?status=rendering", "progress"),

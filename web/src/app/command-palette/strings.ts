@@ -16,6 +16,7 @@ export const PALETTE = texts("PALETTE", {
   settings: (page: string) => `Settings: ${page}`,
   audioSync: "Go to audio sync",
   upload: "Upload videos",
+  proxyRules: "Go to proxy rules",
   importTimeline: "Import timeline (EDL, XML, ALE, OTIO, CSV)",
   failedVideos: "Show failed videos",
   renderingVideos: "Show videos being rendered",

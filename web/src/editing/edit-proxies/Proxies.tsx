@@ -1,14 +1,15 @@
 // The list of edit proxies: create, download, delete, retry, and the relink report.
 
 import "./proxies.css";
-import { lazy, Suspense, useState } from "react";
+import { lazy, Suspense, useLayoutEffect, useRef, useState } from "react";
 import { deleteProxy, proxyUrl } from "./api";
-import type { Preset, EditProxy, OutputFormat, ProxyStatus } from "../../api/types";
+import type { Preset, EditProxy, OutputFormat, ProxyStatus, Video } from "../../api/types";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent, quoteCommands } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { TimeLeft } from "../../render/estimates/TimeLeft";
+import { OtherTracks } from "../audio-sync/OtherTracks";
 import { useFormats } from "../formats/api";
 import { otherWarnings } from "../formats/choice";
 import { FormatNote } from "../formats/FormatNote";
@@ -18,7 +19,7 @@ import { PROXIES } from "./strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/menus/ActionMenu";
 import { Icon, type IconName } from "../../ui/Icon";
-import type { EditProxies } from "./useEditProxies";
+import { useEditProxies, type EditProxies } from "./useEditProxies";
 
 const Report = lazy(() => import("./RelinkReport"));
 
@@ -29,11 +30,18 @@ const STATUS_STYLES: Record<ProxyStatus, [Tone, IconName]> = {
   failed: ["bad", "alert"],
 };
 
-export default function Proxies(props: EditProxies) {
-  const { video, can, proxies, presets, usual, isLoaded, error, isCreating, create } = props;
-  const formats = useFormats(video, null, presets.length > 0).data;
+export default function Proxies({ video }: { video: Video }) {
+  const { can, proxies, presets, usual, isLoaded, error, isCreating, create } = useEditProxies(video);
+  const formats = useFormats(video.id, null, presets.length > 0).data;
   const masters = proxies.filter(isMaster);
   const others = proxies.filter((proxy) => !isMaster(proxy));
+
+  // On first use, the popover opens before this code has loaded.
+  const section = useRef<HTMLDivElement>(null);
+  useLayoutEffect(
+    () => section.current?.querySelector<HTMLElement>("a, button")?.focus({ preventScroll: true }),
+    [],
+  );
 
   const menu = (label: string, offered: readonly Preset[]) =>
     offered.length > 0 && (
@@ -66,9 +74,9 @@ export default function Proxies(props: EditProxies) {
     />
   );
   return (
-    <section className="proxies" aria-labelledby="proxies-title">
+    <div ref={section} className="proxies">
       <div className="proxies-head">
-        <h2 id="proxies-title">
+        <h2>
           {PROXIES.title} {others.length > 0 && <span className="hint numeric">{others.length}</span>}
         </h2>
         {menu(
@@ -97,7 +105,8 @@ export default function Proxies(props: EditProxies) {
           <ul>{masters.map(row)}</ul>
         </>
       )}
-    </section>
+      <OtherTracks video={video.id} />
+    </div>
   );
 }
 

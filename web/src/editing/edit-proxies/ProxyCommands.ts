@@ -1,4 +1,4 @@
-// Adds a command to the palette for each proxy preset. Its queries also preload the download menu's list.
+// Adds a command to the palette for each proxy preset. Its queries also preload the list of proxies.
 
 import type { Video } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
@@ -7,7 +7,7 @@ import { PROXIES } from "./strings";
 import { useEditProxies } from "./useEditProxies";
 
 export default function ProxyCommands({ video }: { video: Video }) {
-  const { presets, create } = useEditProxies(video, true);
+  const { presets, create } = useEditProxies(video);
   useCommands(
     presets.map((preset) => ({
       name: (isMaster(preset) ? PROXIES.createMasterAs : PROXIES.createAs)(displayName(preset.name, preset)),

@@ -21,9 +21,8 @@ export function listProxies(video: string, signal?: AbortSignal) {
   return request<Page<EditProxy>>("GET", `/videos/${encode(video)}/proxies`, { signal });
 }
 
-export function useProxies(video: string, enabled: boolean) {
+export function useProxies(video: string) {
   return useQuery({
-    enabled,
     queryKey: ["proxies", video],
     queryFn: ({ signal }) => listProxies(video, signal),
     refetchInterval: usePolling(),

@@ -14,7 +14,6 @@ import { PROXIES } from "./strings";
 import { usePresetsFor } from "./usePresetsFor";
 
 export interface EditProxies {
-  video: string;
   can: Permissions;
   proxies: readonly EditProxy[];
   presets: readonly Preset[];
@@ -27,12 +26,11 @@ export interface EditProxies {
   create: (preset: string) => Promise<boolean>;
 }
 
-/** `enabled`: not before the video has been analysed. */
-export function useEditProxies({ id: video, project }: Video, enabled: boolean): EditProxies {
+export function useEditProxies({ id: video, project }: Video): EditProxies {
   const client = useQueryClient();
   const can = usePermissions([project]);
-  const query = useProxies(video, enabled);
-  const { presets, usual } = usePresetsFor([project], enabled);
+  const query = useProxies(video);
+  const { presets, usual } = usePresetsFor([project]);
   const hidden = useDeletedIds();
   const [isCreating, setCreating] = useState(false);
   const create = async (preset: string): Promise<boolean> => {
@@ -57,7 +55,6 @@ export function useEditProxies({ id: video, project }: Video, enabled: boolean):
     }
   };
   return {
-    video,
     can,
     proxies: (query.data?.items ?? []).filter(({ id }) => !hidden.has(id)),
     presets: can.edit ? presets.filter((preset) => can.originals || !isMaster(preset)) : [],

@@ -7,9 +7,9 @@ import type { Preset } from "../../api/types";
 const NONE: readonly Preset[] = [];
 
 /** `projects`: those of the videos. The preset comes first only if all of them have the same. */
-export function usePresetsFor(projects: readonly string[], enabled = true) {
-  const presets = usePresets(enabled).data?.items ?? NONE;
-  const all = useProjects(enabled).data?.items ?? [];
+export function usePresetsFor(projects: readonly string[]) {
+  const presets = usePresets().data?.items ?? NONE;
+  const all = useProjects().data?.items ?? [];
   const names = new Set(projects.map((project) => all.find(({ id }) => id === project)?.preset));
   const [name] = names;
   const usual = names.size === 1 ? presets.find((preset) => preset.name === name) : undefined;

@@ -22,6 +22,8 @@ export function FormatSelect({ choices, onChange, ...select }: FormatSelectProps
     choices.filter(({ preset }) => preset === name),
   );
   const proxies = choices.filter((choice) => choice.preset && !masters.includes(choice));
+  // What these give depends on the source.
+  const advanced = choices.filter((choice) => ["smart", "instant"].includes(keyOf(choice)));
   const option = (choice: OutputChoice) => (
     <option key={keyOf(choice)} value={keyOf(choice)} disabled={Boolean(choice.unavailable)}>
       {choice.preset ? presetLabel(choice.preset) : choice.mode ? OUTPUT.modes[choice.mode] : OUTPUT.original}
@@ -29,9 +31,10 @@ export function FormatSelect({ choices, onChange, ...select }: FormatSelectProps
   );
   return (
     <Select {...select} onChange={(event) => onChange(event.currentTarget.value as FormatKey)}>
-      {choices.filter(({ preset }) => !preset).map(option)}
+      {choices.filter((choice) => !choice.preset && !advanced.includes(choice)).map(option)}
       {masters.length > 0 && <optgroup label={PROXIES.masters}>{masters.map(option)}</optgroup>}
       {proxies.length > 0 && <optgroup label={PROXIES.title}>{proxies.map(option)}</optgroup>}
+      {advanced.length > 0 && <optgroup label={OUTPUT.advanced}>{advanced.map(option)}</optgroup>}
     </Select>
   );
 }

@@ -30,7 +30,7 @@ export function PullButton({ list, handles, isOff }: { list: OpenList; handles: 
         aria-describedby={isForbidden ? reason : undefined}
         onClick={() => setOpen(true)}
       >
-        <Icon name="download" />
+        <Icon name="pull" />
         {PULL.open}
       </button>
       {isForbidden && (

@@ -17,8 +17,8 @@ export interface PullDialogProps extends Origin {
   name: string;
   /** One of the videos, for which the node lists the presets that a pull can use. */
   video: string;
-  /** The initial handles, in frames. */
-  handles: number;
+  /** The initial handles, in frames; `null` for whole videos, which can't have any. */
+  handles: number | null;
   loadSource: () => Promise<PullSource>;
   onClose: () => void;
 }
@@ -32,7 +32,7 @@ export default function PullDialog({
   ...origin
 }: PullDialogProps) {
   const [options, setOptions] = useState<PullOptions>({
-    handles: String(handles),
+    handles: String(handles ?? 0),
     format: "original",
     template: "",
   });
@@ -52,6 +52,7 @@ export default function PullDialog({
         <PullForm
           video={video}
           origin={origin}
+          hasHandles={handles !== null}
           options={options}
           plan={plan}
           onOptions={setOptions}

@@ -28,6 +28,7 @@ const COPY: OutputChoice = {
 interface PullFormProps {
   video: string;
   origin: Origin;
+  hasHandles: boolean;
   options: PullOptions;
   plan: Plan;
   onOptions: (options: PullOptions) => void;
@@ -35,7 +36,8 @@ interface PullFormProps {
   onClose: () => void;
 }
 
-export function PullForm({ video, origin, options, plan, onOptions, onStart, onClose }: PullFormProps) {
+export function PullForm(props: PullFormProps) {
+  const { video, origin, hasHandles, options, plan, onOptions, onStart, onClose } = props;
   const { pull, request, problem, retry } = plan;
   // A preset that doesn't suit this video can suit the others. The plan lists the events that it fails for.
   const presets = (useFormats(video).data?.subclips ?? [])
@@ -49,25 +51,26 @@ export function PullForm({ video, origin, options, plan, onOptions, onStart, onC
   };
 
   // The form also replaces the progress, whose buttons had the focus.
-  const handles = useRef<HTMLInputElement>(null);
-  useLayoutEffect(() => handles.current?.focus(), []);
+  const fields = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => fields.current?.querySelector<HTMLElement>("input, select")?.focus(), []);
   return (
     <form className="pull" onSubmit={submit}>
       <section className="pull-contents" aria-label={PULL.plan} tabIndex={0}>
-        <div className="pull-fields">
-          <Field label={PULL.handles} hint={wordsFor(origin).handlesHint}>
-            <input
-              ref={handles}
-              className="text-field numeric"
-              inputMode="numeric"
-              maxLength={5}
-              autoComplete="off"
-              value={options.handles}
-              aria-invalid={parseHandles(options.handles) === null}
-              onFocus={(event) => event.currentTarget.select()}
-              onChange={(event) => change({ handles: event.currentTarget.value })}
-            />
-          </Field>
+        <div ref={fields} className={hasHandles ? "pull-fields pull-fields-handles" : "pull-fields"}>
+          {hasHandles && (
+            <Field label={PULL.handles} hint={wordsFor(origin).handlesHint}>
+              <input
+                className="text-field numeric"
+                inputMode="numeric"
+                maxLength={5}
+                autoComplete="off"
+                value={options.handles}
+                aria-invalid={parseHandles(options.handles) === null}
+                onFocus={(event) => event.currentTarget.select()}
+                onChange={(event) => change({ handles: event.currentTarget.value })}
+              />
+            </Field>
+          )}
           <Field label={OUTPUT.format} hint={PULL.formatHint}>
             <FormatSelect
               choices={[COPY, ...presets]}

@@ -1,4 +1,4 @@
-// Pure: the wording of a pull, which is of a timeline's events or of subclips.
+// Pure: the wording of a pull, which is of a timeline's events, of subclips or of videos.
 
 import type { Pull } from "../../api/types";
 import { PULL } from "./strings";
@@ -7,17 +7,21 @@ import { PULL } from "./strings";
 export interface Origin {
   /** For a pull of subclips, their names in the order of the request. */
   subclips?: readonly string[];
-  /** The import's sentences about what it skipped, such as titles. */
+  isOfVideos?: boolean;
+  /** Sentences about what the pull covers, such as the titles that an import skipped. */
   remarks?: readonly string[];
 }
 
-export const wordsFor = ({ subclips }: Origin) => (subclips ? PULL.subclips : PULL);
+export const wordsFor = ({ subclips, isOfVideos }: Origin) =>
+  subclips ? PULL.subclips : isOfVideos ? PULL.videos : PULL;
 
 /** The node numbers subclips from 1. */
 export function missingLabel(
   { event, media }: Pick<Pull["missing"][number], "event" | "media">,
-  { subclips }: Origin,
+  { subclips, isOfVideos }: Origin,
 ): string {
+  if (isOfVideos) return media;
+
   const name = subclips?.[Number(event) - 1] ?? (event ? PULL.event(event) : PULL.unreadable);
   return [name, media].filter(Boolean).join(" · ");
 }

@@ -54,6 +54,16 @@ export const PULL = texts("PULL", {
   refused: "The node refused the download. Check the updated pull, then download it again.",
   retryFailed: "Retry failed files",
   back: "Back",
+  markedRange: "This pull has only the marked range.",
+  wholeVideos: "This pull has all frames. To pull fewer, mark a range in the player or import a timeline.",
+  /** The texts that differ in a pull of videos. */
+  videos: {
+    handlesHint: "Extra frames before and after the range.",
+    missing: "Missing videos",
+    incomplete: (number: number) => `This pull is incomplete. Missing videos: ${grouped(number)}.`,
+    acceptPartial: "Download without the missing videos",
+    cliHint: "A ZIP download can’t resume after an interruption.",
+  },
   /** The texts that differ in a pull of subclips. */
   subclips: {
     handlesHint: "Extra frames before and after each subclip.",

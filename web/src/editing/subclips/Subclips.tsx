@@ -6,6 +6,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { orderClips, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
+import { useMedia } from "../../lib/hooks";
 import { messageOf } from "../../lib/errors";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
@@ -14,20 +15,18 @@ import { moveToTrash } from "../../library/trash/moveToTrash";
 import { TimeLeft } from "../../render/estimates/TimeLeft";
 import { STORAGE } from "../../storage/strings";
 import { notify } from "../../ui/notify";
-import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { SUBCLIPS } from "./strings";
-import { MARKS, PLAYER } from "../../playback/strings";
+import { PLAYER } from "../../playback/strings";
 import { addToStringout } from "../stringouts/add";
-import { LINKS } from "../../playback/video-page/strings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
-import { copyLink } from "../../playback/video-page/copyLink";
 import type { PlayerHandle } from "../../playback/player/Player";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { hasChosenFormat, otherWarnings } from "../formats/choice";
 import { FormatNote } from "../formats/FormatNote";
 import { choiceLabel } from "../formats/label";
 import { DownloadLink } from "./DownloadLink";
+import { SubclipMenu } from "./SubclipMenu";
 
 const RenderSubclipDialog = lazy(() => import("./RenderSubclipDialog"));
 
@@ -54,6 +53,7 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
     player.current?.play({ in: clip.in_frame, out: clip.out_frame });
   };
   const client = useQueryClient();
+  const isTouch = useMedia("(pointer: coarse)");
   const [dragged, setDragged] = useState<string | null>(null);
   const [dropTarget, setDropTarget] = useState<string | null>(null);
   const [announcement, setAnnouncement] = useState("");
@@ -123,7 +123,7 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
           </button>
         )}
         {clips.length === 0 ? (
-          <p className="panel-empty hint">{can.edit ? SUBCLIPS.none : SUBCLIPS.noneToView}</p>
+          <p className="panel-empty hint">{can.edit && !isTouch ? SUBCLIPS.none : SUBCLIPS.noneToView}</p>
         ) : (
           <ul>
             {clips.map((clip, index) => (
@@ -178,7 +178,6 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
   const client = useQueryClient();
   const [renaming, setRenaming] = useState(false);
   const [isChoosingFormat, setChoosingFormat] = useState(false);
-  const [isSharing, setSharing] = useState(false);
   const [tone, icon] = STATUS_STYLES[clip.status];
   const needsRender = clip.status === "virtual" || clip.status === "failed";
   const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
@@ -271,7 +270,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
             onDone={(name) => void rename(name)}
           />
         ) : (
-          <span className="clip-title" title={clip.name} onDoubleClick={() => setRenaming(can.edit)}>
+          <span className="clip-title" onDoubleClick={() => setRenaming(can.edit)}>
             {clip.name}
           </span>
         )}
@@ -316,67 +315,14 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
             <RenderSubclipDialog clip={clip} onClose={() => setChoosingFormat(false)} />
           </Suspense>
         )}
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={LINKS.copyLabel(clip.name)}
-          title={LINKS.copyLabel(clip.name)}
-          onClick={() => void copyLink(clip.video_id, { kind: "clip", id: clip.id })}
-        >
-          <Icon name="link" />
-        </button>
-        {onAdd && (
-          <button
-            className="icon-button"
-            type="button"
-            aria-label={`${MARKS.stringout}: ${clip.name}`}
-            title={MARKS.stringout}
-            onClick={onAdd}
-          >
-            <Icon name="stringout" />
-          </button>
-        )}
-        {can.share && (
-          <button
-            className="icon-button"
-            type="button"
-            aria-label={LINKS.shareLabel(clip.name)}
-            title={LINKS.shareLabel(clip.name)}
-            onClick={() => setSharing(true)}
-          >
-            <Icon name="export" />
-          </button>
-        )}
-        {isSharing && (
-          <LazyShareDialog
-            name={clip.name}
-            items={[{ clip: clip.id }]}
-            project={project}
-            onClose={() => setSharing(false)}
-          />
-        )}
-        {can.edit && (
-          <>
-            <button
-              className="icon-button"
-              type="button"
-              aria-label={SUBCLIPS.rename(clip.name)}
-              title={`${SUBCLIPS.rename(clip.name)} (F2)`}
-              onClick={() => setRenaming(true)}
-            >
-              <Icon name="pencil" />
-            </button>
-            <button
-              className="icon-button"
-              type="button"
-              aria-label={SUBCLIPS.delete(clip.name)}
-              title={`${SUBCLIPS.delete(clip.name)} (Delete)`}
-              onClick={remove}
-            >
-              <Icon name="trash" />
-            </button>
-          </>
-        )}
+        <SubclipMenu
+          clip={clip}
+          can={can}
+          project={project}
+          onAdd={onAdd}
+          onRename={() => setRenaming(true)}
+          onDelete={remove}
+        />
       </div>
     </li>
   );

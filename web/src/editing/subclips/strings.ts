@@ -25,8 +25,7 @@ export const SUBCLIPS = texts("SUBCLIPS", {
   downloadFrames: (name: string) => `Download the frames of ${name} as a ZIP`,
   downloadLabel: (name: string, size: number | null) =>
     size === null ? `Download ${name}` : `Download ${name}, ${bytes(size)}`,
-  rename: (name: string) => `Rename ${name}`,
-  delete: (name: string) => `Delete ${name}`,
+  actions: (name: string) => `Actions for ${name}`,
   deleted: (name: string) => `${name} deleted.`,
   deleteFailed: "Could not delete the subclip.",
   nameLabel: "New name",

@@ -16,7 +16,6 @@ export default {
     activity: "Aktivität",
     webhooks: "Webhooks",
     storage: "Speicher",
-    rules: "Proxy-Regeln",
     loadFailed: "Diese Liste konnte nicht geladen werden",
     save: "Speichern",
     cancel: "Abbrechen",

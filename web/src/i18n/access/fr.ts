@@ -16,7 +16,6 @@ export default {
     activity: "Activité",
     webhooks: "Webhooks",
     storage: "Stockage",
-    rules: "Règles de proxy",
     loadFailed: "Impossible de charger cette liste",
     save: "Enregistrer",
     cancel: "Annuler",

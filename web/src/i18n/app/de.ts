@@ -118,6 +118,7 @@ export default {
     nodes: "Zu den Knoten",
     audioSync: "Zu Audio-Sync",
     upload: "Videos hochladen",
+    proxyRules: "Zu den Proxy-Regeln",
     importTimeline: "Timeline importieren (EDL, XML, ALE, OTIO, CSV)",
     failedVideos: "Fehlgeschlagene Videos anzeigen",
     renderingVideos: "Videos anzeigen, die gerendert werden",

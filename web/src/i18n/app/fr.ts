@@ -116,6 +116,7 @@ export default {
     nodes: "Aller aux nœuds",
     audioSync: "Aller à la synchro audio",
     upload: "Importer des vidéos",
+    proxyRules: "Aller aux règles de proxy",
     importTimeline: "Importer une timeline (EDL, XML, ALE, OTIO, CSV)",
     failedVideos: "Afficher les vidéos en échec",
     renderingVideos: "Afficher les vidéos en cours de rendu",

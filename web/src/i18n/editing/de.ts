@@ -266,8 +266,7 @@ export default {
     download: "Herunterladen",
     downloadLabel: (name, size) =>
       size === null ? `${name} herunterladen` : `${name} herunterladen, ${bytes(size)}`,
-    rename: (name) => `${name} umbenennen`,
-    delete: (name) => `${name} löschen`,
+    actions: (name) => `Aktionen für ${name}`,
     deleted: (name) => `${name} gelöscht.`,
     deleteFailed: "Der Subclip konnte nicht gelöscht werden.",
     nameLabel: "Neuer Name",
@@ -284,10 +283,11 @@ export default {
     format: "Format",
     original: "Originalqualität",
     modes: {
-      smart: "Kopie oder H.264 (Smart Rendering)",
-      instant: "Sofortkopie (ggf. mit zusätzlichen Frames)",
-      encode: "H.264 (komplett neu codiert)",
+      smart: "Originalcodec oder H.264",
+      instant: "Originalcodec, ggf. mit zusätzlichen Frames",
+      encode: "H.264",
     },
+    advanced: "Erweitert",
     needsOriginals: "Für diese Datei brauchen Sie die Berechtigung, Originale herunterzuladen.",
     loading: "Formate werden geprüft…",
     fallback: (reason) => `Originalqualität ist nicht verfügbar. ${reason}`,
@@ -349,6 +349,16 @@ export default {
       "Der Knoten hat den Download abgelehnt. Prüfen Sie den aktualisierten Pull und laden Sie ihn erneut herunter.",
     retryFailed: "Fehlgeschlagene wiederholen",
     back: "Zurück",
+    markedRange: "Dieser Pull enthält nur den markierten Bereich.",
+    wholeVideos:
+      "Dieser Pull enthält alle Frames. Für einen Ausschnitt markieren Sie im Player einen Bereich oder importieren Sie eine Timeline.",
+    videos: {
+      handlesHint: "Zusätzliche Frames vor und nach dem Bereich.",
+      missing: "Fehlende Videos",
+      incomplete: (number) => `Dieser Pull ist unvollständig. Fehlende Videos: ${grouped(number)}.`,
+      acceptPartial: "Ohne die fehlenden Videos herunterladen",
+      cliHint: "Ein ZIP-Download lässt sich nach einer Unterbrechung nicht fortsetzen.",
+    },
     subclips: {
       handlesHint: "Zusätzliche Frames vor und nach jedem Subclip.",
       missing: "Fehlende Subclips",

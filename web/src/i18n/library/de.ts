@@ -118,8 +118,6 @@ export default {
     deleteTitle: (name) => `Ordner ${name} löschen?`,
     deleteHint:
       "Seine Unterordner werden ebenfalls gelöscht, und alle Dateien darin werden in den Papierkorb verschoben.",
-    sourceFolder: "Quellordner",
-    sourceCard: "Quellkarte",
     moreSources: "Weitere Quellen anzeigen",
     notFound: "Projekt oder Ordner nicht gefunden",
     notFoundHint: "Das Projekt oder der Ordner wurde gelöscht, oder Sie haben keinen Zugriff darauf.",
@@ -133,6 +131,7 @@ export default {
   SIDEBAR: {
     label: "Seitenleiste",
     week: "Diese Woche hinzugefügt",
+    proxyRules: "Proxy-Regeln",
     importTimeline: "Timeline importieren…",
     bins: "Bins",
     noBins: "Erstellen Sie eine Bin und ziehen Sie Videos hinein.",

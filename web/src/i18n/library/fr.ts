@@ -118,8 +118,6 @@ export default {
       "Ces éléments sont dans un autre projet. Un gestionnaire doit d’abord les déplacer vers ce projet.",
     deleteTitle: (name) => `Supprimer le dossier ${name} ?`,
     deleteHint: "Ses sous-dossiers sont aussi supprimés, et tous les éléments sont placés dans la corbeille.",
-    sourceFolder: "Dossier source",
-    sourceCard: "Carte source",
     moreSources: "Afficher plus de sources",
     notFound: "Projet ou dossier introuvable",
     notFoundHint: "Il a été supprimé, ou vous n’y avez pas accès.",
@@ -133,6 +131,7 @@ export default {
   SIDEBAR: {
     label: "Barre latérale",
     week: "Ajoutées cette semaine",
+    proxyRules: "Règles de proxy",
     importTimeline: "Importer une timeline…",
     bins: "Chutiers",
     noBins: "Créez un chutier, puis faites-y glisser des vidéos.",

@@ -3,10 +3,10 @@
 import { lazy, Suspense, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
-import { EXPORT_FORMATS, type ExportFormat, type Preset, type Video } from "../../api/types";
-import { createProxies } from "../../editing/edit-proxies/bulk";
-import { codecNote, displayName, isMaster, mastersOf } from "../../editing/edit-proxies/presets";
-import { usePresetsFor } from "../../editing/edit-proxies/usePresetsFor";
+import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
+import { useBulkProxies } from "../../editing/edit-proxies/useBulkProxies";
+import { PULL } from "../../editing/pulls/strings";
+import VideoPullDialog from "../../editing/pulls/VideoPullDialog";
 import { FORMATS } from "../../editing/timeline-export/strings";
 import { messageOf } from "../../lib/errors";
 import { bytes, plural } from "../../lib/format";
@@ -30,7 +30,7 @@ import { FIELDS } from "../fields/strings";
 import { FOLDERS } from "../folders/strings";
 import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
-import { filesOf, hasOriginal } from "../parts";
+import { filesOf, hasOriginal, isFootage } from "../parts";
 import { isArchived } from "../search/filter";
 import { SELECTION } from "../selection/strings";
 import { usePermissions } from "../../access/permissions";
@@ -73,19 +73,19 @@ const only = <T,>(condition: boolean, ...items: T[]) => (condition ? items : [])
 
 /** Lists only the actions that apply to the videos and that the user's role allows. The caller renders `dialogs`. */
 export function useActions(videos: readonly Video[], onDelete: (ids: readonly string[]) => void) {
-  const [busy, setBusy] = useState<"download" | "proxies" | "export" | "retry" | null>(null);
+  const [busy, setBusy] = useState<"download" | "export" | "retry" | null>(null);
   const [downloaded, setDownloaded] = useState(0);
-  const [dialog, setDialog] = useState<"labels" | "fields" | "folder" | "share" | null>(null);
+  const [dialog, setDialog] = useState<"labels" | "fields" | "folder" | "share" | "pull" | null>(null);
   const client = useQueryClient();
   const me = useMe().data;
   const homes = videos.map(({ project }) => project);
   const allowed = usePermissions(homes);
   const projects = managed(me);
   const { move, moveDialog } = useMove();
-  const { presets } = usePresetsFor(homes);
   const originals = videos.filter(hasOriginal);
   const originalFiles = originals.flatMap(filesOf);
-  const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
+  const footage = videos.filter(isFootage);
+  const proxies = useBulkProxies(homes, async () => footage);
   const media = videos.filter(({ kind }) => kind !== "document");
   const remuxable = allowed.download ? videos.filter(hasMp4) : [];
   const hasOriginals = allowed.originals && originals.length > 0;
@@ -157,30 +157,21 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       const written = await downloadInto(() => originalsOf(originals), setDownloaded);
       return written === null ? null : SELECTION.downloaded(written);
     });
-  const presetItem = (preset: Preset) => ({
-    key: preset.name,
-    name: (isMaster(preset) ? SELECTION.createMasters : SELECTION.createProxies)(
-      displayName(preset.name, preset),
-    ),
-    note: codecNote(preset.name, preset),
-    run: () => makeProxies(preset),
-  });
-  const makeProxies = (preset: Preset) =>
-    run("proxies", async () => {
-      const { requested, problem } = await createProxies(analysed, preset.name);
-      const requestedText = isMaster(preset) ? SELECTION.mastersRequested : SELECTION.proxiesRequested;
-      return [requested > 0 && requestedText(requested, displayName(preset.name, preset)), problem]
-        .filter(Boolean)
-        .join(" ");
-    });
-  const saveProxies = () =>
-    run("proxies", async () => {
-      const ids = analysed.map(({ id }) => id);
-      const name = SELECTION.proxiesArchive(archiveName(analysed));
-      return SELECTION.proxiesDownloading((await downloadArchive(ids, "proxies", name)).files);
-    });
 
   const actions: Action[] = [
+    ...only<Action>(allowed.download && footage.length > 0, {
+      key: "proxies",
+      name: SELECTION.proxies,
+      icon: "proxy",
+      isPrimary: true,
+      items: proxies.items,
+    }),
+    ...only<Action>(allowed.originals && footage.length > 0, {
+      key: "pull",
+      name: PULL.open,
+      icon: "pull",
+      run: () => setDialog("pull"),
+    }),
     ...only<Action>(allowed.share && media.length > 0, {
       key: "share",
       name: SELECTION.share,
@@ -232,16 +223,6 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
           run: downloadFolder,
         }),
         ...only(remuxable.length > 0, { key: "mp4", name: "MP4", note: SELECTION.mp4Note, run: downloadMp4 }),
-      ],
-    }),
-    ...only<Action>(allowed.download && analysed.length > 0, {
-      key: "proxies",
-      name: SELECTION.proxies,
-      icon: "film",
-      items: [
-        ...only(allowed.edit, ...presets.filter((preset) => !isMaster(preset))).map(presetItem),
-        { key: "", name: SELECTION.downloadProxies, run: saveProxies },
-        ...only(allowed.edit && allowed.originals, ...mastersOf(presets)).map(presetItem),
       ],
     }),
     ...only<Action>(allowed.edit && videos.length === 2 && media.length === 2, {
@@ -310,6 +291,17 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   ];
   const dialogs = (
     <>
+      {dialog === "pull" && (
+        <VideoPullDialog
+          name={plural(
+            footage.length,
+            footage[0]?.filename.replace(/\.[^.]+$/, "") ?? "",
+            SELECTION.videos(footage.length),
+          )}
+          videos={inPlayOrder(footage)}
+          onClose={() => setDialog(null)}
+        />
+      )}
       {dialog === "share" && (
         <LazyShareDialog
           name={plural(media.length, media[0]?.filename ?? "", SELECTION.videos(media.length))}
@@ -336,5 +328,5 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       {storage.dialog}
     </>
   );
-  return { actions, dialogs, allowed, isBusy: busy !== null };
+  return { actions, dialogs, allowed, isBusy: busy !== null || proxies.isBusy };
 }

@@ -1,10 +1,7 @@
-// The entries of a video's download menu.
+// The entries of a video's download menu: the original, its checksum file, MP4 files and the current frame.
 
 import { useLayoutEffect, type RefObject } from "react";
 import type { Video } from "../../api/types";
-import Proxies from "../../editing/edit-proxies/Proxies";
-import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
-import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
 import { messageOf } from "../../lib/errors";
 import { bytes } from "../../lib/format";
 import { useRestingFrame } from "../../playback/player/playhead";
@@ -16,22 +13,17 @@ import { STORAGE } from "../../storage/strings";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { downloadArchive, originalUrl } from "../api";
-import { filesOf, totalBytes } from "../parts";
+import { filesOf, isFootage, totalBytes } from "../parts";
 import { Mp4Files } from "./Mp4Files";
 import { OriginalLink } from "./OriginalLink";
 
-export interface StillProps {
+export interface DownloadProps {
   video: Video;
   editor: Editor;
   player: RefObject<PlayerHandle | null>;
 }
 
-interface DownloadMenuProps extends StillProps {
-  hasProxies: boolean;
-}
-
-export default function DownloadMenu({ video, editor, player, hasProxies }: DownloadMenuProps) {
-  const proxies = useEditProxies(video, hasProxies);
+export default function DownloadMenu({ video, editor, player }: DownloadProps) {
   const frame = useRestingFrame(editor.playhead);
   // On first use, the popover opens before this code has loaded.
   useLayoutEffect(
@@ -40,9 +32,9 @@ export default function DownloadMenu({ video, editor, player, hasProxies }: Down
   );
   return (
     <>
-      {proxies.can.originals && <Original video={video} />}
+      {editor.can.originals && <Original video={video} />}
       <Mp4Files video={video} />
-      {hasProxies && video.video_codec !== "none" && (
+      {isFootage(video) && video.video_codec !== "none" && (
         <StillButton
           className="download"
           video={video}
@@ -50,12 +42,6 @@ export default function DownloadMenu({ video, editor, player, hasProxies }: Down
           lut={player.current?.lut?.() ?? null}
           onError={(message) => message && notify(message, { tone: "bad" })}
         />
-      )}
-      {hasProxies && (
-        <>
-          <Proxies {...proxies} />
-          <OtherTracks video={video.id} />
-        </>
       )}
     </>
   );

@@ -1,10 +1,13 @@
-// The breadcrumb and the subfolders of the card or the external storage folder that the library shows.
+// The breadcrumb and the subfolders of the card or the external storage folder that the library shows,
+// and the card's header.
 
 import { useEffect, useRef } from "react";
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import type { Folders } from "../../api/types";
 import { useDebounced } from "../../lib/hooks";
+import { CardHeader, type ListedItems } from "../cards/CardHeader";
+import { useCardRedirect } from "../cards/useCardRedirect";
 import { parametersOf } from "../search/filter";
 import { FILTERS } from "../search/strings";
 import { urlOf, type View } from "../search/viewUrl";
@@ -13,19 +16,24 @@ import { useFacets } from "../tags/queries";
 import { crumbsOf } from "./crumbs";
 import { FolderLinks } from "./FolderLinks";
 
-export default function FolderNav({ view, total }: { view: View; total: number }) {
+export default function FolderNav(listed: ListedItems) {
+  const { view, videos, total, isStale } = listed;
   const { card, folder } = view;
   const cards = useFacets(card !== null).data?.cards;
   const { data, isError, refetch } = useSubfolders(view, total);
   const crumbs = crumbsOf(folder, card && (cards?.find(({ id }) => id === card)?.name ?? FILTERS.card));
   const urlAt = (path: string | null) => urlOf({ ...view, folder: path });
+  useCardRedirect(view, isStale ? [] : videos);
   return (
-    <FolderLinks
-      crumbs={crumbs.map(({ name, folder: path }) => ({ name, to: urlAt(path) }))}
-      subfolders={data?.items.map(({ name, path, videos }) => ({ name, videos, to: urlAt(path) }))}
-      isTop={!folder}
-      onRetry={isError && !data ? () => void refetch() : null}
-    />
+    <>
+      {card && <CardHeader card={card} {...listed} />}
+      <FolderLinks
+        crumbs={crumbs.map(({ name, folder: path }) => ({ name, to: urlAt(path) }))}
+        subfolders={data?.items.map(({ name, path, videos }) => ({ name, videos, to: urlAt(path) }))}
+        isTop={!folder}
+        onRetry={isError && !data ? () => void refetch() : null}
+      />
+    </>
   );
 }
 

@@ -30,15 +30,10 @@ import {
 } from "./api";
 import { fileDrop } from "./fileDrop";
 import MoveToFolder from "./MoveToFolder";
+import { projectsOf } from "./projects";
 import { useFolder } from "./queries";
 import { FOLDERS as F } from "./strings";
 
-/** A cluster without users doesn't list its default project. */
-const DEFAULT_PROJECT: MyProject = {
-  id: "00000000-0000-0000-0000-000000000000",
-  name: "Library",
-  level: "manager",
-};
 /** Number of subfolders that are shown at first. */
 const SHOWN_MAX = 100;
 
@@ -57,8 +52,7 @@ export function FolderTree(props: FolderTreeProps) {
   const dragged = useRef<ProjectFolder | null>(null);
   if (!me) return null;
 
-  const isComplete = me.has_people || me.projects.some(({ id }) => id === DEFAULT_PROJECT.id);
-  const projects = isComplete ? me.projects : [DEFAULT_PROJECT, ...me.projects];
+  const projects = projectsOf(me);
   if (projects.length === 0) return null;
 
   const openPath = [projects.length === 1 ? projects[0]?.id : project, ...(open?.ancestors ?? []), in_folder];

@@ -1,11 +1,11 @@
-// The breadcrumb and the subfolders of a project's open folder, and the progress and erase status of its sources.
+// The breadcrumb and the subfolders of a project's open folder, and its card's header or the list of its sources.
 
 import { useState } from "react";
 import { useInfiniteQuery, useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { hasRole } from "../../access/projectRole";
-import { ApiError, request } from "../../api/client";
-import type { Body, Page, ProjectFolder, Video } from "../../api/types";
+import { ApiError } from "../../api/client";
+import type { ProjectFolder } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
 import { Link } from "../../lib/router";
@@ -13,8 +13,10 @@ import { CardLine } from "../../render/estimates/CardLine";
 import { isCardUnfinished } from "../../render/estimates/text";
 import { Icon } from "../../ui/Icon";
 import { Chip } from "../../ui/StateChip";
+import { CardHeader, type ListedItems } from "../cards/CardHeader";
+import { sourcesQuery, useCardOfFolder } from "../cards/queries";
 import { EraseStatus, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
-import { urlOf, type View } from "../search/viewUrl";
+import { urlOf } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
 import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
 import { fileDrop } from "./fileDrop";
@@ -25,13 +27,15 @@ import { FOLDERS as F } from "./strings";
 /** A longer list of sources starts collapsed. */
 const SOURCES_SHOWN_MAX = 3;
 
-export default function ProjectFolderNav({ view, videos }: { view: View; videos: readonly Video[] }) {
+export default function ProjectFolderNav(listed: ListedItems) {
+  const { view, videos } = listed;
   const { project, in_folder } = view;
   const client = useQueryClient();
   const me = useMe().data;
   const { run } = useChange(...FOLDER_QUERIES);
   const hasFolders = useHasFolders(videos);
   const { data, error, isError, refetch } = useFolder(hasFolders ? project : null, in_folder);
+  const card = useCardOfFolder(view, videos);
   if (!hasFolders || (error instanceof ApiError && error.status === 404)) return null;
 
   const canEdit = hasRole(me, "editor", project);
@@ -50,6 +54,7 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
 
   return (
     <>
+      {card && <CardHeader card={card.id} {...listed} />}
       <FolderLinks
         crumbs={ids.map((id, depth) => ({ name: names[depth] ?? "…", to: urlAt(id) }))}
         subfolders={data?.items.map((folder) => ({
@@ -62,24 +67,16 @@ export default function ProjectFolderNav({ view, videos }: { view: View; videos:
         isTop={!in_folder}
         onRetry={isError ? () => void refetch() : null}
       />
-      {openFolder && canEdit && <Sources key={openFolder} folder={openFolder} name={data?.folder.name} />}
+      {openFolder && canEdit && !card && <Sources key={openFolder} folder={openFolder} />}
     </>
   );
 }
 
 /** The cards and uploaded folders that the folder's items came from, newest first. */
-function Sources({ folder, name }: { folder: string; name: string | undefined }) {
+function Sources({ folder }: { folder: string }) {
   const [isOpen, setOpen] = useState(false);
   const { data, isError, isFetchedAfterMount, hasNextPage, fetchNextPage } = useInfiniteQuery({
-    queryKey: ["card", "in-folder", folder],
-    queryFn: ({ signal, pageParam }) =>
-      request<Page<Body<"Card">>>("GET", "/cards", {
-        query: { in_folder: folder, cursor: pageParam },
-        signal,
-      }),
-    initialPageParam: null as string | null,
-    getNextPageParam: (page) => page.next_cursor,
-    staleTime: 0,
+    ...sourcesQuery(folder),
     refetchInterval: ({ state }) => {
       const loaded = state.data?.pages.flatMap(({ items }) => items) ?? [];
       const isShown = isOpen || loaded.length <= SOURCES_SHOWN_MAX;
@@ -92,17 +89,14 @@ function Sources({ folder, name }: { folder: string; name: string | undefined })
   // A cached response may be from before more files were added to a card.
   if (!isFetchedAfterMount || isError || total === 0) return null;
 
-  // The heading already has the open folder's name.
-  const labelOf = (card: Body<"Card">) =>
-    card.name !== name ? card.name : card.is_camera_card ? F.sourceCard : F.sourceFolder;
   const list = (
     <ul className="folder-sources">
       {cards.map((card) => (
         <li key={card.id}>
           <Icon name={card.is_camera_card ? "card" : "upload"} />
-          <Link to={`/?card=${card.id}`}>{labelOf(card)}</Link>
+          <Link to={`/?card=${card.id}`}>{card.name}</Link>
           <CardLine card={card.id} progress={card.progress} canEdit />
-          <EraseStatus card={card} />
+          <EraseStatus card={card} isBrief />
         </li>
       ))}
     </ul>

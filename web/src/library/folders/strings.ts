@@ -14,8 +14,6 @@ export const FOLDERS = texts("FOLDERS", {
   otherProject: "These items are in another project. A manager must move them to this project first.",
   deleteTitle: (name: string) => `Delete the folder ${name}?`,
   deleteHint: "Its subfolders are deleted too, and all items in them are moved to the trash.",
-  sourceFolder: "Source folder",
-  sourceCard: "Source card",
   moreSources: "Show more sources",
   notFound: "Project or folder not found",
   notFoundHint: "It was deleted, or you don’t have access to it.",

@@ -12,7 +12,7 @@ import { COPIES } from "./copyStrings";
 export const UNSAFE_POLL_MS = 3000;
 export const SAFE_POLL_MS = 15_000;
 
-export function CardSafety({ id }: { id: string }) {
+export function CardSafety({ id, isBrief = false }: { id: string; isBrief?: boolean }) {
   const { data, error, isFetchedAfterMount } = useQuery({
     ...cardQuery(id),
     staleTime: 0,
@@ -22,15 +22,23 @@ export function CardSafety({ id }: { id: string }) {
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  return <EraseStatus card={data} warnings={warnings} />;
+  return <EraseStatus card={data} warnings={warnings} isBrief={isBrief} />;
 }
 
-export function EraseStatus({ card, warnings = [] }: { card: Body<"Card">; warnings?: string[] }) {
+interface EraseStatusProps {
+  card: Body<"Card">;
+  warnings?: string[];
+  /** Explains only why a card is unsafe. The other sentences are the same for all cards. */
+  isBrief: boolean;
+}
+
+export function EraseStatus({ card, warnings = [], isBrief }: EraseStatusProps) {
   const isPending = useHasPendingDrop(card.name);
   if (isPending) return <CardStatus isSafe={false} detail={COPIES.cardIncomplete} />;
 
   const { safe_to_erase, safety_detail, shortfall, is_single_copy, archive } = card;
-  const shared = { detail: [...warnings, safety_detail].join(" "), archive };
+  const sentences = isBrief && safe_to_erase ? warnings : [...warnings, safety_detail];
+  const shared = { detail: sentences.join(" "), archive };
   const only = is_single_copy ? 1 : shortfall?.copies;
   if (only) return <CardStatus isSafe={false} label={COPIES.onlyCopies(only)} {...shared} />;
   return <CardStatus isSafe={safe_to_erase} {...shared} />;
@@ -49,7 +57,7 @@ export function CardStatus({ isSafe, label, detail, archive = null }: CardStatus
       <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
         {label ?? (isSafe ? COPIES.safeToErase : COPIES.keepCard)}
       </Chip>
-      <span className="hint">{quoteCommands(detail)}</span>
+      {detail && <span className="hint">{quoteCommands(detail)}</span>}
       <ArchiveChip archive={archive} />
       {archive && <span className="hint">{quoteCommands(archive.detail)}</span>}
     </span>

@@ -1,50 +1,41 @@
 // What the library is filtered by, each with a button that removes it.
 
 import "../tags/labels.css";
-import { useQuery } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { rateText } from "./filter";
 import { useFacets } from "../tags/queries";
-import { cardArchiveUrl } from "../api";
 import { useFieldLabel } from "../fields/api";
+import { projectsOf } from "../folders/projects";
 import { useFolder } from "../folders/queries";
-import { cardQuery } from "../originals/api";
-import { FOLDERS } from "../folders/strings";
 import { frameRate } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { ruleUrl } from "../../editing/proxy-rules/filter";
-import { LiveCardLine } from "../../render/estimates/CardLine";
 import { FILTERS as F } from "./strings";
 import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
 import { hasRole } from "../../access/projectRole";
 import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
-import { CardSafety } from "../originals/CardSafety";
 import { ORIGINALS } from "../originals/strings";
 import { RATING, ratingFilter } from "../rating/strings";
 
 interface ChipsProps {
   view: View;
-  /** The number of results. */
-  total: number;
   /** Shows only the actions, because the heading and the breadcrumb name the folder. */
   isWholeFolder: boolean;
   onChange: (part: Partial<View>) => void;
 }
 
-export default function Chips({ view, total, isWholeFolder, onChange }: ChipsProps) {
+export default function Chips({ view, isWholeFolder, onChange }: ChipsProps) {
   const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
   const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
-  const projects = me?.projects;
+  const projects = me && projectsOf(me);
   const mayEdit = hasRole(me, "editor", project);
   const facets = useFacets(bin !== null || card !== null || rate !== null).data;
   const fieldLabel = useFieldLabel(view.fields.length > 0);
   const bins = useBins(bin !== null).all;
   const openFolder = useFolder(view.in_folder && project, view.in_folder).data?.folder;
-  // `CardSafety` loads it.
-  const isCameraCard = useQuery({ ...cardQuery(card ?? ""), enabled: false }).data?.is_camera_card;
   const nameOf = (all: readonly { id: string; name: string }[] | undefined, id: string) =>
     all?.find((each) => each.id === id)?.name ?? "…";
   const known = facets?.rates.find(({ frame_rate }) => rateText(frame_rate) === rate)?.frame_rate;
@@ -92,12 +83,6 @@ export default function Chips({ view, total, isWholeFolder, onChange }: ChipsPro
           <Icon name="cancel" />
         </button>
       ))}
-      {card && mayEdit && (!folder || total > 0) && (
-        <a className="button button-small" href={cardArchiveUrl(card, folder)} download>
-          <Icon name="download" />
-          {folder || !isCameraCard ? FOLDERS.download : F.downloadCard}
-        </a>
-      )}
       {/* A rule can't filter by a folder of a card or project, rating, archive state, kind or field, so it would apply to other videos too. */}
       {mayEdit &&
         view.rating === null &&
@@ -119,9 +104,6 @@ export default function Chips({ view, total, isWholeFolder, onChange }: ChipsPro
           {F.clear}
         </button>
       )}
-      {/* A card is not found once the user can see none of its files. */}
-      {card && total > 0 && <LiveCardLine card={card} canEdit={mayEdit} />}
-      {card && mayEdit && <CardSafety key={card} id={card} />}
     </>
   );
 }

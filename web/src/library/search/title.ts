@@ -1,6 +1,7 @@
 // Pure: the heading of a view of the library.
 
 import type { Facets, Me } from "../../api/types";
+import { projectsOf } from "../folders/projects";
 import { LIBRARY } from "../strings";
 import type { View } from "./viewUrl";
 
@@ -8,7 +9,7 @@ import type { View } from "./viewUrl";
 export function titleOf(
   view: View,
   facets?: Pick<Facets, "bins" | "cards">,
-  me?: Pick<Me, "projects">,
+  me?: Pick<Me, "has_people" | "projects">,
   folderName = "…",
 ) {
   const nameIn = (all: readonly { id: string; name: string }[] | undefined, id: string | null) =>
@@ -18,7 +19,7 @@ export function titleOf(
     view.folder?.split("/").at(-1) ||
     nameIn(facets?.cards, view.card) ||
     (view.in_folder && folderName) ||
-    nameIn(me?.projects, view.project) ||
+    nameIn(me && projectsOf(me), view.project) ||
     (view.q && LIBRARY.results) ||
     (view.waits_for === "me" && LIBRARY.waiting) ||
     (view.status === "failed" && LIBRARY.failed) ||

@@ -11,7 +11,7 @@ import { SELECTION } from "./strings";
 import { NestedMenu } from "../actions/NestedMenu";
 
 /** The actions that stay in the bar longest come last. Unlisted ones move into the menu first. */
-const PRIORITY = ["proxies", "download", "delete", "labels", "share", "stringout", "pull"];
+const PRIORITY = ["delete", "stringout", "labels", "download", "share", "pull", "proxies"];
 
 /** These apply only to some selections. In the bar, they would displace other buttons as the selection changes. */
 const MENU_ONLY = ["stack", "retry", "export", "originals", "folder", "move"];
@@ -69,7 +69,15 @@ export function Toolbar(props: ToolbarProps) {
           .filter((action) => !isInMenu(action))
           .map(({ key, name, label = name, icon, isPrimary, items, run }) =>
             items ? (
-              <ActionMenu key={key} label={label} text={name} icon={icon} disabled={disabled} items={items} />
+              <ActionMenu
+                key={key}
+                label={label}
+                text={name}
+                icon={icon}
+                isPrimary={isPrimary ?? false}
+                disabled={disabled}
+                items={items}
+              />
             ) : (
               <button
                 key={key}

@@ -71,9 +71,14 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           <PlaceLink to={at({ status: "failed" })} here={here} icon="alert" name={LIBRARY.failed} />
         </li>
         {hasRole(me, "editor") && (
-          <li>
-            <PlaceLink to="/import" here={here} icon="queue" name={P.importTimeline} />
-          </li>
+          <>
+            <li>
+              <PlaceLink to="/rules" here={here} icon="proxy" name={P.proxyRules} />
+            </li>
+            <li>
+              <PlaceLink to="/import" here={here} icon="queue" name={P.importTimeline} />
+            </li>
+          </>
         )}
         {hasRole(me, "reviewer") && (
           <li>

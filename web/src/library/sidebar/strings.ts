@@ -6,6 +6,7 @@ export const SIDEBAR = texts("SIDEBAR", {
   label: "Sidebar",
   week: "Added this week",
   importTimeline: "Import timeline…",
+  proxyRules: "Proxy rules",
   bins: "Bins",
   noBins: "Create a bin, then drag videos onto it.",
   cards: "Cards",

@@ -104,7 +104,7 @@ export function SubclipList({ query, items, total, projects }: SubclipListProps)
       clips.some(canPull) && {
         key: "pull",
         name: PULL.open,
-        icon: "download",
+        icon: "pull",
         isPrimary: true,
         run: () => setPulled(clips),
       },

@@ -8,9 +8,9 @@ import { encode, request } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { Video } from "../../api/types";
 import { readDraft, saveDraftText } from "../../lib/drafts";
-import { useMedia } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import Stars from "../rating/Stars";
+import { useStarsInBar } from "../rating/useStarsInBar";
 import { DESCRIPTION as D } from "./descriptionStrings";
 
 const DRAFT = "description";
@@ -18,8 +18,7 @@ const LENGTH_MAX = 2000;
 
 export function Description({ video }: { video: Video }) {
   const canEdit = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
-  // In a wider window, the top bar has them.
-  const stars = !useMedia("(min-width: 1200px)") && <Stars video={video} />;
+  const stars = !useStarsInBar() && <Stars video={video} />;
   if (!canEdit && !video.description) return stars;
   return (
     <div className="description">

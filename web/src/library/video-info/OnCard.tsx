@@ -27,7 +27,7 @@ export function OnCard({ video, place }: { video: Video; place: Video["cards"][n
       <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>/
       <PathLink card={place.card} path={place.path} />
       <LiveCardLine card={place.card} canEdit={canUpload} />
-      {canUpload && <CardSafety id={place.card} />}
+      {canUpload && <CardSafety id={place.card} isBrief />}
       {!parts.every(isOwn) && (
         <div>
           {CARD.part(index + 1, parts.length)}

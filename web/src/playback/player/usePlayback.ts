@@ -231,6 +231,8 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       case "mark":
         // A new out point must not stop the playback that looks for it.
         if (rangeMode === "once") setRangeMode(null);
+        // The poster is a later frame. A seek replaces it with the marked one.
+        if (!state.started) jump(here);
         if (action.what === "clip") return setMarks(marksAround(editor.clips, here, frames));
         return setMarks(action.what === "in" ? withIn(marks, here) : withOut(marks, here));
       case "trim":

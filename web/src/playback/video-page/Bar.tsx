@@ -1,4 +1,4 @@
-// The part of the top bar that belongs to a video: name, status, other videos, links, downloads and actions.
+// The part of the top bar that belongs to a video: name, status, other videos, proxies, pulls, downloads, links and actions.
 
 import { lazy, Suspense, useState, type RefObject } from "react";
 import { deleteVideos } from "../../library/trash/deleteVideos";
@@ -24,22 +24,21 @@ import { VERSIONS } from "../../review/versions/strings";
 import { useNewVersion } from "../../review/versions/useNewVersion";
 import { copyLink } from "./copyLink";
 import { Download } from "../../library/downloads/Download";
-import { hasOriginal } from "../../library/parts";
+import { ProxyButton } from "../../editing/edit-proxies/ProxyButton";
+import { hasOriginal, isFootage } from "../../library/parts";
 import type { PlayerHandle } from "../player/Player";
 import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
+import { Pull } from "./Pull";
 import { useQueryClient } from "@tanstack/react-query";
 import { rateByKey } from "../../library/rating/keys";
 import { usePlainKeys } from "../../library/usePlainKeys";
 import { firstNumberOf } from "../sequence/numbers";
-import { useMedia } from "../../lib/hooks";
+import { useStarsInBar } from "../../library/rating/useStarsInBar";
 
 const LabelDialog = lazy(() => import("../../library/tags/LabelDialog"));
 const VersionMenu = lazy(() => import("../../review/versions/VersionMenu"));
 const Stars = lazy(() => import("../../library/rating/Stars"));
-const ProxyDialog = lazy(() => import("../../editing/edit-proxies/ProxyDialog"));
-
-type DialogName = "labels" | "proxies";
 
 interface BarProps {
   player: RefObject<PlayerHandle | null>;
@@ -50,12 +49,12 @@ interface BarProps {
 
 export function Bar({ video, editor, heading, player }: BarProps) {
   const [renaming, setRenaming] = useState(false);
-  const [dialog, setDialog] = useState<DialogName | null>(null);
+  const [isTagging, setTagging] = useState(false);
   const newVersion = useNewVersion(video);
   const client = useQueryClient();
   usePlainKeys((event) => editor.can.edit && rateByKey(event, client, [video]));
-  // In a narrower window, only the Info tab has the stars.
-  const hasStars = useMedia("(min-width: 1200px)");
+  const hasStars = useStarsInBar();
+  const hasFrames = isFootage(video) && hasOriginal(video);
   return (
     <PageBar>
       <Name video={video} heading={heading} editing={renaming} onEdit={setRenaming} />
@@ -75,6 +74,8 @@ export function Bar({ video, editor, heading, player }: BarProps) {
         </div>
       )}
       <Neighbours video={video.id} />
+      {hasFrames && editor.can.download && <ProxyButton video={video} />}
+      {hasFrames && editor.can.originals && <Pull video={video} editor={editor} player={player} />}
       {editor.can.download && hasOriginal(video) && (
         <Download video={video} editor={editor} player={player} />
       )}
@@ -83,12 +84,11 @@ export function Bar({ video, editor, heading, player }: BarProps) {
         video={video}
         can={editor.can}
         onRename={() => setRenaming(true)}
-        onDialog={setDialog}
+        onLabels={() => setTagging(true)}
         onUpload={newVersion.choose}
       />
       <Suspense fallback={null}>
-        {dialog === "labels" && <LabelDialog videos={[video]} onClose={() => setDialog(null)} />}
-        {dialog === "proxies" && <ProxyDialog video={video} onClose={() => setDialog(null)} />}
+        {isTagging && <LabelDialog videos={[video]} onClose={() => setTagging(false)} />}
         {newVersion.dialog}
       </Suspense>
     </PageBar>
@@ -109,7 +109,7 @@ function Share({ video: shared, editor }: { video: Video; editor: Editor }) {
   const mayShare = editor.can.share;
   useCommands(mayShare ? [{ name: LINKS.guests, run: () => setSharing(true) }] : []);
   return (
-    <div className="share-menu">
+    <>
       <ActionMenu
         label={LINKS.share}
         text={LINKS.share}
@@ -127,7 +127,7 @@ function Share({ video: shared, editor }: { video: Video; editor: Editor }) {
         ]}
       />
       {isSharing && <LazyShareDialog name={filename} items={[{ video }]} onClose={() => setSharing(false)} />}
-    </div>
+    </>
   );
 }
 
@@ -135,11 +135,11 @@ interface ActionsProps {
   video: Video;
   onRename: () => void;
   can: Permissions;
-  onDialog: (name: DialogName) => void;
+  onLabels: () => void;
   onUpload: (() => void) | null;
 }
 
-function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
+function Actions({ video, can, onRename, onLabels, onUpload }: ActionsProps) {
   const { run } = useChange("jobs", "videos", "video");
   const render = (options: RenderAgain) => run(() => renderVideo(video.id, options));
   const renderAgain = async (missing: boolean) => {
@@ -163,7 +163,6 @@ function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
       : [];
   if (!can.edit)
     return approve.length > 0 && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={approve} />;
-  const hasProxies = video.duration_frames !== null && !video.is_still && hasOriginal(video);
   return (
     <ActionMenu
       label={VIDEO.more}
@@ -174,8 +173,7 @@ function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
         ...(onUpload ? [{ key: "version", name: VERSIONS.upload, run: onUpload }] : []),
         ...approve,
         { key: "rename", name: VIDEO.rename, run: onRename },
-        { key: "labels", name: VIDEO.labels, run: () => onDialog("labels") },
-        ...(hasProxies ? [{ key: "proxies", name: VIDEO.proxies, run: () => onDialog("proxies") }] : []),
+        { key: "labels", name: VIDEO.labels, run: onLabels },
         ...(video.status === "ready"
           ? [
               ...(canRepair

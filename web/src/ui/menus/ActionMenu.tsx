@@ -13,6 +13,7 @@ interface ActionMenuProps {
   disabled?: boolean;
   /** Normal instead of small size. */
   large?: boolean;
+  isPrimary?: boolean;
   /** Opens below the button instead of above. */
   down?: boolean;
   buttonRef?: RefObject<HTMLButtonElement | null>;
@@ -47,11 +48,12 @@ export function ActionMenu(props: ActionMenuProps) {
     button.current?.focus();
   };
 
+  const shape = !text ? "icon-button" : large ? "button" : "button button-small";
   return (
     <div className={down ? "menu menu-down" : "menu"} ref={root}>
       <button
         ref={button}
-        className={!text ? "icon-button" : large ? "button" : "button button-small"}
+        className={props.isPrimary ? `${shape} button-primary` : shape}
         type="button"
         disabled={disabled}
         aria-haspopup="menu"

@@ -8,10 +8,11 @@ import { onPressOutside } from "./menuKeys";
 interface PopoverProps {
   label: string;
   icon: IconName;
+  isPrimary?: boolean;
   children: ReactNode;
 }
 
-export function Popover({ label, icon, children }: PopoverProps) {
+export function Popover({ label, icon, isPrimary = false, children }: PopoverProps) {
   const [open, setOpen] = useState(false);
   const root = useRef<HTMLDivElement>(null);
   const button = useRef<HTMLButtonElement>(null);
@@ -38,9 +39,10 @@ export function Popover({ label, icon, children }: PopoverProps) {
     >
       <button
         ref={button}
-        className="button button-small"
+        className={isPrimary ? "button button-small button-primary" : "button button-small"}
         type="button"
         aria-label={label}
+        title={label}
         aria-expanded={open}
         aria-controls={open ? id : undefined}
         onClick={() => setOpen((was) => !was)}
