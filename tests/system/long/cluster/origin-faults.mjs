@@ -9,7 +9,7 @@
 // @root
 // @setup test fuse
 // @required
-// @seconds 190
+// @seconds 130
 // @covers node/storage/src/origin node/storage/src/mount.rs node/publish/src node/render/src/outbox.rs
 // @covers node/render/src/handover node/api/src/cluster/health.rs coordinator/src/raft/storage
 
@@ -21,12 +21,19 @@ import { FarmCluster, isPiece } from "../../../support/farm/cluster.mjs";
 import { enterNamespaces, skip } from "../../../support/farm/namespaces.mjs";
 import { PlaylistMonitor } from "../../../support/farm/playlist-monitor.mjs";
 import { suspend } from "../../../support/farm/suspend.mjs";
-import { isRunning, run, start, temporaryFolder } from "../../../support/process.mjs";
+import { isRunning, run, start, step, temporaryFolder } from "../../../support/process.mjs";
 import { until } from "../../../support/wait.mjs";
 
-const [options, binary] = readArguments("origin-faults.mjs PROGRAM [--only NAME,NAME]", {
-  only: "missing,full,hung,peer-missing,peer-full,peer-read-only,peer-hung,disk",
-});
+/** The scenarios that share a cluster. */
+const GROUPS = ["missing,full,hung", "peer-missing,peer-full,peer-read-only,peer-hung", "disk"];
+
+const [options, binary] = readArguments("origin-faults.mjs PROGRAM [--only NAME,NAME]", { only: "" });
+if (!options.only) {
+  // The scenarios mostly wait, so the groups run at the same time, each in its own namespaces.
+  await Promise.all(GROUPS.map((group) => step(process.execPath, [process.argv[1], binary, "--only", group])));
+  process.exit(0);
+}
+
 const selected = options.only.split(",");
 const needsFuse = selected.some((name) => name.endsWith("hung"));
 if (needsFuse && !existsSync("/dev/fuse")) skip("this test needs /dev/fuse");

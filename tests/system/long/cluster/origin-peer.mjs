@@ -12,7 +12,7 @@
 // @setup media
 // @required
 // @short --rounds 3
-// @seconds 70
+// @seconds 60
 // @covers node/storage/src/origin node/publish/src node/render/src/outbox.rs node/src/app/origin.rs
 // @covers node/src/commands/origin protocol/src/cluster/origin_peer.rs
 

@@ -6,7 +6,7 @@
 # @setup media package moto
 # @build release
 # @required
-# @seconds 450
+# @seconds 250
 # @covers node/src/commands/setup node/cluster/src/membership/config_file.rs docs/guides/three-node-cluster.md
 # @covers packaging/reelmesh.service packaging/reelmesh.sysusers packaging/postinst tests/support/guides
 set -euo pipefail
