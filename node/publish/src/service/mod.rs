@@ -285,7 +285,9 @@ impl Service {
     }
 
     pub(super) async fn scrub(&self) -> Result<(), Error> {
-        Box::pin(Scrub::default().step(&self.context)).await
+        let mut scrub = Scrub::default();
+        let batch = self.context.catalog.read(|it| scrub.next_batch(it));
+        Box::pin(scrub.check(&self.context, batch.unwrap_or_default())).await
     }
 
     pub(super) async fn clean_outbox(&self) -> Result<(), Error> {
