@@ -189,12 +189,18 @@ impl Cluster {
     }
 
     fn fetch(&self, at: usize, path: &str) -> Option<Vec<u8>> {
+        self.try_fetch(at, path).ok()
+    }
+
+    fn try_fetch(&self, at: usize, path: &str) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
         let url = format!("{}{path}", self.machines[at].url);
         let get = async {
             drop(rustls::crypto::ring::default_provider().install_default());
-            let answer = reqwest::get(url).await.ok()?;
-            let answer = answer.error_for_status().ok()?;
-            Some(answer.bytes().await.ok()?.to_vec())
+            let answer = reqwest::get(url).await?;
+            if answer.error_for_status_ref().is_err() {
+                return Err(answer.text().await?.into());
+            }
+            Ok(answer.bytes().await?.to_vec())
         };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -486,7 +492,8 @@ fn a_tus_upload_continues_on_the_requested_node(cluster: &Cluster) {
 
 /// Checks that everything listed in the playlists can be fetched.
 fn check_playlists(cluster: &Cluster, at: usize, path: &str) {
-    let bytes = cluster.fetch(at, path).unwrap_or_else(|| panic!("{path}"));
+    let bytes = cluster.try_fetch(at, path);
+    let bytes = bytes.unwrap_or_else(|error| panic!("{path}: {error}"));
     if Path::new(path).extension().is_none_or(|ext| ext != "m3u8") {
         assert!(!bytes.is_empty(), "{path}");
         return;

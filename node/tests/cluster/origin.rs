@@ -59,6 +59,15 @@ impl Cluster {
         });
     }
 
+    fn wait_for_jobs(&self, at: usize, video: &Video) {
+        let path = format!("/api/v1/jobs?video={}", video.id);
+        eventually("all jobs are done", || {
+            let page: Page<serde_json::Value> = self.json(at, &path)?;
+            let mut jobs = page.items.iter();
+            jobs.all(|job| job["state"] == "done").then_some(())
+        });
+    }
+
     fn job_count(&self, at: usize, video: &Video) -> (usize, u64) {
         let path = format!("/api/v1/jobs?video={}", video.id);
         let page: Page<serde_json::Value> = self.json(at, &path).expect("jobs");
@@ -103,14 +112,9 @@ fn videos_and_proxies_outlive_the_node_with_the_origin() {
     });
     cluster.add_video(1, "second.mp4", 3);
     let second = cluster.video(2, "second.mp4", |video| video.hls_url.is_some());
-    let waiting = second.hls_url.expect("it plays");
-    eventually("its playlist is served", || cluster.fetch(2, &waiting));
-    check_playlists(&cluster, 2, &waiting);
-
-    // The new origin takes the second copies, so nothing is rendered again.
-    let jobs = cluster.job_count(1, &first);
-    let refusal = refused(&["origin", "move", "c", "--to", &url]);
-    assert!(refusal.contains("--lost"), "{refusal}");
+    // The playlist lists segments before they are rendered, and outboxes play only once the nodes
+    // have noticed the outage.
+    cluster.wait_for_jobs(2, &second);
     eventually("no node can publish", || {
         let nodes: Page<serde_json::Value> = cluster.json(1, "/api/v1/nodes")?;
         let failing = nodes
@@ -119,6 +123,14 @@ fn videos_and_proxies_outlive_the_node_with_the_origin() {
             .filter(|it| it["publish_problem"].is_string());
         (failing.count() >= 2).then_some(())
     });
+    let waiting = second.hls_url.expect("it plays");
+    eventually("its playlist is served", || cluster.fetch(2, &waiting));
+    check_playlists(&cluster, 2, &waiting);
+
+    // The new origin takes the second copies, so nothing is rendered again.
+    let jobs = cluster.job_count(1, &first);
+    let refusal = refused(&["origin", "move", "c", "--to", &url]);
+    assert!(refusal.contains("--lost"), "{refusal}");
     let unmounted = format!("c:{}", cluster.path("raid/origin").display());
     cluster.run(1, &["origin", "move", &unmounted, "--lost", "--no-wait"]);
     eventually("the missing parent folder is reported", || {
