@@ -47,6 +47,22 @@ async function chooseLut(page, name, scope) {
   await expect(page.getByRole("menu")).toHaveCount(0);
 }
 
+/**
+ * Holds back `readyState` and `seeked` until the frame callbacks of the next seek have run. Chromium does this by itself
+ * in a few seeks out of a hundred. Runs in the page.
+ */
+function presentBeforeSeekEnds(video) {
+  Object.defineProperty(video, "readyState", { value: video.HAVE_METADATA, configurable: true });
+  const presented = new Promise((resolve) => video.requestVideoFrameCallback(() => setTimeout(resolve)));
+  const delay = async (event) => {
+    event.stopPropagation();
+    await presented;
+    delete video.readyState;
+    video.dispatchEvent(new Event("seeked"));
+  };
+  addEventListener("seeked", delay, { capture: true, once: true });
+}
+
 test("log footage is shown through its colour transform", { tag: "@long" }, async ({ page, api, videos }) => {
   const logC3 = await transformOf(api, "logc3");
   await page.addInitScript(() => {
@@ -107,6 +123,32 @@ test("log footage is shown through its colour transform", { tag: "@long" }, asyn
     await canvas(page).evaluate((element) => element.style.removeProperty("opacity"));
     await expectTransformed(video, original, logC3);
   });
+});
+
+test("the canvas shows a frame that is presented before its seek ends", async ({ page, videos }) => {
+  await page.addInitScript(() => {
+    const { texImage2D } = WebGL2RenderingContext.prototype;
+    WebGL2RenderingContext.prototype.texImage2D = function (...args) {
+      texImage2D.apply(this, args);
+      if (!(args.at(-1) instanceof HTMLVideoElement)) return;
+      const frame = new VideoFrame(args.at(-1));
+      globalThis.drawnFrame = Math.round((frame.timestamp * 25) / 1e6);
+      frame.close();
+    };
+  });
+  const drawnFrame = () => poll(() => page.evaluate(() => globalThis.drawnFrame), "the frame on the canvas");
+  await openVideo(page, videos.log);
+  await press(page, "ArrowRight");
+  await drawnFrame().toBe(1);
+
+  await page.$eval("video", presentBeforeSeekEnds);
+  await press(page, "ArrowRight");
+  await drawnFrame().toBe(2);
+
+  await page.$eval("video", presentBeforeSeekEnds);
+  await press(page, "t");
+  await enter(page, "+158");
+  await drawnFrame().toBe(160);
 });
 
 test("an editor chooses a LUT for a video, a camera and a project", async ({ page, api, videos }) => {

@@ -34,9 +34,10 @@ export class LookView {
     canvas.addEventListener("webglcontextrestored", () => this.begin(), { signal });
     // Another film begins: its first picture is not there yet.
     video.addEventListener("emptied", () => this.isCovered || this.hide(), { signal });
-    // A browser reports no new picture if the old one stays.
+    // The frame callback can run while `readyState` still says that there is no frame, and it isn't repeated.
+    // Capturing draws the frame before another listener starts a queued seek, which lowers `readyState` again.
     for (const event of ["loadeddata", "seeked"])
-      video.addEventListener(event, () => canvas.hidden && this.draw(), { signal });
+      video.addEventListener(event, () => this.draw(), { capture: true, signal });
     canvas.parentElement?.addEventListener("load", () => this.draw(), { capture: true, signal });
     this.begin();
   }
