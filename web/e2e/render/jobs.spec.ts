@@ -111,6 +111,18 @@ test("shows a card's progress and the queue's estimate, and raises the card's pr
     await button(page, "Pull…").click();
     await expectText(page.getByRole("dialog", { name: "Pull A001" }), /^1 file, about /);
   });
+
+  await test.step("the card's folder links to a proxy rule for the card", async () => {
+    await button(page.getByRole("dialog"), "Cancel").click();
+    await page.getByRole("link", { name: "Create proxy rule…" }).click();
+    const form = page.getByRole("dialog");
+    await expect(form.getByLabel("Uploaded from")).toHaveValue("A001");
+    await form.getByLabel("Name").fill("Camera A");
+    await button(form, "Add").click();
+    await expectText(page.getByRole("row", { name: "Camera A" }), "Uploaded from A001");
+    const [rule] = await api.list("/rules");
+    expect(rule.filter).toEqual({ card: video.cards[0].card });
+  });
 });
 
 test("says when and where jobs failed, and retries all failures", async ({ page }) => {

@@ -161,7 +161,9 @@ export function Library() {
   const chips = (filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
     <div className="chips">
       <Suspense fallback={null}>
-        {filterCount > 0 && <Chips view={view} isWholeFolder={isWholeFolder} onChange={change} />}
+        {filterCount > 0 && (
+          <Chips view={view} videos={items} isWholeFolder={isWholeFolder} onChange={change} />
+        )}
       </Suspense>
       <Suspense fallback={null}>
         <ViewActions view={view} videos={items} isWholeFolder={isWholeFolder} />

@@ -2,6 +2,8 @@
 
 import "../tags/labels.css";
 import { useMe } from "../../access/api";
+import type { Video } from "../../api/types";
+import { useCardOfFolder } from "../cards/queries";
 import { rateText } from "./filter";
 import { useFacets } from "../tags/queries";
 import { useFieldLabel } from "../fields/api";
@@ -21,12 +23,14 @@ import { RATING, ratingFilter } from "../rating/strings";
 
 interface ChipsProps {
   view: View;
+  /** The loaded items, with gaps. */
+  videos: readonly Video[];
   /** Shows only the actions, because the heading and the breadcrumb name the folder. */
   isWholeFolder: boolean;
   onChange: (part: Partial<View>) => void;
 }
 
-export default function Chips({ view, isWholeFolder, onChange }: ChipsProps) {
+export default function Chips({ view, videos, isWholeFolder, onChange }: ChipsProps) {
   const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
   const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
@@ -36,6 +40,7 @@ export default function Chips({ view, isWholeFolder, onChange }: ChipsProps) {
   const fieldLabel = useFieldLabel(view.fields.length > 0);
   const bins = useBins(bin !== null).all;
   const openFolder = useFolder(view.in_folder && project, view.in_folder).data?.folder;
+  const folderCard = useCardOfFolder(view, videos.filter(Boolean));
   const nameOf = (all: readonly { id: string; name: string }[] | undefined, id: string) =>
     all?.find((each) => each.id === id)?.name ?? "…";
   const known = facets?.rates.find(({ frame_rate }) => rateText(frame_rate) === rate)?.frame_rate;
@@ -88,10 +93,13 @@ export default function Chips({ view, isWholeFolder, onChange }: ChipsProps) {
         view.rating === null &&
         !view.archived &&
         !(card && folder) &&
-        !view.in_folder &&
+        (!view.in_folder || folderCard) &&
         !view.kind &&
         view.fields.length === 0 && (
-          <Link className="button button-small button-quiet" to={ruleUrl(view)}>
+          <Link
+            className="button button-small button-quiet"
+            to={ruleUrl({ ...view, card: card ?? folderCard?.id ?? null })}
+          >
             {F.rule}
           </Link>
         )}
