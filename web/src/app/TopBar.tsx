@@ -4,6 +4,7 @@ import { Suspense, useRef, useState } from "react";
 import { useMe } from "../access/api";
 import { canUpload } from "../access/projectRole";
 import { percent } from "../lib/format";
+import { hasKeyboard } from "../lib/keyboard";
 import { isPlainClick, Link, navigate, openedFrom } from "../lib/router";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
@@ -50,7 +51,7 @@ export function TopBar({ path, onPalette }: { path: string; onPalette: () => voi
         >
           <Icon name={path === "/" ? "command" : "search"} />
           <span>{path === "/" ? SHELL.commands : LIBRARY.searchShort}</span>
-          <kbd aria-hidden="true">{SHELL.searchKey}</kbd>
+          {hasKeyboard() && <kbd aria-hidden="true">{SHELL.searchKey}</kbd>}
         </button>
         <UploadButton isPrimary={path === "/"} />
         <InboxButton isCurrent={path === "/inbox"} />

@@ -7,6 +7,7 @@ import { lazyOverlay } from "../../app/lazyPage";
 import { SHELL } from "../../app/strings";
 import { currentTheme, setTheme, THEMES } from "../../app/theme/theme";
 import { withBase } from "../../lib/basePath";
+import { hasKeyboard } from "../../lib/keyboard";
 import { Link } from "../../lib/router";
 import { Avatar } from "../../ui/Avatar";
 import { Dialog } from "../../ui/dialogs/Dialog";
@@ -67,7 +68,7 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
     >
       <Icon name={icon} />
       {name}
-      {key && <kbd aria-hidden="true">{key}</kbd>}
+      {key && hasKeyboard() && <kbd aria-hidden="true">{key}</kbd>}
     </button>
   );
   return (
@@ -82,7 +83,7 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
               {ACCESS.menu}
             </Link>
             {item("command", A.palette, onPalette, SHELL.searchKey)}
-            {item("keyboard", A.shortcuts, () => setShowsKeys(true))}
+            {hasKeyboard() && item("keyboard", A.shortcuts, () => setShowsKeys(true))}
             <a
               href={withBase("/manual/")}
               target="_blank"

@@ -12,6 +12,7 @@ import { listVideos } from "../../api/client";
 import type { Me, Project } from "../../api/types";
 import { NO_FILTER } from "../../library/search/filter";
 import { useDebounced } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { navigate } from "../../lib/router";
 import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
 import { PALETTE } from "./strings";
@@ -182,7 +183,7 @@ export default function Palette({ onClose }: { onClose: () => void }) {
                   <span className="palette-name" title={entry.name}>
                     {entry.name}
                   </span>
-                  {entry.key && <kbd>{entry.key}</kbd>}
+                  {entry.key && hasKeyboard() && <kbd>{entry.key}</kbd>}
                   {entry.note && <span className="hint">{entry.note}</span>}
                 </div>
               );

@@ -7,6 +7,7 @@ import type { SyncedSound, Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
 import { Poster } from "../../library/video-list/Poster";
 import { takeFocus } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { Link } from "../../lib/router";
 import { AUDIO_SYNC as S } from "./strings";
 import { Icon } from "../../ui/Icon";
@@ -92,7 +93,7 @@ function Answer({ video, isFocused, onAnswer }: AnswerProps) {
           onClick={() => onAnswer(isRight)}
         >
           {name}
-          <kbd aria-hidden="true">{keyOf(name)}</kbd>
+          {hasKeyboard() && <kbd aria-hidden="true">{keyOf(name)}</kbd>}
         </button>
       ))}
     </fieldset>

@@ -4,6 +4,7 @@ import "./stringouts.css";
 import { useState } from "react";
 import type { Stringout } from "../../api/types";
 import { MARKS } from "../../playback/strings";
+import { hasKeyboard } from "../../lib/keyboard";
 import { Choice, Choices, Field } from "../../ui/Field";
 import { FormDialog } from "../../ui/dialogs/FormDialog";
 import { STRINGOUTS as S } from "./strings";
@@ -55,7 +56,7 @@ export function AddDialog({ stringouts, current, binName, onAdd, onCreate, onClo
       )}
       {!chosen && <NameInput name={binName ?? S.defaultName} />}
       {binName === undefined ? (
-        <p className="hint stringout-key-hint">{S.addHint}</p>
+        hasKeyboard() && <p className="hint">{S.addHint}</p>
       ) : (
         <p className="hint">{S.binHint}</p>
       )}

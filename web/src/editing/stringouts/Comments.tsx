@@ -6,6 +6,7 @@ import { useHasLevel } from "../../access/projectRole";
 import type { StringoutItem, StringoutSource } from "../../api/types";
 import { messageOf } from "../../lib/errors";
 import { useNow } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { navigate } from "../../lib/router";
 import type { Playhead } from "../../playback/player/playhead";
 import { placeText, UNMARKED } from "../../playback/timeline/marks";
@@ -62,7 +63,7 @@ export function Comments({ workspace }: { workspace: Workspace }) {
         )}
         {shown.length + shownCut.length + unsent.length === 0 && (
           <p className="panel-empty hint">
-            {total > 0 ? M.allResolved : can.comment ? M.none : M.noneToRead}
+            {total > 0 ? M.allResolved : can.comment && hasKeyboard() ? M.none : M.noneToRead}
           </p>
         )}
         <ul>

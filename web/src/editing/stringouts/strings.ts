@@ -8,7 +8,7 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   hint: "Put subclips and videos in order, then play, share or export them as one.",
   none: "No string-outs yet",
   howToAdd:
-    "Select videos or subclips in the library, or mark a range in the player. Then choose “Add to string-out”, or press R.",
+    "Select videos or subclips in the library, or mark a range in the player. Then choose “Add to string-out”.",
   filter: "Search string-outs",
   noMatch: "No matching string-outs",
   showMore: "Show more",

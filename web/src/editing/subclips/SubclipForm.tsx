@@ -7,6 +7,7 @@ import { nameFor, rangeOf } from "../../playback/timeline/marks";
 import type { PlayerHandle } from "../../playback/player/Player";
 import type { Editor } from "../../playback/video-page/useEditor";
 import type { FormatKey } from "../formats/choice";
+import { hasKeyboard } from "../../lib/keyboard";
 
 const SubclipFormat = lazy(() => import("./SubclipFormat"));
 
@@ -63,7 +64,11 @@ export function SubclipForm({ video, filename, frames, editor, player, label }: 
     >
       <div className="composer-head">
         <label htmlFor="subclip" className="numeric">
-          {range ? `${label(range.in)} – ${label(range.out - 1)}` : MARKS.hint}
+          {range
+            ? `${label(range.in)} – ${label(range.out - 1)}`
+            : hasKeyboard()
+              ? MARKS.hint
+              : MARKS.touchHint}
         </label>
         {range && <span className="hint numeric">{PLAYER.frames(range.out - range.in)}</span>}
       </div>

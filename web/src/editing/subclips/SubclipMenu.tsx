@@ -30,7 +30,7 @@ export function SubclipMenu({ clip, can, project, onAdd, onRename, onDelete }: S
     onAdd && { key: "stringout", name: MARKS.stringout, run: onAdd },
     can.share && { key: "share", name: LINKS.guests, run: () => setDialog("share") },
     { key: "copy", name: LINKS.copy, run: () => void copyLink(video_id, { kind: "clip", id }) },
-    can.edit && { key: "rename", name: VIDEO.rename, note: "F2", run: onRename },
+    can.edit && { key: "rename", name: VIDEO.rename, shortcut: "F2", run: onRename },
     can.edit && { key: "delete", name: VIDEO.delete, run: onDelete },
   ];
 

@@ -6,7 +6,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { orderClips, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
-import { useMedia } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { messageOf } from "../../lib/errors";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
@@ -53,7 +53,6 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
     player.current?.play({ in: clip.in_frame, out: clip.out_frame });
   };
   const client = useQueryClient();
-  const isTouch = useMedia("(pointer: coarse)");
   const [dragged, setDragged] = useState<string | null>(null);
   const [dropTarget, setDropTarget] = useState<string | null>(null);
   const [announcement, setAnnouncement] = useState("");
@@ -123,7 +122,9 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
           </button>
         )}
         {clips.length === 0 ? (
-          <p className="panel-empty hint">{can.edit && !isTouch ? SUBCLIPS.none : SUBCLIPS.noneToView}</p>
+          <p className="panel-empty hint">
+            {can.edit && hasKeyboard() ? SUBCLIPS.none : SUBCLIPS.noneToView}
+          </p>
         ) : (
           <ul>
             {clips.map((clip, index) => (

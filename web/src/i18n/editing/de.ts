@@ -140,14 +140,14 @@ export default {
         "Die LUT konnte nicht geladen werden. Wählen Sie sie noch einmal aus, um es erneut zu versuchen.",
     },
     grade:
-      "Der LUT-Schalter (D) blendet auch die Farbkorrektur aus. Mit „Aus“ in diesem Menü bleibt sie sichtbar.",
+      "Der LUT-Schalter blendet auch die Farbkorrektur aus. Mit „Aus“ in diesem Menü bleibt sie sichtbar.",
   },
   STRINGOUTS: {
     title: "String-outs",
     hint: "Subclips und Videos aneinanderreihen und als Ganzes abspielen, teilen oder exportieren.",
     none: "Noch keine String-outs",
     howToAdd:
-      "Wählen Sie Videos oder Subclips in der Bibliothek aus oder markieren Sie im Player einen Bereich. Wählen Sie dann „Zu String-out hinzufügen“ oder drücken Sie R.",
+      "Wählen Sie Videos oder Subclips in der Bibliothek aus oder markieren Sie im Player einen Bereich. Wählen Sie dann „Zu String-out hinzufügen“.",
     filter: "String-outs durchsuchen",
     noMatch: "Keine passenden String-outs",
     showMore: "Mehr anzeigen",

@@ -129,14 +129,14 @@ export default {
       lost: "Le GPU ne répond plus. La vidéo est affichée telle qu’elle a été tournée. Rechargez la page pour réessayer.",
       missing: "Impossible de charger la LUT. Sélectionnez-la de nouveau pour réessayer.",
     },
-    grade: "Le bouton LUT (D) masque aussi l’étalonnage. L’option Désactivée de ce menu le conserve.",
+    grade: "Le bouton LUT masque aussi l’étalonnage. L’option Désactivée de ce menu le conserve.",
   },
   STRINGOUTS: {
     title: "Bout-à-bout",
     hint: "Ordonnez des sous-clips et des vidéos, puis lisez-les, partagez-les ou exportez-les d’un seul tenant.",
     none: "Aucun bout-à-bout",
     howToAdd:
-      "Sélectionnez des vidéos ou des sous-clips dans la bibliothèque, ou marquez une plage dans le lecteur. Choisissez ensuite « Ajouter à un bout-à-bout » ou appuyez sur R.",
+      "Sélectionnez des vidéos ou des sous-clips dans la bibliothèque, ou marquez une plage dans le lecteur. Choisissez ensuite « Ajouter à un bout-à-bout ».",
     filter: "Rechercher",
     noMatch: "Aucun bout-à-bout correspondant",
     showMore: "Afficher plus",

@@ -396,6 +396,8 @@ export default {
     empty: "Noch keine Subclips",
     emptyHint:
       "Um einen Subclip zu erstellen, öffnen Sie ein Video, markieren Sie mit I und O einen Bereich und drücken Sie die Eingabetaste.",
+    emptyTouchHint:
+      "Um einen Subclip zu erstellen, öffnen Sie ein Video, setzen Sie In und Out und speichern Sie den Bereich im Tab „Subclips“.",
     noMatches: "Keine Subclips passen zu Ihrer Suche",
     deleted: (name) => `${name} gelöscht.`,
     deleteFailed: (name) => `Das Löschen von ${name} ist fehlgeschlagen.`,

@@ -395,6 +395,8 @@ export default {
     empty: "Aucun sous-clip pour l’instant",
     emptyHint:
       "Pour créer un sous-clip, ouvrez une vidéo, marquez une plage avec I et O, puis appuyez sur Entrée.",
+    emptyTouchHint:
+      "Pour créer un sous-clip, ouvrez une vidéo, marquez l’entrée et la sortie, puis enregistrez la plage dans l’onglet Sous-clips.",
     noMatches: "Aucun sous-clip ne correspond à votre recherche",
     deleted: (name) => `Vous avez supprimé ${name}.`,
     deleteFailed: (name) => `Impossible de supprimer ${name}.`,

@@ -2,6 +2,7 @@
 
 import "./actions.css";
 import { useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
+import { hasKeyboard } from "../../lib/keyboard";
 import { Icon, type IconName } from "../../ui/Icon";
 import { MENU_ITEMS, onMenuKey } from "../../ui/menus/menuKeys";
 import { SELECTION } from "../selection/strings";
@@ -11,6 +12,7 @@ export interface MenuEntry {
   key: string;
   name: string;
   note?: string;
+  shortcut?: string;
   icon?: IconName;
   /** Either this or `items`. */
   run?: () => void;
@@ -121,6 +123,7 @@ export function NestedMenu({ label, anchor, items, onClose }: NestedMenuProps) {
           {entry.icon && <Icon name={entry.icon} />}
           <span>{entry.name}</span>
           {entry.note && <span className="hint numeric">{entry.note}</span>}
+          {entry.shortcut && hasKeyboard() && <span className="hint numeric">{entry.shortcut}</span>}
           {entry.items && <Icon name="chevronRight" />}
         </button>
       ))}

@@ -53,6 +53,7 @@ interface Choice {
   key: string;
   name: string;
   note?: string;
+  shortcut?: string;
   run: () => void;
 }
 
@@ -191,7 +192,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       items: [...STARS.toReversed(), 0].map((stars) => ({
         key: String(stars),
         name: stars > 0 ? LIBRARY.stars(stars) : RATING.remove,
-        note: String(stars),
+        shortcut: String(stars),
         run: () => void rate(client, videos, stars),
       })),
     }),

@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from "react";
 import { useMe } from "../../access/api";
 import { SHELL } from "../../app/strings";
 import { useDebounced, usePageTitle } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { Link, navigate, useSearch } from "../../lib/router";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { Icon } from "../../ui/Icon";
@@ -118,7 +119,7 @@ export default function SubclipsPage() {
         <Failed what={S.loadFailed} error={query.error} onRetry={() => void query.refetch()} />
       ) : isEmpty ? (
         <Notice icon="subclip" title={S.empty}>
-          <p>{S.emptyHint}</p>
+          <p>{hasKeyboard() ? S.emptyHint : S.emptyTouchHint}</p>
           <Link className="button" to="/">
             {SHELL.toLibrary}
           </Link>

@@ -8,6 +8,7 @@ import { encode, request } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { Video } from "../../api/types";
 import { readDraft, saveDraftText } from "../../lib/drafts";
+import { hasKeyboard } from "../../lib/keyboard";
 import { notify } from "../../ui/notify";
 import Stars from "../rating/Stars";
 import { useStarsInBar } from "../rating/useStarsInBar";
@@ -70,7 +71,7 @@ function Field({ video }: { video: Video }) {
         }}
       />
       <span className="hint" role="status">
-        {draft !== null && D.unsaved}
+        {draft !== null && hasKeyboard() && D.unsaved}
       </span>
     </>
   );

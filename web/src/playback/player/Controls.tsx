@@ -3,6 +3,7 @@
 import type { ReactNode } from "react";
 import type { FrameRate } from "../../api/types";
 import { grouped } from "../../lib/format";
+import { hasKeyboard } from "../../lib/keyboard";
 import { LutControls } from "../../editing/luts/LutControls";
 import { MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
 import { Icon, type IconName } from "../../ui/Icon";
@@ -179,9 +180,11 @@ export function Controls({
           />
           <Button icon="plus" label={TIMELINE.zoomIn} keys="+" onPress={() => act({ kind: "zoom", by: 1 })} />
         </span>
-        <span className="player-help">
-          <Button icon="keyboard" label={PLAYER.shortcuts} keys="?" onPress={() => act({ kind: "help" })} />
-        </span>
+        {hasKeyboard() && (
+          <span className="player-help">
+            <Button icon="keyboard" label={PLAYER.shortcuts} keys="?" onPress={() => act({ kind: "help" })} />
+          </span>
+        )}
         <Button
           icon={fullscreen.on ? "fullscreenExit" : "fullscreen"}
           label={fullscreen.on ? PLAYER.exitFullscreen : PLAYER.fullscreen}

@@ -4,7 +4,8 @@ import "./comments.css";
 import { useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { useHasLevel } from "../../access/projectRole";
 import type { Marker } from "../../api/types";
-import { useMedia, useNow } from "../../lib/hooks";
+import { useNow } from "../../lib/hooks";
+import { hasKeyboard } from "../../lib/keyboard";
 import { useMarkerUpdate } from "./queries";
 import { COMMENTS as M } from "./strings";
 import { Icon } from "../../ui/Icon";
@@ -36,7 +37,6 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
   const update = useMarkerUpdate();
   const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
   const canComment = editor.can.comment;
-  const isTouch = useMedia("(pointer: coarse)");
   const now = useNow(30_000);
   const [hideResolved, setHideResolved] = useState(false);
   const list = useRef<HTMLUListElement>(null);
@@ -84,7 +84,7 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
         </div>
         {markers.length + unsent.length === 0 ? (
           <p className="panel-empty hint">
-            {!canComment || isTouch ? M.noneToRead : editor.isStill ? M.noneOnImage : M.none}
+            {!canComment || !hasKeyboard() ? M.noneToRead : editor.isStill ? M.noneOnImage : M.none}
           </p>
         ) : rows.length === 0 ? (
           <p className="panel-empty hint">{open.length === 0 ? M.allResolved : M.noneOfThese}</p>

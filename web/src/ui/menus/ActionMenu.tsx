@@ -3,6 +3,7 @@
 import "../styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { Icon, type IconName } from "../Icon";
+import { hasKeyboard } from "../../lib/keyboard";
 import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface ActionMenuProps {
@@ -22,6 +23,7 @@ interface ActionMenuProps {
     key: string;
     name: string;
     note?: string;
+    shortcut?: string;
     warning?: string;
     checked?: boolean;
     run: () => void;
@@ -89,6 +91,7 @@ export function ActionMenu(props: ActionMenuProps) {
               {item.checked !== undefined && <Icon name="check" />}
               <span>{item.name}</span>
               {item.note && <span className="hint">{item.note}</span>}
+              {item.shortcut && hasKeyboard() && <span className="hint">{item.shortcut}</span>}
               {item.warning && <span className="warn">{item.warning}</span>}
             </button>
           ))}

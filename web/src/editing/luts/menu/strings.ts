@@ -27,5 +27,5 @@ export const LUT_MENU = texts("LUT_MENU", {
     lost: "The GPU stopped responding, so the video is shown as recorded. Reload the page to try again.",
     missing: "The LUT could not be loaded. Select it again to retry.",
   },
-  grade: "The LUT switch (D) also hides the grade. Choosing Off here keeps it.",
+  grade: "The LUT switch also hides the grade. Choosing Off here keeps it.",
 } as const);

@@ -6,6 +6,7 @@ import { TimecodeField } from "../../../playback/player/TimecodeField";
 import { COMMAND_NAMES, PLAYER, TIMELINE } from "../../../playback/strings";
 import { typedFrame } from "../../../playback/timecode";
 import { SubtitleMenu } from "../../../transcript/subtitles/Subtitles";
+import { hasKeyboard } from "../../../lib/keyboard";
 import { Icon, type IconName } from "../../../ui/Icon";
 import { Menu } from "../../../ui/menus/Menu";
 import type { StringoutAction } from "../keys";
@@ -99,7 +100,7 @@ export function Controls({ workspace, transport }: { workspace: Workspace; trans
         <span className="player-help">
           {button("minus", TIMELINE.zoomOut, "−", { kind: "zoom", by: -1 })}
           {button("plus", TIMELINE.zoomIn, "+", { kind: "zoom", by: 1 })}
-          {button("keyboard", PLAYER.shortcuts, "?", { kind: "help" })}
+          {hasKeyboard() && button("keyboard", PLAYER.shortcuts, "?", { kind: "help" })}
         </span>
         {/* An iPhone can show only a video element in full screen. */}
         {document.fullscreenEnabled &&
