@@ -99,6 +99,7 @@ pub fn open_sequence(
         expected_frames: None,
         settings: Settings::default(),
         intake: None,
+        compared: None,
     }))
 }
 

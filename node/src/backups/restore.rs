@@ -369,6 +369,7 @@ mod tests {
             expected_frames: None,
             settings: Settings::default(),
             intake: None,
+            compared: None,
         }));
         catalog.propose(Caller::Node, open.into()).await.unwrap();
         for (bytes, number) in packs.iter().zip(10..) {

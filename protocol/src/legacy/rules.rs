@@ -323,6 +323,10 @@ rules! {
     renders_proxies_offline = 6,
     /// The backup policy of a removed project can be disabled and enabled.
     toggles_retained_policies = 6,
+    /// An upload replaces an equal in-place sequence that has other versions, and joins their stack.
+    replaces_versions = 6,
+    /// A watch folder creates a sequence only after comparing its shot with all similar ones.
+    opens_compared_shots = 6,
 }
 
 impl FormatLevel {

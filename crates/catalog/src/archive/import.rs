@@ -479,6 +479,7 @@ impl Catalog {
             expected_frames: expected_frames(info),
             settings: info.settings.clone(),
             intake: intake.map(Box::new),
+            compared: None,
         }));
         let by = context.by;
         let who = by.map_or(Principal::CLUSTER, |by| by.who);

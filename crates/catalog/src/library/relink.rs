@@ -373,6 +373,11 @@ impl Catalog {
 
     /// Whether a user has worked on `video`, apart from labelling it, or another video depends on it.
     pub(super) fn has_work(&self, video: &Video) -> bool {
+        self.has_own_work(video) || self.has_versions(video.id)
+    }
+
+    /// Like [`Self::has_work`], but ignores the video's version stack.
+    pub(super) fn has_own_work(&self, video: &Video) -> bool {
         let id = video.id;
         self.comments_of_video(id).next().is_some()
             || self.has_trashed_items(id)
@@ -380,7 +385,6 @@ impl Catalog {
             || self.subclips_of_video(id).next().is_some()
             || !self.approvals(id).is_empty()
             || !self.awaited(id).is_empty()
-            || self.has_versions(id)
             || self.has_links(id)
             || self.is_in_stringout(id)
             || self

@@ -9,6 +9,7 @@ use super::in_place::{EqualSequences, incoming_file};
 use super::video::Video;
 use crate::Catalog;
 use crate::context::Context;
+use crate::review::version::VERSIONS_MAX;
 
 impl Catalog {
     /// Whether the in-place `video` can go to the trash without any loss, if `upload` has its content.
@@ -20,7 +21,8 @@ impl Catalog {
             && video.sequence().map(|it| &it.settings) == upload.sequence().map(|it| &it.settings)
             && self.packs_of(video.id).next().is_none()
             && self.pending_packs_of(upload.id).next().is_none()
-            && !self.has_work(video)
+            && !self.has_own_work(video)
+            && (!self.has_versions(video.id) || self.joint_versions(video, upload).is_some())
             && self.upload_has_parts(video, upload)
             && self.upload_has_audio(video.id, upload.id)
             && self.can_merge(video, upload)
@@ -98,7 +100,15 @@ impl Catalog {
             .map(|pair| pair.recording)
             .collect();
         recordings.retain(|recording| *recording != id);
+        let versions = self
+            .video(id)
+            .filter(|_| self.has_versions(id))
+            .and_then(|video| self.joint_versions(video, &merged));
+
         self.put_video(context, merged);
+        if let Some(versions) = versions {
+            self.join_stacks(context, id, versions);
+        }
         self.discard(context, id);
 
         // They may have stayed only because this video played them.
@@ -106,6 +116,34 @@ impl Catalog {
             self.replace_hashed_file(context, recording);
         }
         true
+    }
+
+    /// The versions of both sequences as one stack. `None` if a user has chosen another order than
+    /// that of the version numbers, or if guests would get other versions.
+    fn joint_versions(&self, video: &Video, upload: &Video) -> Option<Vec<VideoId>> {
+        if !self.level().replaces_versions() {
+            return None;
+        }
+        let numbered = |of: VideoId| {
+            let stack = self.versions_with_trashed(of).into_iter().map(|id| {
+                let file = self
+                    .original(id)
+                    .filter(|file| file.project == video.project)?;
+                let sequence = file.sequence().filter(|_| !self.is_shared(id))?;
+                Some((sequence.pattern.version(&sequence.folder)?.number, id))
+            });
+            let stack: Vec<_> = stack.collect::<Option<_>>()?;
+            stack
+                .is_sorted_by_key(|(number, _)| *number)
+                .then_some(stack)
+        };
+
+        let mut versions = numbered(video.id)?;
+        if !versions.iter().any(|(_, id)| *id == upload.id) {
+            versions.extend(numbered(upload.id)?);
+            versions.sort_by_key(|(number, _)| *number);
+        }
+        (versions.len() <= VERSIONS_MAX).then(|| versions.into_iter().map(|(_, id)| id).collect())
     }
 
     /// Whether `upload` starts with stored copies of the further files of `video`.

@@ -294,6 +294,15 @@ impl Catalog {
         }
     }
 
+    /// Whether a link names `video`, or an active one can reach it.
+    pub(crate) fn is_shared(&self, video: VideoId) -> bool {
+        self.has_links(video)
+            || self
+                .links_beyond(&Permissions::NONE, video)
+                .next()
+                .is_some()
+    }
+
     /// Whether a file came through an upload link.
     pub(crate) fn is_from_guest(&self, file: VideoId) -> bool {
         self.added_by(file).as_ref().is_some_and(is_link_account)

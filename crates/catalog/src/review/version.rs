@@ -19,7 +19,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::Map;
 
 /// Maximum number of versions per stack.
-const VERSIONS_MAX: usize = 200;
+pub(crate) const VERSIONS_MAX: usize = 200;
 
 /// The versions of a video, oldest first.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -248,6 +248,26 @@ impl Catalog {
             videos: videos.clone(),
         });
         self.versions_changed(context, &videos);
+    }
+
+    /// Replaces the stack of `video` with `videos`, which include whole stacks only. No comments are
+    /// carried over.
+    pub(crate) fn join_stacks(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        videos: Vec<VideoId>,
+    ) {
+        let Some(id) = self.reviews.stacks.of(video).map(|stack| stack.id) else {
+            return;
+        };
+
+        for other in &videos {
+            self.reviews.stacks.remove(*other);
+        }
+        let together = videos.clone();
+        self.reviews.stacks.put(Stack { id, videos });
+        self.versions_changed(context, &together);
     }
 
     /// Moves `video` above the next `count` versions, which must be in the trash.

@@ -91,6 +91,10 @@ pub struct OpenSequence {
     /// Applies only to a new sequence.
     #[since(5)]
     pub intake: Option<Box<Intake>>,
+    /// The similar sequences that the shot differs from. If another one has appeared since they were
+    /// compared, no sequence is created, and the reply is [`Reply::Already`].
+    #[since(6)]
+    pub compared: Option<Vec<VideoId>>,
 }
 
 /// Replaces the frame list. Refused with [`Rejection::WrongState`] if the current list isn't

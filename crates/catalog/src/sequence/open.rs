@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
-use crate::upload::duplicate::check_intake;
+use crate::upload::duplicate::{Incoming, check_intake};
 
 /// How long a sequence without frames is kept after it was last opened.
 const EMPTY_KEPT_FOR: Span = Span::from_secs(24 * 3600);
@@ -51,6 +51,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let (video, mut sequence) = match self.opened_by(open, context.project()) {
             Some(known) => self.sequence_or_refuse(known.id)?,
+            None if self.has_uncompared(open, context.project()) => return Ok(Reply::Already),
             None => self.new_sequence(context, open)?,
         };
         if open.changes(&sequence) {
@@ -78,6 +79,17 @@ impl Catalog {
         let id = video.id;
         self.put_sequence(context, video, sequence);
         Ok(Reply::UploadCompleted { video: id })
+    }
+
+    /// Whether the shot can be a duplicate of a sequence that it hasn't been compared with.
+    fn has_uncompared(&self, open: &OpenSequence, project: ProjectId) -> bool {
+        let (Some(compared), Some(intake)) = (&open.compared, open.intake.as_deref()) else {
+            return false;
+        };
+        let filename = open.pattern.to_string();
+
+        let similar = self.similar_sequences(&Incoming::shot(project, &filename, intake));
+        similar.iter().any(|video| !compared.contains(video))
     }
 
     fn new_sequence(

@@ -323,6 +323,7 @@ impl RenderFolder {
 }
 
 /// Finds or creates the video of a sequence.
+/// Returns `None` if a similar sequence has appeared that isn't in `compared`.
 pub(crate) async fn open(
     catalog: &raft::Handle,
     caller: Caller,
@@ -330,7 +331,8 @@ pub(crate) async fn open(
     pattern: &Pattern,
     origin: Origin,
     intake: Option<Intake>,
-) -> Result<VideoId, raft::Error> {
+    compared: Option<Vec<VideoId>>,
+) -> Result<Option<VideoId>, raft::Error> {
     let storage = origin.source_storage();
     let project = catalog.read(|all| all.project_for_frames(caller, storage, &folder, pattern));
     let caller = caller.in_project(catalog.node(), project);
@@ -346,10 +348,11 @@ pub(crate) async fn open(
         intake: intake
             .filter(|_| catalog.level().has_intake())
             .map(Box::new),
+        compared: compared.filter(|_| catalog.level().opens_compared_shots()),
     }));
     Ok(match catalog.propose(caller, command.into()).await? {
-        Reply::UploadCompleted { video } => video,
-        _ => new,
+        Reply::UploadCompleted { video } => Some(video),
+        _ => None,
     })
 }
 

@@ -205,7 +205,10 @@ impl Sequences {
         self.checksums
             .forget_changed(key, &self.folder.shots[key].tracker);
 
-        if is_new && let Some(progress) = self.skip_duplicate(caller, key, now).await? {
+        let similar = is_new.then(|| self.similar_sequences(caller, key));
+        if let Some(similar) = similar.clone()
+            && let Some(progress) = self.skip_duplicate(caller, key, similar, now).await?
+        {
             return Ok(progress);
         }
 
@@ -218,7 +221,7 @@ impl Sequences {
                 return Ok(Progress::More);
             }
             let frames = self.verify(key, frames).await?;
-            return self.upload(caller, key, frames, now).await;
+            return self.upload(caller, key, frames, similar, now).await;
         }
 
         if self.checksums.refuses_any(key) {
@@ -240,38 +243,52 @@ impl Sequences {
         self.sent.as_ref()?.get(key)
     }
 
-    /// Links a new shot to a sequence that has all its frames. Returns `None` if there is none.
+    fn similar_sequences(&self, caller: Caller, key: &Key) -> Vec<VideoId> {
+        let Some(intake) = self.options.intake_of(Path::new(&key.folder)) else {
+            return Vec::new();
+        };
+        let filename = key.pattern.to_string();
+        let folder = &intake.source_folder;
+
+        self.handle.catalogue().read(|all| {
+            // A shot follows its earlier versions to another project.
+            let project = all.project_for_frames(caller, None, folder, &key.pattern);
+            let projects = BTreeSet::from([caller.project(), project]).into_iter();
+            projects
+                .flat_map(|id| all.similar_sequences(&Incoming::shot(id, &filename, &intake)))
+                .collect()
+        })
+    }
+
+    /// Links a new shot to one of the `similar` sequences that has all its frames. Returns `None` if
+    /// there is none.
     async fn skip_duplicate(
         &mut self,
         caller: Caller,
         key: &Key,
+        mut similar: Vec<VideoId>,
         now: Timestamp,
     ) -> Result<Option<Progress>, String> {
-        let Some(intake) = self.options.intake_of(Path::new(&key.folder)) else {
-            return Ok(None);
-        };
-        let filename = key.pattern.to_string();
-        let shot = Incoming {
-            project: caller.project(),
-            filename: &filename,
-            size_bytes: 0,
-            card: None,
-            in_place: None,
-            intake: &intake,
-        };
+        let folder = self.options.source_folder(Path::new(&key.folder));
         let catalogue = self.handle.catalogue();
-        let similar = catalogue.read(|all| {
-            let mut similar = all.similar_sequences(&shot);
+        let own = catalogue.read(|all| {
+            similar.retain(|&id| {
+                all.video(id)
+                    .is_some_and(|it| it.project == caller.project())
+            });
             similar.retain(|&video| {
                 !all.is_sequence_in_place(video)
                     || (all.takes_packs(video) && !has_refused_pack(all, video))
             });
             similar.sort_by_key(|video| all.is_sequence_in_place(*video));
-            similar
+            Some(
+                all.find_sequence(caller.project(), &folder, &key.pattern)?
+                    .id,
+            )
         });
 
         let reader = Reader::new(self.handle.originals());
-        let video = match self.folder.compare(key, similar, &reader, now).await {
+        let video = match self.folder.compare(key, similar, own, &reader, now).await {
             Comparison::New => return Ok(None),
             Comparison::Undecided(progress) => return Ok(Some(progress)),
             Comparison::Duplicate(video) => video,
@@ -379,6 +396,7 @@ impl Sequences {
         caller: Caller,
         key: &Key,
         frames: Vec<HashedFrame>,
+        compared: Option<Vec<VideoId>>,
         now: Timestamp,
     ) -> Result<Progress, String> {
         if frames.is_empty() {
@@ -391,7 +409,9 @@ impl Sequences {
 
         let has_diverged = Box::pin(self.has_diverged(key, &frames)).await?;
         let linked = self.sent(key).filter(|_| !has_diverged);
-        let video = self.video(caller, key, linked).await?;
+        let Some(video) = self.video(caller, key, linked, compared).await? else {
+            return Ok(Progress::More);
+        };
         let files: Vec<_> = frames
             .iter()
             .map(|frame| (self.options.path.join(key.path(frame.number)), *frame))
@@ -438,12 +458,14 @@ impl Sequences {
     }
 
     /// Finds or creates the video. A video that was moved to another project keeps getting frames.
+    /// Returns `None` if the shot has to be compared again, because another folder has just added one.
     async fn video(
         &self,
         caller: Caller,
         key: &Key,
         sent: Option<&Sent>,
-    ) -> Result<VideoId, String> {
+        compared: Option<Vec<VideoId>>,
+    ) -> Result<Option<VideoId>, String> {
         let catalogue = self.handle.catalogue();
         let known = || {
             let video = sent.map(|it| it.video);
@@ -456,7 +478,7 @@ impl Sequences {
             catalogue.linearize().await.map_err(failed)?;
         }
         if let Some(video) = known() {
-            return Ok(video);
+            return Ok(Some(video));
         }
         let folder = self.options.source_folder(Path::new(&key.folder));
         let intake = self.options.intake_of(Path::new(&key.folder));
@@ -467,9 +489,12 @@ impl Sequences {
             &key.pattern,
             Origin::Watched,
             intake,
+            compared,
         );
         let video = opened.await.map_err(failed)?;
-        self.register(caller, key, video).await?;
+        if let Some(video) = video {
+            self.register(caller, key, video).await?;
+        }
         Ok(video)
     }
 

@@ -96,7 +96,8 @@ pub(super) fn size_of_file(item: &Video) -> Option<u64> {
 
 fn keys(item: &Video) -> Vec<Key> {
     let mut keys = Vec::new();
-    if item.blob.is_none() || item.pack.is_some() {
+    // A sequence counts before its first frame, so that two folders don't both create it.
+    if (item.blob.is_none() && item.sequence.is_none()) || item.pack.is_some() {
         return keys;
     }
 

@@ -36,6 +36,20 @@ pub struct Incoming<'a> {
     pub intake: &'a Intake,
 }
 
+impl<'a> Incoming<'a> {
+    /// A shot that isn't in place.
+    pub const fn shot(project: ProjectId, pattern: &'a str, intake: &'a Intake) -> Self {
+        Self {
+            project,
+            filename: pattern,
+            size_bytes: 0,
+            card: None,
+            in_place: None,
+            intake,
+        }
+    }
+}
+
 impl Catalog {
     /// Whether an item matches `file` in everything but the hash, so that it is worth hashing.
     pub fn may_be_duplicate(&self, file: &Incoming<'_>) -> bool {

@@ -9,6 +9,7 @@ use protocol::upload::Intake;
 use super::Incoming;
 use crate::Catalog;
 use crate::library::video::Video;
+use crate::sequence::Origin;
 
 /// A folder that a file comes from: the name of a card or storage, if any, and a path below it.
 #[derive(Debug, Clone, Copy)]
@@ -116,15 +117,38 @@ impl Catalog {
     /// Whether two shots have the same path from the top of an ingested folder, wherever that is
     /// mounted. A file has this path on its card. For a shot, it is the part of its source that its
     /// folder in the library mirrors.
+    ///
+    /// The name of a watch folder or an external storage isn't part of that path, so a shot in one of
+    /// those also matches if only the top folder has another name.
     fn is_in_same_tree(&self, item: &Video, known: &[Folder<'_>], shot: &Incoming<'_>) -> bool {
         let in_library = self.folder_path(item.folder_id());
         let destination = Folder("", &shot.intake.destination.path);
+        let origin = item.sequence().map(|sequence| &sequence.origin);
 
         shot.folders().into_iter().any(|given| {
             known.iter().any(|folder| {
-                let shared = 1..=folder.shared_depth(given);
-                shared.contains(&folder.shared_depth(Folder("", &in_library)))
-                    || shared.contains(&given.shared_depth(destination))
+                let shared = folder.shared_depth(given);
+                let item_depth = folder.shared_depth(Folder("", &in_library));
+                let shot_depth = given.shared_depth(destination);
+                let is_shared = |depth: usize| (1..=shared).contains(&depth);
+
+                let differs_at_top = |depth: usize| depth == shared + 1;
+                let is_below_top =
+                    |in_place: Folder<'_>| shared > 0 && differs_at_top(in_place.upwards().count());
+                let has_other_top = match origin {
+                    Some(Origin::Watched) if shot.in_place.is_some() => {
+                        differs_at_top(item_depth) && is_below_top(given)
+                    }
+                    Some(Origin::Watched) => {
+                        differs_at_top(item_depth) && differs_at_top(shot_depth)
+                    }
+                    Some(Origin::InPlace { .. }) => {
+                        is_below_top(*folder) && differs_at_top(shot_depth)
+                    }
+                    _ => false,
+                };
+
+                is_shared(item_depth) || is_shared(shot_depth) || has_other_top
             })
         })
     }

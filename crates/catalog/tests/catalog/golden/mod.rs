@@ -1411,6 +1411,7 @@ fn stored_bytes_never_change() {
     };
     golden.check("request_by_somebody", &request);
     golden.check("sequence_leaves_storage", &sequence::leaving_storage());
+    golden.check("sequence_open_compared", &sequence::compared_shot());
     let records = records().into_iter().chain(proxy_records());
     let records = records.chain(user_records()).chain(reviews::records());
     let records = records.chain(webhooks::records()).chain(rules::records());

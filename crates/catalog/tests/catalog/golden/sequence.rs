@@ -44,6 +44,21 @@ fn settings() -> Settings {
     }
 }
 
+pub(super) fn compared_shot() -> Command {
+    let open = OpenSequence {
+        video: video_id(3),
+        pattern: pattern("sh010"),
+        folder: "renders".to_owned(),
+        origin: Origin::Watched,
+        expected: None,
+        expected_frames: None,
+        settings: Settings::default(),
+        intake: None,
+        compared: Some(vec![video_id(2)]),
+    };
+    SequenceCommand::Open(Box::new(open)).into()
+}
+
 pub(super) fn commands() -> [Command; 12] {
     let (video, pack, node) = (video_id(3), video_id(4), NodeId(1));
     let (generation, units) = (super::generation_id(), vec![Unit::Piece(2)]);
@@ -57,6 +72,7 @@ pub(super) fn commands() -> [Command; 12] {
             expected_frames: None,
             settings: settings(),
             intake: None,
+            compared: None,
         })),
         SequenceCommand::SetFrames(Box::new(SetFrames {
             video,

@@ -124,6 +124,7 @@ pub(crate) fn new_shot(name: &str, number: u64) -> OpenSequence {
         expected_frames: None,
         settings: Settings::default(),
         intake: None,
+        compared: None,
     }
 }
 

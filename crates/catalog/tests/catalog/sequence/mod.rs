@@ -1,5 +1,6 @@
 //! Image sequences, with a shot whose frames arrive while it is being reviewed.
 
+mod duplicates;
 mod grade;
 mod header;
 mod identity;
@@ -150,6 +151,7 @@ impl Shot {
             expected_frames: None,
             settings: Settings::default(),
             intake: None,
+            compared: None,
         })));
         let Reply::UploadCompleted { video } = reply else {
             panic!("{reply:?}");

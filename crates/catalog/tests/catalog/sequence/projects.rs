@@ -31,6 +31,7 @@ pub(crate) fn open(number: u64, settings: Settings) -> Command {
         expected_frames: None,
         settings,
         intake: None,
+        compared: None,
     })))
 }
 

@@ -116,6 +116,7 @@ pub(crate) async fn open(
         expected_frames,
         settings: request.settings,
         intake: intake.map(Box::new),
+        compared: None,
     }));
     let mut commands = vec![Command::from(open)];
     if let Some(source) = source {

@@ -163,7 +163,7 @@ impl Sequences {
         let uploads = self.similar_uploads(key, total, project, &intake);
         match self
             .folder
-            .compare(key, uploads, &self.lists.reader, now)
+            .compare(key, uploads, None, &self.lists.reader, now)
             .await
         {
             Comparison::New => {}
@@ -179,8 +179,11 @@ impl Sequences {
         let (folder, storage) = (key.folder.clone(), self.name.clone());
         let origin = Origin::InPlace { storage };
         let intake = Some(intake);
-        let video =
-            render_folder::open(&catalog, caller, folder, &key.pattern, origin, intake).await?;
+        let opened =
+            render_folder::open(&catalog, caller, folder, &key.pattern, origin, intake, None);
+        let Some(video) = opened.await? else {
+            return Ok(Progress::More);
+        };
         self.remember(key);
         self.lists.save(video, None, None, list).await?;
         info!(%video, folder = key.folder, pattern = %key.pattern, "found an image sequence");

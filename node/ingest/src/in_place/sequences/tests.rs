@@ -282,8 +282,10 @@ async fn an_equal_upload_replaces_a_shot_once_that_is_hashed() {
             &pattern,
             Origin::Uploaded,
             Some(intake),
+            None,
         )
         .await
+        .unwrap()
         .unwrap();
         farm.pack_into(upload, 2, &sample_png(length)).await;
         farm.poll(40).await;

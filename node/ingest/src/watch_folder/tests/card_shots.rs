@@ -339,3 +339,46 @@ async fn a_shot_in_a_second_watch_folder_is_a_duplicate_until_it_changes() {
         assert_eq!(shots.count(), expected);
     }
 }
+
+#[tokio::test]
+async fn two_folders_that_get_the_same_shot_share_its_item() {
+    for (is_at_once, length, expected) in [(true, 9, 1), (false, 9, 1), (true, 10, 2)] {
+        let mut watcher = Watcher::new(false).await;
+        let mut folders = ["a", "b"].map(|name| {
+            let mut options = watcher.node.service.options.clone();
+            options.path = watcher.world.dir.path().join(name);
+            options.journal = options.path.with_extension("journal");
+            options.cards = false;
+            options.filter = Filter::configured(&[], Some(Detect::ALL), None, None).unwrap();
+            let frames = options.filter.frames.as_ref().unwrap();
+            frames.set_ordinary(std::iter::empty());
+
+            let shot = options.path.join("Coast/sh010");
+            std::fs::create_dir_all(&shot).unwrap();
+            let last = sample_png(if name == "a" { 9 } else { length });
+            std::fs::write(shot.join("sh010.1001.png"), sample_png(9)).unwrap();
+            std::fs::write(shot.join("sh010.1002.png"), last).unwrap();
+
+            let service = &watcher.node.service;
+            Sequences::new(&options, &service.handle, &service.status).unwrap()
+        });
+
+        // Nothing is indexed during a round, which is longer than a shot takes to become quiet.
+        for count in [if is_at_once { 2 } else { 1 }, 2, 2] {
+            for _ in 0..12 {
+                watcher.second += 10;
+                for folder in &mut folders[..count] {
+                    Box::pin(folder.step(Timestamp::from_millis(watcher.second * 1000))).await;
+                }
+            }
+            watcher.index_packs().await;
+        }
+
+        let sequences = watcher
+            .world
+            .catalogue
+            .read(|all| all.videos().filter(|it| it.sequence().is_some()).count());
+        assert_eq!(sequences, expected, "{is_at_once} {length}");
+        assert!(watcher.node.status.borrow().problems.is_empty());
+    }
+}
