@@ -30,6 +30,7 @@ use super::{original, zip_stream};
 use crate::access::permissions::Access;
 use crate::editing::export::model::{MediaFiles, newest_proxy};
 use crate::editing::export::paths::{Link, separate};
+use crate::editing::export::zip_paths::ZipPaths;
 use crate::editing::proxy;
 use crate::error::Error;
 use crate::server::extract::{Form, Id, Json, Query};
@@ -130,7 +131,7 @@ pub(crate) async fn of_videos(
     let mut files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
     if layout.separate_names && !form.summary {
         let catalog = api.catalog.read(Catalog::clone);
-        files = blocking(move || with_separate_names(&catalog, &ids, files)).await;
+        files = blocking(move || with_separate_names(&catalog, &access, &ids, files)).await;
     }
     let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
@@ -187,6 +188,7 @@ pub(crate) async fn download_zip(
 /// Moves different files with the same path into folders. `files` has an entry for each of `ids`.
 fn with_separate_names(
     catalog: &Catalog,
+    access: &Access,
     ids: &[VideoId],
     mut files: Vec<Option<File>>,
 ) -> Vec<Option<File>> {
@@ -209,7 +211,15 @@ fn with_separate_names(
         movable.push(file);
     }
 
-    for (index, path) in separate(&links) {
+    let has_proxies = movable
+        .iter()
+        .any(|file| matches!(file.content, Content::Proxy(_)));
+    let zip = if has_proxies {
+        ZipPaths::of(catalog, &access.0, links.iter().map(|(link, _)| link))
+    } else {
+        ZipPaths::default()
+    };
+    for (index, path) in separate(&links, &zip) {
         movable[index].card = None;
         movable[index].path = path;
     }

@@ -191,7 +191,7 @@ async fn save(
     let loose = videos.iter().filter(|video| video.cards.is_empty());
     let names: Vec<&str> = loose.map(|video| video.filename.as_str()).collect();
     if !args.separate_names && has_equal_names(&names, args.proxies) {
-        bars.say("Files with the same name are numbered, so an exported timeline can link to the wrong one. To put them into separate folders, add --separate-names.");
+        bars.say("Files with the same name are numbered, so an exported timeline may not find the right one. To put them into separate folders, add --separate-names.");
     }
     if is_plain && summary.parts > 0 {
         bars.say("This recording consists of several files, and only the first is saved. To get all of them, download it to a .zip file.");

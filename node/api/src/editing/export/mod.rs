@@ -6,6 +6,7 @@ mod namesakes;
 pub(crate) mod paths;
 mod proxies;
 pub(crate) mod stringout;
+pub(crate) mod zip_paths;
 
 use api_types::problem::Problem;
 use axum::extract::State;
@@ -21,6 +22,7 @@ use protocol::id::VideoId;
 use serde::Deserialize;
 
 use self::model::{Exported, MediaFiles};
+use self::zip_paths::ZipPaths;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::original;
@@ -109,10 +111,11 @@ pub(crate) struct MultiExportQuery {
         (status = 422, body = Problem)))]
 pub(crate) async fn of_one(
     State(api): State<Api>,
+    access: Access,
     Id(id): Id<VideoId>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    export(&api, &query, &[id]).await
+    export(&api, &access, &query, &[id]).await
 }
 
 /// Export the subclips and markers of several videos to an NLE
@@ -154,10 +157,15 @@ pub(crate) async fn of_many(
         ale_video_format: query.ale_video_format,
         long_reels: query.long_reels,
     };
-    export(&api, &query, &ids).await
+    export(&api, &access, &query, &ids).await
 }
 
-async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
+async fn export(
+    api: &Api,
+    access: &Access,
+    query: &ExportQuery,
+    ids: &[VideoId],
+) -> Result<Response, Error> {
     let request = Request::parse(query, Fallback::FileName)?;
     let exported: Vec<Exported> = api.catalog.read(|catalog| {
         let exported = |id: &VideoId| model::exported(catalog, query.media, *id);
@@ -165,7 +173,7 @@ async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Respo
     })?;
 
     let title = model::title(&exported).to_owned();
-    Ok(request.write(api, &title, exported, None).await?)
+    Ok(request.write(api, access, &title, exported, None).await?)
 }
 
 /// The validated parameters of an export. Every route writes its document through it.
@@ -215,6 +223,7 @@ impl<'a> Request<'a> {
     pub(crate) async fn write(
         &self,
         api: &Api,
+        access: &Access,
         title: &str,
         mut exported: Vec<Exported>,
         stringout: Option<Stringout>,
@@ -226,18 +235,24 @@ impl<'a> Request<'a> {
         }
         delivered::locate(api, self.fallback, &mut exported).await;
         let unread = proxies::describe(api, &mut exported).await;
-        let equal_names = paths::assign(self.format, self.media_folder, &mut exported);
 
         let Self { format, media, .. } = *self;
         let name = title.to_owned();
         let media_folder = self.media_folder.to_owned();
         let catalog = Box::new(api.catalog.read(Catalog::clone));
+        let permissions = access.0.clone();
         let write = move || {
+            let zip = if media == MediaFiles::Proxies && paths::has_paths(format, &media_folder) {
+                ZipPaths::of(&catalog, &permissions, paths::links(&exported))
+            } else {
+                ZipPaths::default()
+            };
+            let equal_names = paths::assign(format, &media_folder, &zip, &mut exported);
             let ambiguous = namesakes::warning(&catalog, format, &media_folder, &exported);
             model::write(format, &name, media, exported, stringout.as_ref())
-                .map(|document| (document, ambiguous))
+                .map(|document| (document, ambiguous, equal_names))
         };
-        let (mut document, ambiguous) = blocking(write).await?;
+        let (mut document, ambiguous, equal_names) = blocking(write).await?;
 
         // These warnings come first, because the header can be truncated.
         for warning in self

@@ -20,19 +20,20 @@ use protocol::id::VideoId;
 use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
-use super::paths::{Link, listed};
+use super::paths::{Link, has_paths, listed};
 use crate::view::proxy_name;
 
 /// Number of videos that are read at a time. Most names are unique.
 const PAGE_SIZE: usize = 16;
 
-/// Equal names within the export are left to [`super::paths::assign`].
+/// Equal names within the export, and the proxies in ZIP downloads, are left to [`super::paths::assign`].
 pub(super) fn warning(
     catalog: &Catalog,
     format: Format,
     media_folder: &str,
     exported: &[Exported],
 ) -> Option<String> {
+    let has_paths = has_paths(format, media_folder);
     let media_folder = match format {
         Format::AvidMarkers | Format::Csv | Format::ResolveMarkers => return None,
         Format::Edl | Format::EdlLongReels => "",
@@ -44,9 +45,15 @@ pub(super) fn warning(
         once((one.video, &one.link, one.proxy.is_some())).chain(recorded)
     });
     let included: BTreeSet<VideoId> = files.clone().map(|(id, ..)| id).collect();
+    let separated_proxies: BTreeSet<VideoId> = exported
+        .iter()
+        .filter(|one| has_paths && one.proxy.is_some())
+        .filter(|one| one.source.location != one.link.location(media_folder))
+        .map(|one| one.video)
+        .collect();
 
     let mut names = BTreeSet::new();
-    for (id, link, is_proxy) in files {
+    for (id, link, is_proxy) in files.filter(|(id, ..)| !separated_proxies.contains(id)) {
         let Some(video) = catalog.video(id) else {
             continue;
         };

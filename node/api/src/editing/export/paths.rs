@@ -17,6 +17,7 @@ use protocol::id::{BlobHash, VideoId};
 use protocol::name::folded;
 
 use super::model::Exported;
+use super::zip_paths::ZipPaths;
 use crate::view;
 
 /// Maximum number of paths or names in a warning.
@@ -84,13 +85,28 @@ impl Link {
         }
     }
 
-    /// Its location with another `folder` above its path.
-    fn location_below(&self, media_folder: &str, folder: &str) -> Location {
-        let path = joined(folder, &self.path);
-        match media_folder {
-            "" => Location::Name(path),
-            _ => Location::within(media_folder, None, &path),
+    /// The part of its location that is in a download; `None` for a path on this node.
+    fn path_in_download(&self, media_folder: &str) -> Option<String> {
+        if media_folder.is_empty() {
+            return self.local.is_none().then(|| self.name.clone());
         }
+
+        let card = self
+            .card
+            .as_deref()
+            .filter(|_| media_folder.contains("{card}"));
+        Some(joined(card.unwrap_or_default(), &self.path))
+    }
+
+    /// Its path below its card or its folder in the library.
+    pub(super) fn path_in_own_folder(&self) -> String {
+        let folder = self.card.as_deref().or(self.library_folder.as_deref());
+        joined(folder.unwrap_or_default(), &self.path)
+    }
+
+    /// A path that no other video has.
+    fn path_below_id(&self) -> String {
+        joined(&self.video.to_string(), &self.path)
     }
 
     fn is_same_file(&self, other: &Self) -> bool {
@@ -98,24 +114,41 @@ impl Link {
     }
 }
 
+/// Whether a document in `format` has the paths of its files, not only their names.
+pub(super) const fn has_paths(format: Format, media_folder: &str) -> bool {
+    match format {
+        Format::AvidMarkers
+        | Format::Csv
+        | Format::ResolveMarkers
+        | Format::Edl
+        | Format::EdlLongReels => false,
+        Format::Ale(_) => !media_folder.is_empty(),
+        _ => true,
+    }
+}
+
+/// The links of an export, in the order of their files in the document.
+pub(super) fn links(exported: &[Exported]) -> impl Iterator<Item = &Link> {
+    exported
+        .iter()
+        .flat_map(|one| once(&one.link).chain(&one.recorded))
+}
+
 /// Sets the location of every file. Returns a warning if different files have the same name, and
 /// `media_folder` doesn't tell them apart in this `format`.
 pub(super) fn assign(
     format: Format,
     media_folder: &str,
+    zip: &ZipPaths,
     exported: &mut [Exported],
 ) -> Option<String> {
-    let links: Vec<&Link> = exported
-        .iter()
-        .flat_map(|one| once(&one.link).chain(&one.recorded))
-        .collect();
-    let (locations, separated) = distinct(&links, media_folder);
+    let links: Vec<&Link> = links(exported).collect();
+    let (locations, separated) = distinct(&links, media_folder, zip);
 
     let warning = match format {
         Format::AvidMarkers | Format::Csv | Format::ResolveMarkers => None,
-        Format::Edl | Format::EdlLongReels => equal_names_warning(exported),
-        Format::Ale(_) if media_folder.is_empty() => equal_names_warning(exported),
-        _ => separated_warning(&locations, &separated),
+        _ if has_paths(format, media_folder) => separated_warning(&locations, &separated),
+        _ => equal_names_warning(exported),
     };
 
     let targets = exported.iter_mut().flat_map(|one| {
@@ -133,50 +166,81 @@ pub(super) fn assign(
 }
 
 /// Takes the files of a ZIP download with their paths. Returns the indices of those that share a
-/// path with a different file, each with the path at which an export of them all expects it.
+/// path with a different file, there or in `zip`, each with the path at which an export expects it.
 ///
 /// No file keeps the shared path, because an export of only the other one would link to it.
-pub(crate) fn separate(files: &[(Link, String)]) -> Vec<(usize, String)> {
+pub(crate) fn separate(files: &[(Link, String)], zip: &ZipPaths) -> Vec<(usize, String)> {
     let links: Vec<&Link> = files.iter().map(|(link, _)| link).collect();
-    let equal = conflicts(&links, files.iter().map(|(_, path)| path.as_str()));
-    let moved: Vec<&Link> = equal.iter().map(|&index| links[index]).collect();
-    let (locations, _) = distinct(&moved, "");
+    let mut locations: Vec<Location> = files
+        .iter()
+        .map(|(_, path)| Location::Name(path.clone()))
+        .collect();
 
-    equal
+    let is_taken = |index: usize| zip.is_taken(links[index].video, &files[index].1);
+    let taken = (0..files.len()).filter(|&index| is_taken(index)).collect();
+    let moved = move_apart(&links, "", zip, taken, &mut locations);
+
+    moved
         .into_iter()
-        .zip(locations)
-        .map(|(index, location)| {
+        .map(|index| {
             let (link, shared) = &files[index];
-            if folded(location.plain()) == folded(shared) {
-                (index, joined(&link.video.to_string(), &link.path))
-            } else {
-                (index, location.plain().to_owned())
+            match locations[index].plain() {
+                path if folded(path) == folded(shared) => (index, link.path_below_id()),
+                path => (index, path.to_owned()),
             }
         })
         .collect()
 }
 
 /// Returns the location of each link, and the indices of those that had to be separated.
-fn distinct(links: &[&Link], media_folder: &str) -> (Vec<Location>, Vec<usize>) {
+fn distinct(
+    links: &[&Link],
+    media_folder: &str,
+    zip: &ZipPaths,
+) -> (Vec<Location>, BTreeSet<usize>) {
     let mut locations: Vec<Location> = links
         .iter()
         .map(|link| link.location(media_folder))
         .collect();
 
-    let mut separated = conflicts(links, locations.iter().map(Location::plain));
-    for &index in &separated {
+    let is_taken = |link: &Link| {
+        let path = link.path_in_download(media_folder);
+        path.is_some_and(|path| zip.is_taken(link.video, &path))
+    };
+    let taken = (0..links.len())
+        .filter(|&index| is_taken(links[index]))
+        .collect();
+    let separated = move_apart(links, media_folder, zip, taken, &mut locations);
+    (locations, separated)
+}
+
+/// Adds a folder to the locations that are `taken` or shared, and returns their indices.
+fn move_apart(
+    links: &[&Link],
+    media_folder: &str,
+    zip: &ZipPaths,
+    taken: BTreeSet<usize>,
+    locations: &mut [Location],
+) -> BTreeSet<usize> {
+    let locate = |path: String| match media_folder {
+        "" => Location::Name(path),
+        _ => Location::within(media_folder, None, &path),
+    };
+
+    let mut moved = taken;
+    moved.extend(conflicts(links, locations.iter().map(Location::plain)));
+    for &index in &moved {
         let link = links[index];
-        let folder = link.card.as_deref().or(link.library_folder.as_deref());
-        locations[index] = link.location_below(media_folder, folder.unwrap_or_default());
+        let path = Some(link.path_in_own_folder()).filter(|path| !zip.is_taken(link.video, path));
+        locations[index] = locate(path.unwrap_or_else(|| link.path_below_id()));
     }
 
-    // These folders don't exist, so the NLE asks for the files instead of linking a wrong one.
+    // Few downloads have these folders, so the NLE asks for the files instead of linking a wrong one.
     for index in conflicts(links, locations.iter().map(Location::plain)) {
-        let link = links[index];
-        locations[index] = link.location_below(media_folder, &link.video.to_string());
-        separated.push(index);
+        locations[index] = locate(links[index].path_below_id());
+        moved.insert(index);
     }
-    (locations, separated)
+    moved
 }
 
 /// The indices of the links that share their path with a different file. Case is ignored, as on
@@ -198,7 +262,7 @@ fn conflicts<'a>(links: &[&Link], paths: impl Iterator<Item = &'a str>) -> Vec<u
         .collect()
 }
 
-fn separated_warning(locations: &[Location], separated: &[usize]) -> Option<String> {
+fn separated_warning(locations: &[Location], separated: &BTreeSet<usize>) -> Option<String> {
     let paths = separated.iter().map(|&index| locations[index].plain());
 
     let paths = listed(&paths.collect())?;
@@ -257,7 +321,7 @@ mod tests {
 
     #[track_caller]
     fn check(links: &[&Link], media_folder: &str, expected: &[&str]) {
-        let (locations, _) = distinct(links, media_folder);
+        let (locations, _) = distinct(links, media_folder, &ZipPaths::default());
         let paths: Vec<&str> = locations.iter().map(Location::plain).collect();
         assert_eq!(paths, expected);
     }
@@ -275,7 +339,11 @@ mod tests {
             "/m",
             &["/m/A/CLIP/C1.MP4", "/m/B/CLIP/c1.mp4", "/m/CLIP/C2.MP4"],
         );
-        assert!(distinct(&links, "/m/{card}").1.is_empty());
+        assert!(
+            distinct(&links, "/m/{card}", &ZipPaths::default())
+                .1
+                .is_empty()
+        );
         check(&[&first, &first], "", &["C1.MP4", "C1.MP4"]);
     }
 
@@ -309,7 +377,10 @@ mod tests {
             (index, format!("{}/{}", link.video, link.path))
         };
         let by_folder = (1, "Day 2/a.mov".to_owned());
-        assert_eq!(separate(&files), [by_id(0), by_folder, by_id(3), by_id(4)]);
+        assert_eq!(
+            separate(&files, &ZipPaths::default()),
+            [by_id(0), by_folder, by_id(3), by_id(4)]
+        );
     }
 
     #[test]

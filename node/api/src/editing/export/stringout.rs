@@ -13,6 +13,7 @@ use protocol::id::StringoutId;
 
 use super::model::{self, Exported, MediaFiles};
 use super::{ExportQuery, Fallback, Request};
+use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
@@ -35,6 +36,7 @@ const NAMED_MAX: usize = 20;
         (status = 422, body = Problem)))]
 pub(crate) async fn export_stringout(
     State(api): State<Api>,
+    access: Access,
     Id(id): Id<StringoutId>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
@@ -56,7 +58,7 @@ pub(crate) async fn export_stringout(
         items: timeline.items.iter().map(|item| item.record).collect(),
     };
     request.warning = audio_warning(&timeline).filter(|_| !request.format.is_marker_list());
-    let response = request.write(&api, &timeline.name, exported, Some(stringout));
+    let response = request.write(&api, &access, &timeline.name, exported, Some(stringout));
     response.await.map_err(|error| match error {
         interchange::Error::Empty => Error::conflict("nothing_to_export", why_empty),
         error => error.into(),

@@ -88,5 +88,5 @@ pub(crate) async fn write(
 
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
-    Ok(request.write(&api, title, exported, None).await?)
+    Ok(request.write(&api, &access, title, exported, None).await?)
 }

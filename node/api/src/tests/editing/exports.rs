@@ -6,6 +6,7 @@ use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport};
 use axum::http::{Method, StatusCode};
 use protocol::media::probe::{Probe, VideoTrack};
 
+use crate::tests::library::zip_downloads::files;
 use crate::tests::*;
 
 #[tokio::test]
@@ -198,6 +199,119 @@ async fn an_export_warns_of_an_equal_name_that_it_does_not_include() {
         let (_, warnings) = exported(&node, &videos, format).await;
         let is_warned = warnings.contains("other files with these names");
         assert_eq!(is_warned, expected, "{format}: {warnings}");
+    }
+}
+
+/// Adds a video with a finished proxy. `path` is `CARD/FILE`, or a file name.
+async fn with_proxy(node: &Node, number: u8, path: &str) -> VideoId {
+    let (card, name) = path.split_once('/').unzip();
+    let name = name.unwrap_or(path);
+    let video = marked(node, number, name, fixture::probe()).await;
+    node.play(video).await;
+
+    if let Some(card) = card {
+        let key = number.to_string();
+        let body = serde_json::json!({"key": key, "name": card, "path": name, "video": video});
+        let answer = node
+            .json(Method::POST, "/api/v1/cards", &body.to_string())
+            .await;
+        assert!(answer.status.is_success(), "{:?}", answer.body);
+    }
+
+    let proxies = format!("/api/v1/videos/{video}/proxies");
+    node.json(Method::POST, &proxies, r#"{"preset":"prores-proxy"}"#)
+        .await;
+    fixture::render(&node.catalog, video, &node.outbox()).await;
+    node.publish_until(|all| all.proxies_of_video(video).all(|it| it.rendered.is_some()))
+        .await;
+    video
+}
+
+/// The path of each video's proxy in a ZIP download, in lower case.
+async fn zip_paths(node: &Node, videos: &[VideoId], is_separate: bool) -> Vec<String> {
+    let ids: Vec<String> = videos.iter().map(ToString::to_string).collect();
+    let form = format!("media=proxies&videos={}", ids.join(","));
+    let path = format!("/api/v1/archive?separate_names={is_separate}");
+    let headers = [("content-type", "application/x-www-form-urlencoded")];
+
+    let answer = node.call(Method::POST, &path, &headers, &form).await;
+    let files = files(&answer.body).into_iter();
+    files.map(|(path, _)| path.to_lowercase()).collect()
+}
+
+/// The path in a ZIP download that an export links each video to, in lower case.
+async fn linked_paths(node: &Node, videos: &[VideoId], media_folder: &str) -> Vec<String> {
+    let format = format!("otio&media=proxies&media_folder={media_folder}");
+    let (text, _) = exported(node, videos, &format).await;
+
+    let urls = text.split(r#""target_url":"#).skip(1);
+    let mut paths: Vec<String> = urls
+        .map(|rest| rest.split('"').nth(1).unwrap().to_lowercase())
+        .map(|url| match url.split_once("/proxies/") {
+            Some((_, path)) => format!("proxies/{path}"),
+            None => format!("proxies/{url}"),
+        })
+        .collect();
+    // The audio tracks repeat the links of the video track.
+    let mut seen = std::collections::BTreeSet::new();
+    paths.retain(|path| seen.insert(path.clone()));
+    assert_eq!(paths.len(), videos.len(), "{text}");
+    paths
+}
+
+#[tokio::test]
+async fn an_export_never_links_to_the_proxy_of_another_video_in_a_zip_download() {
+    const BY_CARD: &str = "/Proxies/%7Bcard%7D";
+
+    for names in [
+        &["reel1.mp4", "REEL1.mxf"][..],
+        &["a_b.mp4", "a:b.mp4"],
+        &["a.mp4", "a.mxf", "a-2.mp4"],
+        &["X/C1.MP4", "x/C1.MP4", "X-2/C1.MP4"],
+        &["A/C1.MP4", "B/C1.MP4", "C1.MP4"],
+    ] {
+        let node = Node::new().await;
+        let mut all = Vec::new();
+        for (number, path) in (1..).zip(names) {
+            all.push(Box::pin(with_proxy(&node, number, path)).await);
+        }
+        let mut selections: Vec<Vec<VideoId>> = all.iter().map(|video| vec![*video]).collect();
+        selections.extend([all.iter().rev().copied().collect(), all]);
+
+        let mut downloads = Vec::new();
+        for videos in &selections {
+            for is_separate in [false, true] {
+                let paths = zip_paths(&node, videos, is_separate).await;
+                downloads.extend(videos.iter().zip(paths).map(|file| (file, is_separate)));
+            }
+        }
+
+        for videos in &selections {
+            for folder in ["", "/Proxies", BY_CARD] {
+                for (video, link) in videos.iter().zip(linked_paths(&node, videos, folder).await) {
+                    for ((other, path), is_separate) in &downloads {
+                        assert!(*path != link || *other == video, "{names:?}: {link}");
+                        if *other == video && *is_separate && folder == BY_CARD {
+                            assert_eq!(*path, protocol::name::portable(&link), "{names:?}");
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn proxies_that_no_download_can_confuse_keep_their_paths() {
+    let node = Node::new().await;
+    for (number, path) in (1..).zip(["a.mp4", "a-2.mp4", "X/C1.MP4", "X-2/C1.MP4"]) {
+        let video = Box::pin(with_proxy(&node, number, path)).await;
+
+        let expected = format!("proxies/{}", path.to_lowercase().replace("mp4", "mov"));
+        assert_eq!(
+            linked_paths(&node, &[video], "/Proxies/%7Bcard%7D").await,
+            [expected]
+        );
     }
 }
 
