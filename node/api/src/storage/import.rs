@@ -19,7 +19,6 @@ use node_storage::archive::manifest::{self, Indexes};
 use node_storage::origin::{self, Origin};
 use protocol::archive_index::{FileInfo, FolderInfo, Index};
 use protocol::id::BlobHash;
-use protocol::name::is_same;
 use protocol::time::Timestamp;
 use tokio::time::Instant;
 
@@ -49,7 +48,7 @@ pub(crate) struct Import<'a> {
     pub(super) request: &'a ImportArchive,
     pub(super) store: &'a Origin,
     pub(super) announcements: Announcements,
-    until: Instant,
+    pub(super) until: Instant,
     pub(super) result: ArchiveImport,
     /// The result for the files at `hidden_keys`, which the caller can't see.
     pub(super) hidden: ArchiveImport,
@@ -107,43 +106,10 @@ pub(crate) async fn import_archive(
         announcements,
         is_cold,
     );
-    import.until = import
-        .until
-        .max(Instant::now() + began.elapsed() * WORK_PER_LISTING);
     import.result.archive_problem = report.and_then(|it| it.problem);
 
-    // Files without an index come last, when their projects are known. A hash keeps the names of
-    // restricted projects out of the cursor.
-    let mut steps = BTreeMap::new();
-    for path in &folders {
-        let hash = BlobHash::of(path.as_bytes());
-        steps.insert(format!("indexed-{hash}"), (path, true));
-        steps.insert(format!("unindexed-{hash}"), (path, false));
-    }
-
-    let cursor = request.cursor.as_deref().unwrap_or_default();
-    let first = cursor.split('.').next().unwrap_or_default();
-    for (step, (path, is_indexed)) in steps.split_off(first) {
-        let is_new = import.begins(step.clone());
-        if import.result.next_cursor.is_some() {
-            break;
-        }
-
-        let indexes = Indexes::read(import.store, path)
-            .await
-            .map_err(|error| unreadable(&error))?;
-        if is_indexed {
-            if is_new {
-                import.report_unreadable(path, &indexes);
-            }
-            Box::pin(import.indexed_files(&step, &indexes)).await?;
-        } else {
-            Box::pin(import.unindexed_files(&step, path, &indexes)).await?;
-            if let Some(index) = indexes.newest() {
-                Box::pin(import.card_attributes(&index.folder)).await;
-            }
-        }
-    }
+    let work_for = WORK_FOR.max(began.elapsed() * WORK_PER_LISTING);
+    Box::pin(import.folders(&folders, work_for)).await?;
     Ok(Json(import.finish()))
 }
 
@@ -173,6 +139,52 @@ impl<'a> Import<'a> {
         }
     }
 
+    /// Imports the folders at `paths`, from the request's cursor until `work_for` has passed.
+    pub(crate) async fn folders(
+        &mut self,
+        paths: &BTreeSet<String>,
+        work_for: Duration,
+    ) -> Result<(), Error> {
+        self.until = Instant::now() + work_for;
+
+        // Files without an index come last, when their projects are known. A hash keeps the names of
+        // restricted projects out of the cursor.
+        let mut steps = BTreeMap::new();
+        for path in paths {
+            let hash = BlobHash::of(path.as_bytes());
+            steps.insert(format!("indexed-{hash}"), (path, true));
+            steps.insert(format!("unindexed-{hash}"), (path, false));
+        }
+
+        let cursor = self.request.cursor.as_deref().unwrap_or_default();
+        let first = cursor.split('.').next().unwrap_or_default();
+        for (step, (path, is_indexed)) in steps.split_off(first) {
+            let is_new = self.begins(step.clone());
+            if self.result.next_cursor.is_some() {
+                break;
+            }
+
+            let indexes = Indexes::read(self.store, path)
+                .await
+                .map_err(|error| unreadable(&error))?;
+            if is_indexed {
+                if is_new {
+                    self.report_unreadable(path, &indexes);
+                }
+                Box::pin(self.indexed_files(&step, &indexes)).await?;
+            } else {
+                Box::pin(self.unindexed_files(&step, path, &indexes)).await?;
+                if let Some(index) = indexes.newest()
+                    && let Some(selection) = self.select(&index.folder)
+                {
+                    Box::pin(self.card_attributes(&index.folder)).await;
+                    self.deselect(selection);
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Whether this request does the step at `cursor`. Call it in the order of the cursors.
     pub(super) fn begins(&mut self, cursor: String) -> bool {
         let first = self.request.cursor.as_deref().unwrap_or_default();
@@ -181,15 +193,10 @@ impl<'a> Import<'a> {
         }
 
         // Each request does at least one step.
-        if cursor != first && Instant::now() > self.until {
+        if cursor != first && Instant::now() >= self.until {
             self.result.next_cursor = Some(cursor);
         }
         self.result.next_cursor.is_none()
-    }
-
-    pub(super) fn selects(&self, folder: &FolderInfo) -> bool {
-        let project = self.request.project.as_deref();
-        project.is_none_or(|name| is_same(name, &folder.project_name))
     }
 
     fn report_unreadable(&mut self, path: &str, indexes: &Indexes) {
@@ -217,11 +224,13 @@ impl<'a> Import<'a> {
     /// The newest index comes first, so that the newest file gets a card's path.
     async fn indexed_files(&mut self, step: &str, indexes: &Indexes) -> Result<(), Error> {
         for (&number, index) in indexes.valid.iter().rev() {
-            if !self.selects(&index.folder)
-                || !self.begins(format!("{step}.{:010}", u32::MAX - number))
-            {
+            // In this order, the cursors don't show which indexes have the requested name.
+            if !self.begins(format!("{step}.{:010}", u32::MAX - number)) {
                 continue;
             }
+            let Some(selection) = self.select(&index.folder) else {
+                continue;
+            };
 
             let mut index = index.clone();
             index.files.retain(|file| {
@@ -230,6 +239,7 @@ impl<'a> Import<'a> {
                     .is_some_and(|listed| listed.is_current && listed.number == number)
             });
             self.index(index, indexes).await?;
+            self.deselect(selection);
         }
         Ok(())
     }

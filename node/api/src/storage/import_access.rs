@@ -1,13 +1,19 @@
 //! Imports the files of projects that the caller can't see, without revealing them or giving the
 //! caller access.
 
+use std::collections::BTreeSet;
+use std::mem::{replace, take};
+
 use api_types::storage::import::ArchiveImport;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{ChangeProject, Member, Permissions, SetMember, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
 use catalog::{Catalog, Command};
-use protocol::archive_index::FileInfo;
+use protocol::archive_index::{FileInfo, FolderInfo};
 use protocol::id::ProjectId;
+use protocol::name::is_same;
+use protocol::time::Timestamp;
+use tokio::time::Instant;
 use tracing::warn;
 
 use super::import::Import;
@@ -21,7 +27,101 @@ const CLUSTER: Caller = Caller::Client(Actor {
 const HIDDEN: &str = "restricted or archived projects that you can't see";
 const LOCALLY: &str = "as root on a node's machine, without signing in";
 
+/// A folder that the request selects. Pass it to [`Import::deselect`] after importing it.
+#[must_use]
+pub(super) struct Selection(Option<Box<Snapshot>>);
+
+/// The response before a folder that must leave no trace in it.
+struct Snapshot {
+    result: ArchiveImport,
+    hidden: ArchiveImport,
+    notes: BTreeSet<String>,
+    taken_at: Instant,
+}
+
+impl Selection {
+    /// Whether the folder must not change the response, not even its cursor.
+    pub(super) const fn is_concealed(&self) -> bool {
+        self.0.is_some()
+    }
+}
+
 impl Import<'_> {
+    /// `None` unless the request selects `folder`.
+    ///
+    /// The name of a hidden project gets the response of an unknown name. Its folders are imported
+    /// nevertheless, because their indexes restore restrictions and moves that the catalogue missed.
+    pub(super) fn select(&mut self, folder: &FolderInfo) -> Option<Selection> {
+        let Some(name) = self.request.project.as_deref() else {
+            return Some(Selection(None));
+        };
+        if !is_same(name, &folder.project_name) {
+            return None;
+        }
+
+        if !self.is_unseen(folder) {
+            return Some(Selection(None));
+        }
+
+        // A dry run would report nothing, and its duration would confirm the name.
+        (!self.request.dry_run).then(|| {
+            Selection(Some(Box::new(Snapshot {
+                result: self.result.clone(),
+                hidden: take(&mut self.hidden),
+                notes: self.notes.clone(),
+                taken_at: Instant::now(),
+            })))
+        })
+    }
+
+    /// Removes a concealed folder from the response, and from the time that decides its cursor.
+    pub(super) fn deselect(&mut self, selection: Selection) {
+        let Some(snapshot) = selection.0 else {
+            return;
+        };
+
+        let hidden = replace(&mut self.hidden, snapshot.hidden);
+        self.log_hidden(&hidden);
+        self.result = snapshot.result;
+        self.notes = snapshot.notes;
+        self.until += snapshot.taken_at.elapsed();
+    }
+
+    /// Whether the caller can't see the project of `folder`. If the catalogue lacks that project,
+    /// whether they won't see it after the import.
+    fn is_unseen(&self, folder: &FolderInfo) -> bool {
+        let sees = self.api.catalog.read(|all| {
+            all.project(folder.project)?;
+            Some(user_permissions(all, self.caller)?.sees(folder.project))
+        });
+        let part = self.empty_part(folder.clone(), Timestamp::default());
+
+        sees.map_or_else(|| self.hides_project(&part), |sees| !sees)
+    }
+
+    fn log_hidden(&self, hidden: &ArchiveImport) {
+        for detail in hidden.changes.iter().chain(&hidden.errors) {
+            warn!(
+                archive = self.request.archive,
+                dry_run = self.request.dry_run,
+                ?detail,
+                "import result for a hidden project"
+            );
+        }
+    }
+
+    /// Whether a user has asked for a name that none of their projects has.
+    fn names_unseen_project(&self) -> bool {
+        self.api.catalog.read(|all| {
+            let name = self.request.project.as_deref();
+            name.zip(user_permissions(all, self.caller))
+                .is_some_and(|(name, permissions)| {
+                    all.project_called(name)
+                        .is_none_or(|project| !permissions.sees(project.id))
+                })
+        })
+    }
+
     /// Whether the caller can't see the project of `part`, now or after its import.
     pub(super) fn hides_project(&self, part: &ImportFiles) -> bool {
         self.api.catalog.read(|all| {
@@ -172,6 +272,8 @@ impl Import<'_> {
 
     /// The response. Of the hidden files, it has only notes and the number of failures.
     pub(crate) fn finish(self) -> ArchiveImport {
+        self.log_hidden(&self.hidden);
+        let names_unseen_project = self.names_unseen_project();
         let Self {
             request,
             mut result,
@@ -181,15 +283,11 @@ impl Import<'_> {
         } = self;
         let archive = request.archive.as_str();
 
-        for detail in hidden.changes.iter().chain(&hidden.errors) {
-            warn!(
-                archive,
-                dry_run = request.dry_run,
-                ?detail,
-                "import result for a hidden project"
-            );
+        if names_unseen_project && result.projects.is_empty() && result.next_cursor.is_none() {
+            notes.insert(format!(
+                "with `--project`, the files and failures of {HIDDEN} aren't reported. To check such a project, run the same command {LOCALLY}."
+            ));
         }
-
         if hidden.files + hidden.relinked.files + hidden.moved.files > 0 {
             notes.insert(format!(
                 "the import includes files of {HIDDEN}. They aren't counted here."

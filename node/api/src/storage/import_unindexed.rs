@@ -54,21 +54,23 @@ impl Import<'_> {
             );
             return Ok(());
         };
-        if !self.selects(&folder) {
+        let Some(selection) = self.select(&folder) else {
             return Ok(());
-        }
+        };
 
         let claimed_ms = marker::folder_claimed_ms(self.store, path)
             .await
             .map_err(|error| unreadable(&error))?;
         for found in files {
-            if self.begins(format!("{step}.{}", BlobHash::of(found.key.as_bytes()))) {
+            let cursor = format!("{step}.{}", BlobHash::of(found.key.as_bytes()));
+            if selection.is_concealed() || self.begins(cursor) {
                 let file = describe_file(&folder, &found.key[path.len() + 1..], &found, claimed_ms);
                 Box::pin(self.unindexed_file(&folder, &found.key, file, indexes)).await?;
             }
         }
 
         Box::pin(self.card_attributes(&folder)).await;
+        self.deselect(selection);
         Ok(())
     }
 

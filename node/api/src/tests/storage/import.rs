@@ -1,13 +1,16 @@
 //! Tests of an import by an administrator who isn't a member of the archive's restricted projects.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use api_types::storage::import::{ArchiveImport, ImportArchive};
 use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::archive::import::ImportFiles;
 use catalog::archive::{ArchiveCommand, Details, Mount};
-use node_storage::archive::Announcements;
-use protocol::archive_index::{FileInfo, FolderInfo, OwnerInfo};
+use node_storage::archive::{Announcements, manifest};
+use protocol::archive_index::{FileInfo, FolderInfo, Index, OwnerInfo};
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 use testkit::commands;
@@ -220,4 +223,112 @@ async fn the_audit_log_names_the_importer_of_hidden_files() {
             .collect()
     });
     assert_eq!(named, [Principal::Account(admin_account(&node)); 3]);
+}
+
+/// An archive with the index `part`, its file, and two files that have no index.
+async fn archive_with(part: ImportFiles) -> Origin {
+    let (store, folder) = (Origin::in_memory(), part.folder_path());
+    for name in [&part.files[0].name(), "a.mov", "b.mov"] {
+        let key = format!("{folder}/{name}");
+        store.put(&key, Bytes::from_static(ORIGINAL)).await.unwrap();
+    }
+
+    let index = Index {
+        version: String::new(),
+        recorded_at: part.recorded_at,
+        folder: part.folder,
+        has_own_history: false,
+        lists_previous_paths: false,
+        files: part.files,
+        empty: BTreeMap::new(),
+    };
+    let key = format!(".reelmesh/folders/{folder}/0001.json");
+    let json = serde_json::to_vec(&index).unwrap();
+    store.put(&key, json.into()).await.unwrap();
+    store
+}
+
+/// The responses for the project `name`, if each request does only one step.
+async fn responses(
+    node: &Node,
+    store: &Origin,
+    name: &str,
+    is_cold: bool,
+    dry_run: bool,
+) -> Vec<ArchiveImport> {
+    let admin = Caller::Client(Actor {
+        who: Principal::Account(admin_account(node)),
+        project: ProjectId::LIBRARY,
+    });
+    let folders = manifest::all_folders(store).await.unwrap();
+    let mut request = ImportArchive {
+        archive: "nas".to_owned(),
+        project: Some(name.to_owned()),
+        dry_run,
+        cursor: Some(String::new()),
+        ..Default::default()
+    };
+
+    let mut responses = Vec::new();
+    while request.cursor.is_some() {
+        let announcements = Announcements::read(store).await.unwrap();
+        let mut import = Import::new(&node.api, admin, &request, store, announcements, is_cold);
+        Box::pin(import.folders(&folders, Duration::ZERO))
+            .await
+            .unwrap();
+
+        let response = import.finish();
+        request.cursor.clone_from(&response.next_cursor);
+        responses.push(response);
+    }
+    responses
+}
+
+#[tokio::test]
+async fn the_name_of_a_hidden_project_gets_the_responses_of_an_unknown_name() {
+    for (exists, is_cold, is_move) in [
+        (false, false, false),
+        (true, false, false),
+        (true, false, true),
+        (true, true, false),
+    ] {
+        let (node, moved) = Box::pin(studio()).await;
+        if exists {
+            create_restricted(&node).await;
+        }
+        let video = if is_move { moved } else { upload(1) };
+        let store = archive_with(index(video, true)).await;
+
+        for dry_run in [true, false] {
+            let unknown = Box::pin(responses(&node, &store, "Other", is_cold, dry_run)).await;
+            let hidden = Box::pin(responses(&node, &store, "Secret", is_cold, dry_run)).await;
+            assert_eq!(hidden, unknown);
+            check(hidden.last().unwrap(), 0, "run the same command as root");
+        }
+
+        assert_eq!(project_of(&node, video), (!is_cold).then(project));
+        let admin = admin_account(&node);
+        let permissions = node.catalog.read(|all| all.permissions(&admin));
+        assert!(!permissions.sees(project()));
+    }
+}
+
+#[tokio::test]
+async fn importing_a_project_by_its_name_restores_its_restriction() {
+    let (node, _) = Box::pin(studio()).await;
+    node.users(commands::create_project(project(), "Secret"))
+        .await;
+    let mut part = index(upload(1), true);
+    part.recorded_at = Timestamp::from_millis(4_000_000_000_000);
+    let store = archive_with(part).await;
+
+    let text = format!(
+        "{:?}",
+        Box::pin(responses(&node, &store, "Secret", false, false)).await
+    );
+    assert!(text.contains("restricts the project Secret"), "{text}");
+    assert!(
+        node.catalog
+            .read(|all| all.project(project()).unwrap().is_restricted)
+    );
 }
