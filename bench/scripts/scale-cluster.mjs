@@ -1,4 +1,5 @@
-// Fills three nodes with a realistic library, and checks that refusals, snapshots and a joining node cause no election.
+// Fills three nodes with a realistic library, and checks that refusals, snapshots and a joining node cause no election,
+// and that the nodes write their snapshots at a clean stop.
 //
 //   node bench/scripts/scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]
 //
@@ -11,7 +12,7 @@
 // @args --files 100000
 
 import assert from "node:assert/strict";
-import { createReadStream, rmSync, statSync } from "node:fs";
+import { createReadStream, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -21,6 +22,8 @@ import { until } from "../../tests/support/wait.mjs";
 import { Client } from "../support/scale/client.mjs";
 import { memoryOf, PATIENCE_S } from "../support/scale/cluster.mjs";
 import { Library, REFUSALS } from "../support/scale/library.mjs";
+
+const FILES_BEFORE_STOP = 10_000;
 
 const usage = "scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]";
 const [options, program] = readArguments(usage, { files: 1_000_000, card: 500, extra: 0, folder: "" });
@@ -52,6 +55,7 @@ for (const node of voters) {
   if (!count) console.log(`SKIPPED: node ${node.name} wrote no snapshot; use more files`);
 }
 await removeLearners();
+await restart();
 await cluster.stopNodes();
 
 console.log(`Elections up to ${library.files} files: ${state.elections.length}`);
@@ -125,6 +129,29 @@ async function joinLearner() {
   await cluster.startNodes([node], { REELMESH_JOIN_TOKEN: token });
   await caughtUp([node]);
   console.log(`A new node joined and caught up in ${((performance.now() - started) / 1000).toFixed(1)} s`);
+}
+
+/** Restarts all nodes at once, directly after more uploads. A node can leave a few entries that replay in a moment. */
+async function restart() {
+  await library.fill(library.files + FILES_BEFORE_STOP);
+  await caughtUp(voters);
+  const index = await raftMetric(client.node, "applied_index");
+
+  const stopping = performance.now();
+  await cluster.stopNodes();
+  const starting = performance.now();
+  for (const node of voters) {
+    // A snapshot's name ends with the index of its last entry.
+    const names = readdirSync(join(node.data, "snap"));
+    const saved = Math.max(0, ...names.map((name) => Number(/(\d+)\.snap$/.exec(name)?.[1] ?? 0)));
+    const hasFailed = readFileSync(cluster.logFile(node), "utf8").includes("the next start replays the log");
+    console.log(`Node ${node.name} ${hasFailed ? "FAILED" : "stopped"}: ${Math.max(0, index - saved)} entries to replay`);
+    if (hasFailed) process.exitCode = 1;
+  }
+
+  await cluster.startNodes(voters);
+  const [stopS, startS] = [starting - stopping, performance.now() - starting].map((ms) => (ms / 1000).toFixed(1));
+  console.log(`All nodes stopped in ${stopS} s, and were ready again after ${startS} s`);
 }
 
 async function removeLearners() {

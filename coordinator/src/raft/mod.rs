@@ -93,8 +93,11 @@ pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 const COMMIT_WITHIN: Duration = Duration::from_secs(10);
 /// Time limit for a single node to read its log, elect itself and commit one entry.
 const RECOVER_WITHIN: Duration = Duration::from_secs(30);
-/// Time limit for the snapshot at a clean stop. The node gives a service 15 s to stop.
-const STOP_SNAPSHOT_WITHIN: Duration = Duration::from_secs(10);
+/// Time limit for the snapshot at a clean stop, which can have to wait for an earlier one.
+const STOP_SNAPSHOT_WITHIN: Duration = Duration::from_secs(40);
+/// How long [`Service::run`] can take after its shutdown. The packaged service units allow a
+/// minute for the whole node.
+pub const STOP_WITHIN: Duration = STOP_SNAPSHOT_WITHIN.saturating_add(Duration::from_secs(5));
 
 /// Options for opening the catalogue.
 #[derive(Clone)]
@@ -590,6 +593,7 @@ impl Service {
             return;
         }
 
+        info!("writing a snapshot before stopping");
         let written = tokio::time::timeout(STOP_SNAPSHOT_WITHIN, self.handle.snapshot()).await;
         if let Err(error) = written.unwrap_or(Err(Error::Timeout)) {
             warn!(%error, "cannot write a snapshot; the next start replays the log");

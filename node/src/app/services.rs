@@ -48,10 +48,23 @@ impl Services {
         F: Future<Output = R> + Send + 'static,
         R: ServiceResult,
     {
+        self.add_with_timeout(name, STOP_TIMEOUT, run);
+    }
+
+    /// Like [`Self::add`], for a service that can take up to `timeout` to stop.
+    pub(crate) fn add_with_timeout<F, R>(
+        &mut self,
+        name: &'static str,
+        timeout: Duration,
+        run: impl FnOnce(CancellationToken) -> F,
+    ) where
+        F: Future<Output = R> + Send + 'static,
+        R: ServiceResult,
+    {
         let token = CancellationToken::new();
         let run = run(token.clone());
         let run = Box::pin(async move { run.await.into_result() });
-        self.parts.push((name, token, run, STOP_TIMEOUT));
+        self.parts.push((name, token, run, timeout));
     }
 
     /// Adds a service that needs a replica of the catalogue. Worker nodes without one don't run it.
@@ -215,6 +228,19 @@ mod tests {
             .await
             .unwrap();
         assert_eq!(began.elapsed().as_secs(), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_service_with_a_longer_timeout_can_finish() {
+        let (needed, began) = (STOP_TIMEOUT * 2, tokio::time::Instant::now());
+        let mut parts = Services::default();
+        parts.add_with_timeout("catalogue", STOP_TIMEOUT * 3, |token| async move {
+            token.cancelled().await;
+            tokio::time::sleep(needed).await;
+        });
+
+        parts.run(async {}, || false).await.unwrap();
+        assert_eq!(began.elapsed().as_secs(), needed.as_secs());
     }
 
     #[tokio::test]

@@ -8,7 +8,8 @@ use tokio::sync::watch;
 const BYTES_LIMIT: u64 = 16 << 20;
 /// The limits apply once for each this many files, because the cost of a snapshot grows with them.
 const FILES_PER_LIMIT: usize = 100_000;
-/// A clean stop writes a snapshot from this fraction of the limits. Less is quicker to replay.
+/// A clean stop writes a snapshot from this fraction of the limits, whatever the library's size.
+/// Less than that is replayed in a moment.
 const STOP_DIVISOR: u32 = 10;
 /// The shortest pause between snapshots, which also applies after a failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -52,7 +53,7 @@ impl Backlog {
             work.time += applied.time;
             work.bytes += applied.bytes;
             work.files = applied.files;
-            self.exceeds_limits(*work, 1)
+            self.is_due(*work)
         });
     }
 
@@ -67,21 +68,23 @@ impl Backlog {
     /// Waits until a snapshot is due.
     pub(crate) async fn due(&self) {
         let mut changes = self.work.subscribe();
-        while !self.exceeds_limits(self.work(), 1) {
+        while !self.is_due(self.work()) {
             changes.changed().await.expect("this holds the sender");
         }
     }
 
     pub(crate) fn is_due_at_stop(&self) -> bool {
-        self.exceeds_limits(self.work(), STOP_DIVISOR)
+        let work = self.work();
+        work.time > self.time_limit / STOP_DIVISOR
+            || work.bytes > BYTES_LIMIT / u64::from(STOP_DIVISOR)
     }
 
-    fn exceeds_limits(&self, work: Work, divisor: u32) -> bool {
+    fn is_due(&self, work: Work) -> bool {
         let scale =
             u32::try_from(work.files / FILES_PER_LIMIT).map_or(u32::MAX, |scale| scale.max(1));
 
-        work.time > self.time_limit.saturating_mul(scale) / divisor
-            || work.bytes > BYTES_LIMIT * u64::from(scale) / u64::from(divisor)
+        work.time > self.time_limit.saturating_mul(scale)
+            || work.bytes > BYTES_LIMIT * u64::from(scale)
     }
 }
 
@@ -110,6 +113,7 @@ mod tests {
         check(work(2001, 0, 100_000), (true, true));
         check(work(0, 17 << 20, 0), (true, true));
         check(work(2001, 17 << 20, 1_000_000), (false, true));
+        check(work(201, 0, 1_000_000), (false, true));
     }
 
     #[test]

@@ -215,7 +215,7 @@ async fn start_catalogue(
         };
         raft::open_remote(options, client.clone())
     };
-    services.add("catalogue", |stop| service.run(stop));
+    services.add_with_timeout("catalogue", raft::STOP_WITHIN, |stop| service.run(stop));
     let exclusion = node_cluster::membership::exclusion::Service::new(
         catalog.clone(),
         client,
