@@ -11,6 +11,7 @@ use std::os::unix::fs::{
 };
 use std::os::unix::net::UnixStream as StdStream;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use rustix::process::geteuid;
 use tokio::net::{UnixListener, UnixStream};
@@ -158,23 +159,39 @@ pub fn own(folder: &Path) -> io::Result<()> {
 ///
 /// Must be called within a Tokio runtime.
 pub fn find(addresses: &[SocketAddr]) -> Option<PathBuf> {
-    find_in(addresses, folders)
+    static LAST_FOUND: Mutex<Option<Listener>> = Mutex::new(None);
+
+    let mut last_found = LAST_FOUND.lock().expect("no holder panics");
+    find_in(addresses, folders, &mut last_found)
 }
 
-fn find_in<F>(addresses: &[SocketAddr], folders: impl Fn(u32) -> F) -> Option<PathBuf>
+/// Tries the listener that was `last_found` first, because a command can create several clients,
+/// and the kernel needs about 10 ms for each of its socket tables. It passes the same checks again.
+fn find_in<F>(
+    addresses: &[SocketAddr],
+    folders: impl Fn(u32) -> F,
+    last_found: &mut Option<Listener>,
+) -> Option<PathBuf>
 where
     F: IntoIterator<Item = PathBuf>,
 {
     let me = geteuid().as_raw();
-    listeners(addresses)
+    let known = last_found.filter(|listener| listener.takes_any(addresses));
+
+    let (listener, path) = known
         .into_iter()
+        .chain(listeners(addresses))
         .filter(|listener| me == ROOT || me == listener.user)
         .find_map(|listener| {
             let mut paths = folders(listener.user)
                 .into_iter()
                 .map(|folder| folder.join(name(listener.address)));
-            paths.find(|path| listener.owns(path).unwrap_or(false))
-        })
+            let path = paths.find(|path| listener.owns(path).unwrap_or(false))?;
+            Some((listener, path))
+        })?;
+
+    *last_found = Some(listener);
+    Some(path)
 }
 
 /// A listening TCP socket on this machine.
@@ -210,6 +227,10 @@ impl Listener {
             user: fields.get(7)?.parse().ok()?,
             inode: fields.get(9)?.parse().ok()?,
         })
+    }
+
+    fn takes_any(&self, addresses: &[SocketAddr]) -> bool {
+        addresses.iter().any(|address| self.takes(*address))
     }
 
     /// Whether connections to `address` reach this socket.
@@ -248,18 +269,15 @@ impl Listener {
     }
 }
 
-/// The TCP sockets that listen on this machine at `addresses`.
-fn listeners(addresses: &[SocketAddr]) -> Vec<Listener> {
-    let mut found = Vec::new();
-    for table in ["/proc/net/tcp", "/proc/net/tcp6"] {
-        let Ok(table) = fs::File::open(table) else {
-            continue;
-        };
-        let lines = io::BufReader::new(table).lines().map_while(Result::ok);
-        let listeners = lines.filter_map(|line| Listener::parse(&line));
-        found.extend(listeners.filter(|one| addresses.iter().any(|address| one.takes(*address))));
-    }
-    found
+/// The TCP sockets that listen on this machine at `addresses`. A table is read only if it is reached.
+fn listeners(addresses: &[SocketAddr]) -> impl Iterator<Item = Listener> {
+    ["/proc/net/tcp", "/proc/net/tcp6"]
+        .into_iter()
+        .filter(|_| !addresses.is_empty())
+        .filter_map(|table| fs::File::open(table).ok())
+        .flat_map(|table| io::BufReader::new(table).lines().map_while(Result::ok))
+        .filter_map(|line| Listener::parse(&line))
+        .filter(|listener| listener.takes_any(addresses))
 }
 
 #[cfg(test)]
@@ -277,7 +295,23 @@ mod tests {
     }
 
     fn find_at(address: SocketAddr, folder: &Path) -> Option<PathBuf> {
-        find_in(&[address], |_| [folder.to_owned()])
+        find_in(&[address], |_| [folder.to_owned()], &mut None)
+    }
+
+    #[tokio::test]
+    async fn a_remembered_listener_is_checked_again() {
+        let dir = tempfile::tempdir().unwrap();
+        let (http, address, socket) = node(dir.path());
+        let (_other_http, other_address, other_socket) = node(dir.path());
+        let mut last_found = None;
+        let mut find = |address| find_in(&[address], |_| [dir.path().to_owned()], &mut last_found);
+
+        assert_eq!(find(other_address).as_deref(), Some(other_socket.path()));
+        assert_eq!(find(address).as_deref(), Some(socket.path()));
+        assert_eq!(find(address).as_deref(), Some(socket.path()));
+
+        drop(http);
+        assert_eq!(find(address), None);
     }
 
     #[test]
@@ -371,7 +405,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().join("run");
         let (http, address, socket) = node(&folder);
-        let listener = listeners(&[address])[0];
+        let listener = listeners(&[address]).next().unwrap();
         assert!(listener.owns(socket.path()).unwrap());
         // Simulate a node with the same address in another network namespace.
         let other = Listener {
@@ -385,6 +419,6 @@ mod tests {
         };
         assert!(!other.owns(socket.path()).unwrap());
         drop(http);
-        assert!(listeners(&[address]).is_empty());
+        assert_eq!(listeners(&[address]).next(), None);
     }
 }

@@ -272,8 +272,10 @@ impl Clips {
 
 /// Whether `path` has one of the lower-case `extensions`, in any case.
 pub fn has_extension(path: &str, extensions: &[&str]) -> bool {
-    let extension = extension(path).to_ascii_lowercase();
-    extensions.contains(&extension.as_str())
+    let extension = extension(path);
+    extensions
+        .iter()
+        .any(|known| known.eq_ignore_ascii_case(extension))
 }
 
 pub(super) fn is_sidecar_path(path: &str) -> bool {

@@ -88,9 +88,9 @@ impl Store {
         for folder in targets.iter().map(PathBuf::as_path).chain(sources) {
             sync_dir(folder)?;
         }
+        self.record_verified(files.iter().map(|(_, _, hash)| *hash));
         for (_, _, hash) in files {
             self.damage.record(hash, false);
-            self.record_verified(hash);
             if let Some(labelling) = self.labelling.get() {
                 let mut adopted = labelling.adopted.lock().expect("no holder panics");
                 adopted.push(**hash);

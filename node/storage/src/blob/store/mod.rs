@@ -478,7 +478,7 @@ impl Store {
             Some((found, chunks)) if found == *hash => {
                 self.keep_chunk_hashes(hash, size_bytes, chunks);
                 if self.stores(hash) {
-                    self.record_verified(hash);
+                    self.record_verified([hash]);
                 }
                 Ok(true)
             }
