@@ -8,7 +8,7 @@ use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use coordinator::raft;
 use node_base::local_socket;
@@ -27,6 +27,8 @@ const ROOT_FOLDER: &str = "/run/reelmesh-pause";
 const PREFIX: &str = "paused-";
 const LOCK: &str = "rendering.lock";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// A folder that changed more recently can change again without getting a new modification time.
+const SETTLED_AFTER: Duration = Duration::from_secs(2);
 /// How long to wait for the cluster to confirm that the jobs were handed back. The renders stop
 /// even if it is unreachable.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(3);
@@ -38,6 +40,9 @@ pub(crate) enum Folders {
     /// A folder that the user chose. Its permissions decide who can pause.
     Chosen(PathBuf),
 }
+
+/// Each folder with its modification time.
+type Version = Vec<(PathBuf, SystemTime)>;
 
 impl Folders {
     pub(crate) fn of_this_user() -> Self {
@@ -79,13 +84,28 @@ impl Folders {
 
     /// Names of the pauses that apply to this user's workers.
     pub(crate) fn pauses(&self) -> Vec<String> {
+        let folders = self.applicable();
+        let mut names: Vec<String> = folders.iter().flat_map(|it| pauses_in(it)).collect();
+        names.sort_unstable();
+        names
+    }
+
+    /// The folders whose pauses apply to this user's workers.
+    fn applicable(&self) -> Vec<PathBuf> {
         let mut folders = self.own();
         if matches!(self, Self::OfUser(_)) && is_controlled_by(Path::new(ROOT_FOLDER), 0) {
             folders.push(ROOT_FOLDER.into());
         }
-        let mut names: Vec<String> = folders.iter().flat_map(|it| pauses_in(it)).collect();
-        names.sort_unstable();
-        names
+        folders
+    }
+
+    /// Changes whenever a pause begins. `None` if a folder has just changed, or can't be read.
+    fn version(&self) -> Option<Version> {
+        let version_of = |folder: PathBuf| {
+            let modified = folder.metadata().ok()?.modified().ok()?;
+            (modified.elapsed().ok()? > SETTLED_AFTER).then_some((folder, modified))
+        };
+        self.applicable().into_iter().map(version_of).collect()
     }
 
     /// Whether a worker that this user's pauses apply to may still have jobs.
@@ -154,6 +174,8 @@ pub(super) struct Switch {
     folders: Folders,
     hold: watch::Sender<Option<Hold>>,
     lock: Option<File>,
+    /// The version of the folders that last had no pause.
+    unpaused: Option<Version>,
 }
 
 impl Switch {
@@ -164,10 +186,11 @@ impl Switch {
             .inspect_err(|error| {
                 warn!(%error, "cannot create a lock file; `reelmesh pause` will not wait for this process");
             });
-        let switch = Self {
+        let mut switch = Self {
             folders,
             hold,
             lock: lock.ok(),
+            unpaused: None,
         };
         switch.poll(true);
         switch
@@ -200,15 +223,15 @@ impl Switch {
     }
 
     /// Updates the hold and the lock. `is_quiet` is whether all jobs have been handed back.
-    fn poll(&self, is_quiet: bool) {
+    fn poll(&mut self, is_quiet: bool) {
         let was_held = self.hold.borrow().is_some();
-        let mut is_paused = !self.folders.pauses().is_empty();
+        let mut is_paused = self.is_paused();
         if let Some(lock) = &self.lock {
             if !is_paused {
                 // This fails only while a command tests the lock, and the next poll repeats it.
                 drop(lock.try_lock_shared());
                 // A pause that began before the lock was taken has not waited for this process.
-                is_paused = !self.folders.pauses().is_empty();
+                is_paused = self.is_paused();
             } else if was_held && is_quiet {
                 drop(lock.unlock());
             }
@@ -223,6 +246,19 @@ impl Switch {
             changes
         });
     }
+
+    /// Lists the folders only if they have changed. They also hold the sockets of all nodes that were
+    /// ever killed on this machine, and listing those on every poll takes CPU time from renders.
+    fn is_paused(&mut self) -> bool {
+        let version = self.folders.version();
+        if version.is_some() && version == self.unpaused {
+            return false;
+        }
+
+        let is_paused = !self.folders.pauses().is_empty();
+        self.unpaused = version.filter(|_| !is_paused);
+        is_paused
+    }
 }
 
 #[cfg(test)]
@@ -234,7 +270,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let folders = Folders::Chosen(dir.path().to_owned());
         let (sender, hold) = watch::channel(None);
-        let switch = Switch::new(folders.clone(), sender);
+        let mut switch = Switch::new(folders.clone(), sender);
         folders.pause("1").unwrap();
         folders.pause("2").unwrap();
         switch.poll(false);
@@ -250,6 +286,22 @@ mod tests {
         switch.poll(true);
         assert_eq!(*hold.borrow(), None);
         assert!(folders.is_rendering());
+    }
+
+    #[test]
+    fn a_pause_is_noticed_in_a_folder_that_had_not_changed_for_long() {
+        let dir = tempfile::tempdir().unwrap();
+        let folders = Folders::Chosen(dir.path().to_owned());
+        let (sender, hold) = watch::channel(None);
+        let mut switch = Switch::new(folders.clone(), sender);
+        let folder = File::open(dir.path()).unwrap();
+        folder.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        switch.poll(true);
+        assert!(switch.unpaused.is_some());
+
+        folders.pause("1").unwrap();
+        switch.poll(true);
+        assert_eq!(*hold.borrow(), Some(Hold::Paused));
     }
 
     #[test]
