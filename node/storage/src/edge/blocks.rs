@@ -36,10 +36,21 @@ impl Edge {
         key: &str,
         range: Range<u64>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
-        let mut blocks = self.clone().blocks(key.to_owned(), range).boxed();
-        let first = blocks.try_next().await?;
-        let all = stream::iter(first.map(Ok)).chain(blocks);
-        Ok(all.map_err(io::Error::other).boxed())
+        started(self.clone().blocks(key.to_owned(), range).boxed()).await
+    }
+
+    /// Streams the blocks that this site has cached, and the rest of `range` from a second copy,
+    /// which can be at another site.
+    pub(super) async fn stream_in_outage(
+        &self,
+        key: &str,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        let (edge, key) = (self.clone(), key.to_owned());
+        let cached = self.clone().blocks(key.clone(), range.clone()).boxed();
+        let open_rest = move |rest| async move { edge.sources(&key).stream_from_first(rest).await };
+
+        started(continued(cached, range, open_rest).boxed()).await
     }
 
     fn blocks(
@@ -91,6 +102,40 @@ impl Edge {
     }
 }
 
+/// Waits for the first chunk, so that a file that can't be read fails before its response begins.
+async fn started(
+    mut chunks: BoxStream<'static, Result<Bytes, Error>>,
+) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+    let first = chunks.try_next().await?;
+    let all = stream::iter(first.map(Ok)).chain(chunks);
+    Ok(all.map_err(io::Error::other).boxed())
+}
+
+/// The chunks of `range` from `first` until that fails, and then those of `open_rest`.
+fn continued<F>(
+    mut first: BoxStream<'static, Result<Bytes, Error>>,
+    mut range: Range<u64>,
+    open_rest: impl FnOnce(Range<u64>) -> F,
+) -> impl stream::Stream<Item = Result<Bytes, Error>>
+where
+    F: Future<Output = Result<BoxStream<'static, io::Result<Bytes>>, Error>>,
+{
+    async_stream::try_stream! {
+        while let Some(Ok(chunk)) = first.next().await {
+            range.start += chunk.len() as u64;
+            yield chunk;
+        }
+        drop(first);
+
+        if !range.is_empty() {
+            let mut rest = open_rest(range).await?;
+            while let Some(chunk) = rest.next().await {
+                yield chunk.map_err(|error| Error::Unavailable(error.to_string().into()))?;
+            }
+        }
+    }
+}
+
 fn adjusted(window: usize, took: Duration) -> usize {
     if took < WINDOW_TIME.start {
         (window + 1).min(WINDOW_MAX)
@@ -112,4 +157,29 @@ fn within(block: &Bytes, number: u64, range: &Range<u64>) -> Result<Bytes, Error
         return Err(Error::Unavailable("it is shorter than expected".into()));
     }
     Ok(block.slice(offset(range.start)..offset(range.end)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_bytes_after_the_cached_blocks_come_from_a_second_copy() {
+        let text = |text: &'static str| Bytes::from_static(text.as_bytes());
+        let missing = || Err(Error::NotFound);
+
+        for (blocks, expected) in [
+            (vec![Ok(text("ab")), Ok(text("cd"))], "abcd"),
+            (vec![Ok(text("ab")), missing(), Ok(text("d"))], "ab[12..14]"),
+            (vec![missing()], "[10..14]"),
+        ] {
+            let open_rest = |rest: Range<u64>| async move {
+                Ok(stream::iter([Ok(Bytes::from(format!("[{rest:?}]")))]).boxed())
+            };
+            let chunks = continued(stream::iter(blocks).boxed(), 10..14, open_rest);
+
+            let chunks: Vec<Bytes> = chunks.try_collect().await.unwrap();
+            assert_eq!(chunks.concat(), expected.as_bytes());
+        }
+    }
 }

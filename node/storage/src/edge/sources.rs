@@ -92,13 +92,24 @@ impl<'a> Sources<'a> {
         &self,
         range: Range<u64>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        if self.has_blocks() && self.lookup.is_origin_failing {
+            return self.edge.stream_in_outage(self.key, range).await;
+        }
+        self.stream_from_first(range).await
+    }
+
+    /// Streams `range` from the first place that has it. While the origin fails, this skips the
+    /// cached blocks.
+    pub(super) async fn stream_from_first(
+        &self,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
         let local = |nodes| {
             let range = range.clone();
             Box::pin(async move { Ok(self.open_local(nodes, range).await?.stream) })
         };
-        let is_immutable = Key::parse(self.key).is_some_and(|key| key.is_immutable());
         let origin = Box::pin(async {
-            if is_immutable && self.edge.is_origin_far() {
+            if self.has_blocks() && !self.lookup.is_origin_failing {
                 return self.edge.stream_blocks(self.key, range.clone()).await;
             }
             let origin = self.edge.origin();
@@ -108,12 +119,21 @@ impl<'a> Sources<'a> {
         self.first(local, origin).await
     }
 
+    /// Whether this site fetches and caches the file in blocks.
+    fn has_blocks(&self) -> bool {
+        Key::parse(self.key).is_some_and(|key| key.is_immutable()) && self.edge.is_origin_far()
+    }
+
     /// Reads one block of a file that no node at this site has as a whole.
     pub(super) async fn get_block(&self, number: u64) -> Result<Loaded, Error> {
         let start = number.saturating_mul(BLOCK_BYTES);
         let range = start..start.saturating_add(BLOCK_BYTES);
         if let Some(loaded) = self.get_from_fetcher(range.clone(), BLOCK_BYTES).await {
             return Ok(loaded);
+        }
+        if self.lookup.is_origin_failing {
+            // The reader continues with a second copy, without waiting for the origin's timeout.
+            return Err(Error::Unavailable("the origin is failing".into()));
         }
 
         let read = |origin: Origin| {

@@ -19,6 +19,7 @@ use super::placement::{fingerprint, is_needed_at, storage_nodes};
 use crate::origin::keys::Key;
 
 /// Where to look for a file. Both lists of nodes can include this one.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Lookup {
     /// The nodes to ask before the origin.
@@ -27,6 +28,8 @@ pub(crate) struct Lookup {
     pub after: Vec<NodeId>,
     /// Whether the video isn't in the catalogue yet, so that the origin has none of its files.
     pub skips_origin: bool,
+    /// Whether the origin is failing, so that `before` includes the nodes with second copies.
+    pub is_origin_failing: bool,
     /// Whether the key will always have the content that a local file has now.
     pub can_cache: bool,
     /// Whether the origin has the file too, so that nodes that seem offline can be skipped.

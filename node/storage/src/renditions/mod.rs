@@ -174,6 +174,7 @@ impl Renditions {
         if has_second_copies && self.is_origin_failing() {
             // Reports can be outdated now, because the origin's node may have been the leader.
             lookup.before.append(&mut lookup.after);
+            lookup.is_origin_failing = true;
         } else if lookup.is_in_origin {
             let is_reachable = |node: &NodeId| *node == me || self.is_online(*node);
             lookup.before.retain(is_reachable);
