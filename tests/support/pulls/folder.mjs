@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { sum } from "../statistics.mjs";
 
 const PULL_LIST = "pull list.csv";
-const COLUMNS = "Event,Name,Source,Reel,In,Out,Head handle,Tail handle,File,File start,File end,Format,Status,Problem";
+const COLUMNS =
+  "Event,Name,Source,Card,Reel,In,Out,Head handle,Tail handle,File,File start,File end,Format,Status,Problem";
 
 const isMedia = (path) => !path.startsWith(".") && !path.startsWith("ascmhl") && path !== PULL_LIST;
 

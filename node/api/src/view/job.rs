@@ -139,7 +139,7 @@ pub(super) fn reworded(failure: &Failure) -> Failure {
 }
 
 /// The node that holds a finished job's files until they are published to the origin.
-fn unpublished_on(catalog: &Catalog, job: &Job) -> Option<NodeId> {
+pub(crate) fn unpublished_on(catalog: &Catalog, job: &Job) -> Option<NodeId> {
     let Kind::Unit { generation, unit } = job.kind else {
         return None;
     };

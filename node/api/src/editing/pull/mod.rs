@@ -36,6 +36,7 @@ use crate::error::Error;
 use crate::render::estimate::Estimator;
 use crate::server::extract::Json;
 use crate::state::Api;
+use crate::view::job::unpublished_on;
 
 /// Longest time for which a request waits until another file has finished.
 const WAIT: Duration = Duration::from_secs(20);
@@ -152,6 +153,13 @@ impl Snapshot {
             return None;
         }
 
+        if let Some(problem) = publishing_problem(api, &pending) {
+            return Some(Estimate {
+                reason: Some(problem),
+                ..Estimate::default()
+            });
+        }
+
         let estimator = Estimator::of(api).await;
         let finish = api.catalog.read(|catalog| {
             let files = pending.iter();
@@ -185,6 +193,22 @@ impl Snapshot {
         }
         Ok(true)
     }
+}
+
+/// Why one of `files` has been rendered, but can't reach the origin, from which it is downloaded.
+fn publishing_problem(api: &Api, files: &[GenerationId]) -> Option<String> {
+    let live = api.live.snapshot();
+    api.catalog.read(|catalog| {
+        let jobs = files.iter().flat_map(|file| catalog.jobs_of_file(*file));
+        let problem = jobs
+            .filter_map(|job| unpublished_on(catalog, job))
+            .find_map(|holder| live.vitals.get(&holder)?.publish_problem.clone())?;
+
+        Some(format!(
+            "The pull is waiting for the origin, because {}. It continues when the origin is back.",
+            problem.trim_end_matches('.')
+        ))
+    })
 }
 
 fn is_pending(catalog: &Catalog, id: GenerationId) -> bool {

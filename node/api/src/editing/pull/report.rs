@@ -24,10 +24,11 @@ use super::plan::{Content, File, Plan};
 use super::progress::{Download, Progress};
 use crate::view;
 
-const LIST_HEAD: [&str; 14] = [
+const LIST_HEAD: [&str; 15] = [
     "Event",
     "Name",
     "Source",
+    "Card",
     "Reel",
     "In",
     "Out",
@@ -53,6 +54,16 @@ struct Report {
     file_warnings: Vec<String>,
 }
 
+/// The file that has an event's frames.
+#[derive(Clone, Copy)]
+struct Source<'a> {
+    file: &'a File,
+    progress: &'a Progress,
+    body: &'a PullFile,
+    /// The name of its video's card; empty if there is none.
+    card: &'a str,
+}
+
 /// `progress` has an entry for each file of `plan`.
 pub(super) fn of(
     catalog: &Catalog,
@@ -68,9 +79,16 @@ pub(super) fn of(
     for (file, progress) in plan.files.iter().zip(progress) {
         let body = file_body(catalog, file, progress, plan.preset.as_ref());
         report.warn_about(catalog, file, &body);
+        let card = file.video.slots.first();
+        let card = card.and_then(|slot| catalog.card(slot.card));
+        let source = Source {
+            file,
+            progress,
+            body: &body,
+            card: card.map_or("", |card| &card.name),
+        };
         for &position in &file.events {
-            let event = &cut.events[position];
-            report.add_event(position, event, request.handles, file, progress, &body);
+            report.add_event(position, &cut.events[position], request.handles, source);
         }
         report.files.push(body);
     }
@@ -120,15 +138,13 @@ impl Report {
             .extend(warnings.map(|warning| format!("{source}: {warning}")));
     }
 
-    fn add_event(
-        &mut self,
-        position: usize,
-        event: &Event,
-        handles: u64,
-        file: &File,
-        progress: &Progress,
-        body: &PullFile,
-    ) {
+    fn add_event(&mut self, position: usize, event: &Event, handles: u64, source: Source<'_>) {
+        let Source {
+            file,
+            progress,
+            body,
+            card,
+        } = source;
         if let Some((cause, reason)) = &progress.failure {
             self.missing.insert(position, event.missing(*cause, reason));
             return;
@@ -162,6 +178,7 @@ impl Report {
             event.number.clone(),
             event.name.clone().unwrap_or_default(),
             body.source.clone(),
+            card.to_owned(),
             probe.and_then(|it| it.reel.clone()).unwrap_or_default(),
             start.unwrap_or_else(|| position_of(event.frames.start)),
             end.unwrap_or_else(|| position_of(event.frames.end)),

@@ -31,7 +31,9 @@ use crate::view::frame_number;
 pub(super) struct MatchedTimeline {
     pub(super) list: List,
     pub(super) matches: Vec<Match>,
-    videos: CandidateVideos,
+    pub(super) videos: CandidateVideos,
+    /// Full sentences about videos that the timeline may mean, but that weren't candidates.
+    pub(super) warnings: Vec<String>,
 }
 
 impl MatchedTimeline {
@@ -44,6 +46,7 @@ impl MatchedTimeline {
                 list,
                 matches,
                 videos,
+                warnings: Vec::new(),
             }
         });
         timelines.min_by_key(|timeline| {
@@ -121,6 +124,7 @@ impl MatchedTimeline {
             list,
             matches,
             videos,
+            warnings,
         } = self;
         // A string-out gets the rate of its first video.
         let rate = matches
@@ -136,7 +140,7 @@ impl MatchedTimeline {
             format: list.kind.as_str().to_owned(),
             title: list.title.clone(),
             lines: lines.collect(),
-            warnings: list.warnings(),
+            warnings: list.warnings().into_iter().chain(warnings).collect(),
             unreadable_events: list.left_out.unreadable as u64,
         }
     }
@@ -156,6 +160,11 @@ impl MatchedTimeline {
             markers_only: cut.is_marker,
         })
     }
+}
+
+/// The number of an event in its timeline, or else its position there, counted from 1.
+pub(super) fn event_number(cut: &Cut, line: u32) -> String {
+    cut.number.clone().unwrap_or_else(|| format!("{line:03}"))
 }
 
 fn line(
@@ -188,7 +197,7 @@ fn line(
     let [start, end] = cut.range.describe();
     ImportLine {
         line,
-        event: cut.number.clone().unwrap_or_else(|| format!("{line:03}")),
+        event: event_number(cut, line),
         media: cut.media().to_owned(),
         start,
         end,

@@ -8,6 +8,7 @@ mod matching;
 pub(crate) mod one_step;
 mod plan;
 mod sequence;
+mod trashed;
 
 use api_types::editing::timeline_import::Import;
 use api_types::problem::Problem;
@@ -21,6 +22,7 @@ use serde::Deserialize;
 use self::candidates::CandidateVideos;
 use self::matching::MatchedTimeline;
 use crate::access::permissions::Access;
+use crate::cluster::connection::{outage, unreachable_sites};
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
@@ -147,6 +149,22 @@ async fn find(
         Purpose::Subclips => best.keep_only_markers_of_stills(),
         Purpose::Stringout => best.skip_unusable_audio(),
         Purpose::Pull => best.accept_short_videos(),
+    }
+    if chosen.is_some() {
+        return Ok(best);
+    }
+
+    let (handle, access) = (api.catalog.clone(), access.clone());
+    let mut best = blocking(move || {
+        best.warnings = handle.read(|catalog| trashed::warnings(catalog, &access.0, &best));
+        best
+    })
+    .await;
+    if !unreachable_sites(api).is_empty() {
+        best.warnings.push(format!(
+            "{}, so videos that were uploaded there since then can't be matched.",
+            outage(api, true)
+        ));
     }
     Ok(best)
 }

@@ -162,7 +162,7 @@ async fn a_cut_is_merged_queued_and_put_together_from_its_original() {
     let list = ready.list_csv.unwrap();
     assert_eq!(
         list.lines().nth(1).unwrap(),
-        "001,,A001.mxf,,01:00:00;02,01:00:00;10,2,4,A001_01000000.mp4,01:00:00;00,01:00:00;24,\"DNxHR HQX, 10-bit 4:2:2\",ok,"
+        "001,,A001.mxf,,,01:00:00;02,01:00:00;10,2,4,A001_01000000.mp4,01:00:00;00,01:00:00;24,\"DNxHR HQX, 10-bit 4:2:2\",ok,"
     );
 
     let download = &ready.files[0].downloads[0];
@@ -257,7 +257,7 @@ async fn missing_events_are_listed_and_need_an_explicit_partial_download() {
     let list = pull.list_csv.unwrap();
     assert_eq!(
         list.lines().nth(1).unwrap(),
-        "001,,'=B002,,,,,,,,,,unmatched,\"No video matches it, or none was chosen.\""
+        "001,,'=B002,,,,,,,,,,,unmatched,\"No video matches it, or none was chosen.\""
     );
 
     node.pull_zip(&request, "")
@@ -346,7 +346,7 @@ async fn a_file_that_can_not_be_decoded_is_pulled_whole() {
     let list = pull.list_csv.unwrap();
     assert_eq!(
         list.lines().nth(1).unwrap(),
-        "001,,A001C003.mxf,,01:00:00;10,01:00:00;20,0,0,A001C003_0,,,,ok,"
+        "001,,A001C003.mxf,,,01:00:00;10,01:00:00;20,0,0,A001C003_0,,,,ok,"
     );
 }
 
@@ -606,4 +606,32 @@ async fn a_released_client_can_list_and_save_presets_with_master_codecs() {
     node.json(Method::PUT, path, unknown)
         .await
         .check_problem(422, "bad_preset");
+}
+
+#[tokio::test]
+async fn an_event_that_a_video_in_the_trash_matches_gets_a_warning() {
+    let node = Node::new().await;
+    let kept = node.source("C0003.mxf", dnxhr()).await;
+    let (other, _) = fixture::probed_as(&node.catalog, 2, "C0003.mxf", b"other", dnxhr()).await;
+    let pull = || node.pull_event("C0003.mxf", "01:00:00;02", "01:00:00;10");
+    let delete = async |video: VideoId| {
+        let deletion = node.catalog.read(|all| all.deletion(video));
+        node.catalog.propose(Caller::Node, deletion).await.unwrap();
+    };
+
+    delete(other).await;
+    let ambiguous = pull().await;
+    assert_eq!(ambiguous.events[0].video_id, kept);
+    assert_eq!(
+        ambiguous.warnings,
+        [
+            "Event 001 uses \"C0003.mxf\", but also matches \"C0003.mxf\", which is in the trash. Check that it has the right video."
+        ]
+    );
+
+    delete(kept).await;
+    assert_eq!(
+        pull().await.warnings,
+        ["Event 001 matches \"C0003.mxf\", which is in the trash."]
+    );
 }

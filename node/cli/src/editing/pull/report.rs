@@ -152,7 +152,9 @@ impl Report {
     }
 
     fn warn(&mut self, pull: &Pull) {
-        for warning in &pull.warnings {
+        let estimate = pull.estimate.as_ref();
+        let obstacle = estimate.and_then(|estimate| estimate.reason.as_ref());
+        for warning in pull.warnings.iter().chain(obstacle) {
             self.warn_once(warning);
         }
     }
