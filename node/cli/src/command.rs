@@ -74,7 +74,7 @@ pub(crate) enum Command {
     #[command(aliases = ["transcript", "subtitles"], after_help = examples!("transcripts create interview.mov --wait", "transcripts export interview.mov -o interview.srt"))]
     Transcripts(transcripts::Args),
     /// Create and download proxies.
-    #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/"))]
+    #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/", "proxies create --card A001 --wait", "download --card A001 --proxies -o A001.zip"))]
     Proxies(editing::proxy::Action),
     /// Manage rules that create proxies automatically.
     #[command(alias = "rule", after_help = examples!("rules create Dailies --camera \"ARRI*\""))]
@@ -193,7 +193,7 @@ pub(crate) enum VideoCommand {
     ///
     /// Several videos are downloaded as one ZIP archive. With --all, a project or the whole library
     /// is downloaded to a folder. The frames of an image sequence are downloaded to a folder too.
-    #[command(after_help = examples!("download interview.mov -o interview.mov", "download interview.mov --mp4 --rendition 720p", "download sh010 --frames 1001-1010 -o sh010", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download interview.mov --mp4 --rendition 720p", "download sh010 --frames 1001-1010 -o sh010", "download --card A001 --proxies -o A001.zip", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
     Download(library::download::Args),
     /// Rename a video.
     #[command(after_help = examples!("rename A001C003.mov interview.mov"))]

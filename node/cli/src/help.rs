@@ -56,7 +56,8 @@ pub const GROUPS: [(&str, &str); 6] = [
 const FOOTER: &str = concat!(
     examples!(
         "upload /media/A001 --wait",
-        "proxies create --card A001",
+        "proxies create --card A001 --wait",
+        "download --card A001 --proxies -o A001.zip",
         "pull cut.edl -o Pulls"
     ),
     "\n\nRun `reelmesh help COMMAND` for help with a command, and `reelmesh help --all` for all commands.",

@@ -31,6 +31,9 @@ pub struct Me {
     pub mail: Option<MailChoice>,
     /// The projects that the account can see, in alphabetical order.
     pub projects: Vec<MyProject>,
+    /// The project of an upload that names none; `null` if the account can't upload.
+    #[serde(default)]
+    pub default_project: Option<ProjectId>,
     /// The user's two-factor authentication; `null` unless the account is a user with a password.
     #[serde(default)]
     pub totp: Option<TotpStatus>,

@@ -7,6 +7,7 @@ mod card_download;
 pub(crate) mod cards;
 mod choices;
 mod clients;
+mod default_project;
 mod dry_run;
 pub(crate) mod events;
 mod failures;
@@ -105,7 +106,7 @@ pub(crate) struct Args {
     #[arg(long)]
     verify: bool,
     /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
-    /// upload to it, otherwise the first project that you can upload to.
+    /// upload to it, otherwise one of your projects, which the command names.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
     /// Folder of the project to upload into, such as "Day 2/Drone". It is created if necessary.
@@ -168,6 +169,9 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         Some(_) => Client::of(statuses.http(), shared)?,
         None => Client::new(shared)?,
     };
+    if project.is_none() && login::token(shared).is_some() {
+        Box::pin(default_project::announce(&api, &bars)).await;
+    }
     let choices = Choices::new(shared, args, project);
     if args.dry_run {
         return Box::pin(dry_run::run(&api, &bars, &choices)).await;

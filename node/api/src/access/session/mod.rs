@@ -233,6 +233,7 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
             has_users: catalog.has_users(),
             user: user.map(shown),
             is_admin: permissions.is_admin,
+            default_project: catalog.home(permissions),
             has_sso: api.oidc.is_some(),
             mail: user
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
