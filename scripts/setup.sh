@@ -64,6 +64,7 @@ for purpose in "$@"; do
     ansible) wanted+=(ansible-core) ;;
     image) wanted+=(buildah mmdebstrap) ;;
     oathtool) wanted+=(oathtool) ;;
+    sshd) wanted+=(mount openssh-client) ;;
     strace) wanted+=(strace) ;;
     cold-build) wanted+=(iproute2 mmdebstrap systemd-container) ;;
     package-build) wanted+=("${packages_package_build[@]}") ;;
@@ -179,24 +180,26 @@ install_node() {
 }
 has_node || install_node
 
-# Installing Slurm would enable its services and munge's, so it is unpacked and only its libraries are installed.
-unpack_slurm() {
-  local folder=target/slurm sudo=() libraries
-  [ -e $folder/complete ] && return
-  need apt-get "the Slurm test uses Debian's packages"
+# unpack_server NAME PACKAGE...: unpacks the packages into target/NAME, and installs only their libraries.
+# Installing the packages would enable their services.
+unpack_server() {
+  local folder=target/$1 sudo=() libraries
+  [ -e "$folder/complete" ] && return
+  need apt-get "$1 is unpacked from Debian's packages"
   [ "$(id -u)" -eq 0 ] || sudo=(sudo)
-  echo "Unpacking from Debian: slurmctld slurmd slurm-client slurm-wlm-basic-plugins"
-  rm -rf $folder
-  mkdir -p $folder
+  echo "Unpacking from Debian: ${*:2}"
+  rm -rf "$folder"
+  mkdir -p "$folder"
   "${sudo[@]}" apt-get update -qq
-  (cd $folder && apt-get download -qq -o APT::Sandbox::User=root slurmctld slurmd slurm-client slurm-wlm-basic-plugins)
+  (cd "$folder" && apt-get download -qq -o APT::Sandbox::User=root "${@:2}")
   libraries=$(for deb in "$folder"/*.deb; do dpkg-deb --field "$deb" Depends; done | tr , '\n' | grep -E '^ ?lib' | paste -sd,)
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$libraries" >/dev/null
-  for deb in "$folder"/*.deb; do dpkg -x "$deb" $folder; done
-  rm $folder/*.deb
-  touch $folder/complete
+  for deb in "$folder"/*.deb; do dpkg -x "$deb" "$folder"; done
+  rm "$folder"/*.deb
+  touch "$folder/complete"
 }
-case " $* " in *" slurm "*) unpack_slurm ;; esac
+case " $* " in *" slurm "*) unpack_server slurm slurmctld slurmd slurm-client slurm-wlm-basic-plugins ;; esac
+case " $* " in *" sshd "*) unpack_server sshd openssh-server ;; esac
 
 install_python_tools() {
   local list=tests/support/python/$1 folder=target/$2

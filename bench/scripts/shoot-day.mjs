@@ -1,5 +1,5 @@
 // Compares the fixed costs of a shoot day with the strongest peer: many short clips with tuned ffmpeg, and a card of
-// small files and one large file with `rsync --fsync`. Run it on an idle machine.
+// small files and one large file with `rsync --fsync`, the latter also over SSH. Run it on an idle machine.
 //
 //   node bench/scripts/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
 //     [--older BINARY] [--no-older]
@@ -7,7 +7,7 @@
 // `--older`, or the variable OLDER, names the released binary that is measured too.
 // `--scale 10` uses ten times as many clips and small files, which shows whether the time per item stays the same.
 //
-// @setup bench older
+// @setup bench older sshd
 // @build release
 // @args --older "${OLDER:-target/older/release}"
 
@@ -17,11 +17,12 @@ import { basename, join } from "node:path";
 import { fetchJson } from "../../tests/support/api.mjs";
 import { readArguments } from "../../tests/support/arguments.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
-import { freePort, removeFolder, run, start, stop, temporaryFolder } from "../../tests/support/process.mjs";
+import { removeFolder, run, stop, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
+import { pause } from "../../tests/support/wait.mjs";
 import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../support/comparison.mjs";
 import { watchMemory } from "../support/process-usage.mjs";
+import { startDaemon, startSshServer } from "../support/rsync-servers.mjs";
 import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
 
 const CLIPS = 40;
@@ -30,6 +31,8 @@ const SMALL_FILES = 2000;
 const CARD_FILES_MAX = 8000;
 const SMALL_FILE_BYTES = 64 << 10;
 const FFMPEG_PROCESSES = 2;
+/** OpenSSH's fastest cipher on a CPU with AES instructions. Its default is ChaCha20. */
+const AES = "aes128-gcm@openssh.com";
 const SETTINGS = `[render]
 keep_top = "never"
 hardware = "never"
@@ -84,23 +87,18 @@ async function ffmpeg(folder) {
   return time;
 }
 
-async function rsync(folder) {
-  const [output, port] = [temporaryFolder("rsync"), await freePort()];
-  const config = join(scratch, "rsyncd.conf");
-  const owner = process.getuid() === 0 ? "uid = 0\ngid = 0\n" : "";
-  writeFileSync(config, `use chroot = no\n${owner}[copy]\npath = ${output}\nread only = no\n`);
-  const words = ["--daemon", "--no-detach", "--address=127.0.0.1", `--port=${port}`, `--config=${config}`];
-  const daemon = start("rsync", words, { stdio: "ignore" });
-  const url = `rsync://127.0.0.1:${port}/`;
-  await until("rsync listens", () => run("rsync", [url]).catch(() => false));
-  const time = await seconds(() => run("rsync", ["-r", "--fsync", folder, `${url}copy`]));
-  await stop(daemon);
-  removeFolder(output);
+/** Returns the peer that copies a folder with rsync to the server that `startServer` starts. */
+const rsyncTo = (startServer) => async (folder, keepsFiles) => {
+  const output = temporaryFolder("rsync");
+  const { server, destination } = await startServer(output);
+  const time = await seconds(() => run("rsync", ["-r", "--fsync", folder, ...destination]));
+  await stop(server);
+  if (!keepsFiles) removeFolder(output);
   return time;
-}
+};
 
 /** Uploads the cards in `folder` to a new node. Returns the time, and the node's peak memory. */
-async function reelmesh(binary, folder, flags) {
+async function reelmesh(binary, folder, { flags, keepsFiles }) {
   const node = await TestNode.create(binary, "bench", { settings: SETTINGS });
   await node.start();
   await node.encoders();
@@ -112,23 +110,24 @@ async function reelmesh(binary, folder, flags) {
   const { items } = await fetchJson(`${node.url}/api/v1/cards`);
   const [stored, files] = [sum(items.map((card) => card.videos + card.other_files)), filesIn(folder).length];
   if (stored !== files) throw new Error(`the node has ${stored} of ${files} files`);
-  await node.remove();
+  await (keepsFiles ? node.stop() : node.remove());
   return { time, mebibytes };
 }
 
 const PARTS = {
   clips: {
     title: `${CLIPS * options.scale} clips of 2 s, upload to ready`,
-    target: 0.85,
     flags: ["--wait"],
-    peer: ffmpeg,
+    peers: [{ name: "ffmpeg", measure: ffmpeg, target: 0.85 }],
     write: (folder) => writeClips(cardIn(folder), CLIPS * options.scale),
   },
   card: {
     title: `${SMALL_FILES * options.scale} files of 64 KiB on cards`,
-    target: 0.4,
     flags: [],
-    peer: rsync,
+    // Without a journal, ext4 skips the inodes that were freed in the last minutes, one at a time and for each new
+    // file. Deleting one run's files would slow down the next run, so they stay until the script ends.
+    keepsFiles: true,
+    peers: [{ name: "rsync", measure: rsyncTo(startDaemon), target: 0.4 }],
     async write(folder) {
       await writeClips(cardIn(folder), 1);
       for (let number = 0; number < SMALL_FILES * options.scale; number += 1) {
@@ -139,9 +138,12 @@ const PARTS = {
   },
   large: {
     title: "one file of 1 GiB",
-    target: 0.7,
     flags: [],
-    peer: rsync,
+    peers: [
+      { name: "rsync over SSH", measure: rsyncTo(startSshServer), target: 0.8 },
+      { name: "rsync over SSH with AES", measure: rsyncTo((output) => startSshServer(output, AES)), target: 0.8 },
+      { name: "rsync", measure: rsyncTo(startDaemon), target: 0.7 },
+    ],
     write: (folder) => run("dd", ["if=/dev/urandom", `of=${join(cardIn(folder), "large.bin")}`, "bs=4M", "count=256"]),
   },
 };
@@ -154,13 +156,15 @@ if (!names.every((name) => Object.hasOwn(PARTS, name)) || !(options.rounds >= 1)
 
 const rows = [];
 for (const name of names) {
-  const { title, target, flags, peer, write } = PARTS[name];
+  const { title, keepsFiles, peers, write } = PARTS[name];
   const folder = join(scratch, name);
   await write(folder);
 
-  const programs = [["ours", () => reelmesh(program, folder, flags)]];
-  if (!options["no-peer"]) programs.push(["peer", async () => ({ time: await peer(folder) })]);
-  if (older) programs.push(["released", () => reelmesh(older, folder, flags)]);
+  const programs = [["ours", () => reelmesh(program, folder, PARTS[name])]];
+  for (const peer of options["no-peer"] ? [] : peers) {
+    programs.push([peer.name, async () => ({ time: await peer.measure(folder, keepsFiles) })]);
+  }
+  if (older) programs.push(["released", () => reelmesh(older, folder, PARTS[name])]);
 
   const rounds = [];
   while (rounds.length < options.rounds) {
@@ -174,9 +178,11 @@ for (const name of names) {
   const has = (key) => key in rounds[0];
   const middle = (value) => median(rounds.map(value)).toFixed(2);
   const time = (key) => (has(key) ? `${middle((round) => round[key].time)} s` : "");
-  const ratio = (key) => (has(key) && has("peer") ? middle((round) => round[key].time / round.peer.time) : "");
   const memory = Math.max(...rounds.map(({ ours }) => ours.mebibytes)).toFixed(0);
-  const times = [time("ours"), time("released"), has("peer") ? `${peer.name}, ${time("peer")}` : ""];
-  rows.push([title, ...times, ratio("ours"), ratio("released"), target.toFixed(2), `${memory} MiB`]);
+  for (const { name: peer, target } of peers) {
+    const ratio = (key) => (has(key) && has(peer) ? middle((round) => round[key].time / round[peer].time) : "");
+    const times = [time("ours"), time("released"), has(peer) ? `${peer}, ${time(peer)}` : ""];
+    rows.push([title, ...times, ratio("ours"), ratio("released"), target.toFixed(2), `${memory} MiB`]);
+  }
 }
 printTable(["Work", "Reelmesh", "Released", "Peer", "Ratio", "Released ratio", "Target", "Node's peak memory"], rows);
