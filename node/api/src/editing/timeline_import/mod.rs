@@ -162,7 +162,7 @@ async fn find(
     .await;
     if !unreachable_sites(api).is_empty() {
         best.warnings.push(format!(
-            "{}, so videos that were uploaded there since then can't be matched.",
+            "{}, so the newest uploads there can't be matched.",
             outage(api, true)
         ));
     }
