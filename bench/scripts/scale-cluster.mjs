@@ -145,7 +145,8 @@ async function restart() {
     const names = readdirSync(join(node.data, "snap"));
     const saved = Math.max(0, ...names.map((name) => Number(/(\d+)\.snap$/.exec(name)?.[1] ?? 0)));
     const hasFailed = readFileSync(cluster.logFile(node), "utf8").includes("the next start replays the log");
-    console.log(`Node ${node.name} ${hasFailed ? "FAILED" : "stopped"}: ${Math.max(0, index - saved)} entries to replay`);
+    const outcome = hasFailed ? "FAILED" : "stopped";
+    console.log(`Node ${node.name} ${outcome}: ${Math.max(0, index - saved)} entries to replay`);
     if (hasFailed) process.exitCode = 1;
   }
 
