@@ -293,9 +293,12 @@ class LibraryTest(unittest.TestCase):
         found = client.search(project=PROJECT, fields={"scene": "12 & é", "take": "1"}, hdr=False, limit=1)
         self.assertEqual([video.filename for video in found], ["recut.mp4", "cut.mp4"])
         self.assertEqual(client.set_fields(self.recut, {"take": None}).fields, {"scene": "12 & é"})
-        versions = client.add_version(self.video, self.recut)
-        self.assertEqual([version.video_id for version in versions], [self.video.id, self.recut.id])
-        self.assertEqual(client.list_versions(self.recut.id), versions)
+        # The node carries comments over in the background, so `awaits_notes` can differ between the two responses.
+        for versions in client.add_version(self.video, self.recut), client.list_versions(self.recut.id):
+            self.assertEqual(
+                [(version.video_id, version.filename, version.status) for version in versions],
+                [(self.video.id, "cut.mp4", "ready"), (self.recut.id, "recut.mp4", "ready")],
+            )
 
     def test_comments_and_approvals(self) -> None:
         comment = client.create_comment(self.video, "Too dark", in_frame=3, author="Ana")
