@@ -40,7 +40,7 @@ export const UPLOAD = texts("UPLOAD", {
   unfinished: "Unfinished uploads",
   unfinishedHint: "Choose the same file again to resume the upload.",
   clearDone: "Clear finished",
-  drop: "Drop media or documents here",
+  drop: "Drop camera cards, media or documents here",
   dropHint:
     "MP4, MOV, MXF, MKV, WebM, TS, AVI, WAV, JPEG, PNG, TIFF, WebP or GIF, and documents such as PDFs. Originals are never modified. Interrupted uploads can be resumed, even after you close the tab.",
   choose: "Choose files",

@@ -31,6 +31,7 @@ export function useBulkProxies(projects: readonly string[], load: () => Promise<
   };
   const presetItem = (preset: Preset) => ({
     key: preset.name,
+    group: isMaster(preset) ? "masters" : "proxies",
     name: (isMaster(preset) ? SELECTION.createMasters : SELECTION.createProxies)(
       displayName(preset.name, preset),
     ),
@@ -40,7 +41,7 @@ export function useBulkProxies(projects: readonly string[], load: () => Promise<
 
   const items = [
     ...(can.edit ? presets.filter((preset) => !isMaster(preset)) : []).map(presetItem),
-    { key: "", name: SELECTION.downloadProxies, run: () => void run(download) },
+    { key: "", group: "download", name: SELECTION.downloadProxies, run: () => void run(download) },
     ...(can.edit && can.originals ? mastersOf(presets) : []).map(presetItem),
   ];
   return { items, isBusy: busy };

@@ -42,7 +42,7 @@ export default {
     unfinished: "Unvollständige Uploads",
     unfinishedHint: "Wählen Sie dieselbe Datei erneut aus, um den Upload fortzusetzen.",
     clearDone: "Fertige entfernen",
-    drop: "Medien oder Dokumente hier ablegen",
+    drop: "Kamerakarten, Medien oder Dokumente hier ablegen",
     dropHint:
       "MP4, MOV, MXF, MKV, WebM, TS, AVI, WAV, JPEG, PNG, TIFF, WebP oder GIF sowie Dokumente wie PDFs. Originale werden nie verändert. Unterbrochene Uploads lassen sich fortsetzen, auch nach dem Schließen des Tabs.",
     choose: "Dateien auswählen",

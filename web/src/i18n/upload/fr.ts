@@ -41,7 +41,7 @@ export default {
     unfinished: "Importations inachevées",
     unfinishedHint: "Choisissez de nouveau le même fichier pour reprendre l’importation.",
     clearDone: "Masquer les terminées",
-    drop: "Déposez des médias ou des documents ici",
+    drop: "Déposez des cartes, des médias ou des documents ici",
     dropHint:
       "MP4, MOV, MXF, MKV, WebM, TS, AVI, WAV, JPEG, PNG, TIFF, WebP ou GIF, ainsi que des documents comme les PDF. Les originaux ne sont jamais modifiés. Vous pouvez reprendre une importation interrompue, même après avoir fermé l’onglet.",
     choose: "Choisir des fichiers",

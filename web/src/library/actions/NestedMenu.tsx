@@ -4,12 +4,14 @@ import "./actions.css";
 import { useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
 import { hasKeyboard } from "../../lib/keyboard";
 import { Icon, type IconName } from "../../ui/Icon";
+import { withSeparators } from "../../ui/menus/groups";
 import { MENU_ITEMS, onMenuKey } from "../../ui/menus/menuKeys";
 import { SELECTION } from "../selection/strings";
 import { menuPosition, type Anchor } from "./position";
 
 export interface MenuEntry {
   key: string;
+  group?: string;
   name: string;
   note?: string;
   shortcut?: string;
@@ -111,7 +113,7 @@ export function NestedMenu({ label, anchor, items, onClose }: NestedMenuProps) {
           <span>{parent.name}</span>
         </button>
       )}
-      {(parent?.items ?? items).map((entry) => (
+      {withSeparators(parent?.items ?? items, (entry) => (
         <button
           key={`${parent?.key}/${entry.key}`}
           type="button"

@@ -51,6 +51,7 @@ const MoveToFolder = lazy(() => import("../folders/MoveToFolder"));
 
 interface Choice {
   key: string;
+  group?: string;
   name: string;
   note?: string;
   shortcut?: string;

@@ -4,6 +4,7 @@ import "../styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { Icon, type IconName } from "../Icon";
 import { hasKeyboard } from "../../lib/keyboard";
+import { withSeparators } from "./groups";
 import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface ActionMenuProps {
@@ -21,6 +22,7 @@ interface ActionMenuProps {
   /** `checked`: for an item that is switched on and off, which leaves the menu open. */
   items: readonly {
     key: string;
+    group?: string;
     name: string;
     note?: string;
     shortcut?: string;
@@ -75,7 +77,7 @@ export function ActionMenu(props: ActionMenuProps) {
           aria-label={label}
           onKeyDown={(event) => onMenuKey(event, close)}
         >
-          {items.map(({ key: name, ...item }) => (
+          {withSeparators(items, ({ key: name, ...item }) => (
             <button
               key={name}
               type="button"
