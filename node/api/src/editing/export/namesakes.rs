@@ -1,6 +1,7 @@
 //! Pure: warns if a file that isn't in an export could be at the path of one that is.
 //!
-//! Most downloads number equal names, so the file that keeps the name can be the wrong one.
+//! Most downloads number equal names, so the file that keeps the name can be the wrong one. Videos
+//! in the trash count too, because a download can be older than their deletion.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,7 +9,7 @@
     clippy::iter_over_hash_type
 )]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{once, successors};
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use catalog::Catalog;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::Format;
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
@@ -52,6 +53,8 @@ pub(super) fn warning(
         .map(|one| one.video)
         .collect();
 
+    let trash = Trash::of(catalog, &included);
+
     let mut names = BTreeSet::new();
     for (id, link, is_proxy) in files.filter(|(id, ..)| !separated_proxies.contains(id)) {
         let Some(video) = catalog.video(id) else {
@@ -59,37 +62,73 @@ pub(super) fn warning(
         };
 
         let path = folded(link.location(media_folder).plain());
-        let is_ambiguous = namesakes(catalog, video, is_proxy)
-            .filter(|other| !included.contains(&other.id))
-            .filter(|other| other.blob.is_none() || other.blob != video.blob)
-            .any(|other| {
-                let raw = catalog.raw_original_of(&other).filter(|_| !is_proxy);
-                let file = raw.map_or(&other, |(_, raw)| raw);
-                let rival = Link::new(catalog, file, &link.name, is_proxy);
-                folded(rival.location(media_folder).plain()) == path
-            });
-        if is_ambiguous {
+        let is_rival = |other: &Video| {
+            if included.contains(&other.id) || (other.blob.is_some() && other.blob == video.blob) {
+                return false;
+            }
+
+            let raw = catalog.raw_original_of(other).filter(|_| !is_proxy);
+            let file = raw.map_or(other, |(_, raw)| raw);
+            let mut rival = Link::new(catalog, file, &link.name, is_proxy);
+            // A card goes to the trash with its last file, and can have had the same name.
+            if rival.card.is_none() && !file.slots.is_empty() {
+                rival.card.clone_from(&link.card);
+            }
+            folded(rival.location(media_folder).plain()) == path
+        };
+
+        if namesakes(catalog, video, is_proxy).any(|other| is_rival(&other))
+            || trash.namesakes(video, is_proxy).any(is_rival)
+        {
             names.insert(link.name.as_str());
         }
     }
 
     let names = listed(&names)?;
     Some(format!(
-        "The project has other files with these names, so the NLE can link to the wrong one: {names}. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
+        "The project has other files with these names, so the NLE can link to the wrong one: {names}. The other files can be in the trash. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
     ))
+}
+
+/// The videos in the trash of an export's projects, by project and [`file_key`] of their proxies.
+struct Trash<'a>(BTreeMap<(ProjectId, String), Vec<&'a Video>>);
+
+impl<'a> Trash<'a> {
+    fn of(catalog: &'a Catalog, exported: &BTreeSet<VideoId>) -> Self {
+        let videos = exported.iter().filter_map(|id| catalog.video(*id));
+        let projects: BTreeSet<ProjectId> = videos.map(|video| video.project).collect();
+
+        let mut by_name = BTreeMap::<_, Vec<_>>::new();
+        for video in catalog.trash().map(|trashed| &trashed.video) {
+            if projects.contains(&video.project) {
+                let key = (video.project, file_key(video, true));
+                by_name.entry(key).or_default().push(video);
+            }
+        }
+        Self(by_name)
+    }
+
+    fn namesakes(&self, video: &Video, is_proxy: bool) -> impl Iterator<Item = &'a Video> {
+        let name = file_key(video, is_proxy);
+        let similar = self.0.get(&(video.project, file_key(video, true)));
+        let similar = similar.into_iter().flatten().copied();
+        similar.filter(move |other| file_key(other, is_proxy) == name)
+    }
+}
+
+/// Equal for two videos whose originals, or whose proxies, have the same name.
+fn file_key(video: &Video, is_proxy: bool) -> String {
+    if is_proxy {
+        folded(&proxy_name(&video.filename))
+    } else {
+        folded(&video.filename)
+    }
 }
 
 /// The videos whose original or proxy has the same name as that of `video`, which is one of them.
 /// Other projects aren't searched, because the user may not have permission to see them.
 fn namesakes(catalog: &Catalog, video: &Video, is_proxy: bool) -> impl Iterator<Item = Arc<Video>> {
-    let name_of = move |filename: &str| {
-        if is_proxy {
-            folded(&proxy_name(filename))
-        } else {
-            folded(filename)
-        }
-    };
-    let name = name_of(&video.filename);
+    let name = file_key(video, is_proxy);
 
     // The originals of two proxies can differ in their extensions.
     let start = match video.filename.rsplit_once('.') {
@@ -116,5 +155,5 @@ fn namesakes(catalog: &Catalog, video: &Video, is_proxy: bool) -> impl Iterator<
     successors(Some(first), move |page| page.next.clone().map(page_after))
         .flat_map(|page| page.items)
         .take_while(move |other| natural_key(&other.filename).starts_with(&prefix))
-        .filter(move |other| name_of(&other.filename) == name)
+        .filter(move |other| file_key(other, is_proxy) == name)
 }

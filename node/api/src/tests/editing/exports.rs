@@ -315,6 +315,27 @@ async fn proxies_that_no_download_can_confuse_keep_their_paths() {
     }
 }
 
+#[tokio::test]
+async fn an_export_warns_of_an_equal_name_in_the_trash() {
+    for (kept, deleted, expected) in [
+        ("take.mov", "take.mxf", true),
+        ("B001/C1.MP4", "B001/C1.MP4", true),
+        ("B001/C1.MP4", "C1.MP4", false),
+        ("take.mov", "other.mov", false),
+    ] {
+        let node = Node::new().await;
+        let video = Box::pin(with_proxy(&node, 1, kept)).await;
+        let other = Box::pin(with_proxy(&node, 2, deleted)).await;
+        let path = format!("/api/v1/videos/{other}");
+        node.json(Method::DELETE, &path, "").await;
+
+        let format = "otio&media=proxies&media_folder=/Proxies/%7Bcard%7D";
+        let (_, warnings) = exported(&node, &[video], format).await;
+        let is_warned = warnings.contains("other files with these names");
+        assert_eq!(is_warned, expected, "{kept}, {deleted}: {warnings}");
+    }
+}
+
 /// Every camera card has a C0001.
 #[tokio::test]
 async fn an_export_identifies_a_video_whose_name_is_not_unique() {
