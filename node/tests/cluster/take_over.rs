@@ -66,6 +66,12 @@ fn a_card_is_recovered_from_an_archive() {
     let import = send("originals import nas");
     assert_eq!(import["files"], 0, "{import}");
     assert_eq!(import["relinked"]["files"], 1, "{import}");
+    for (project, is_found) in [("Library", true), ("library", false)] {
+        let import = ["originals", "import", "nas", "--project", project];
+        let output = reelmesh(&[&["--server", &url][..], &import].concat());
+        let notices = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(notices.contains("has no files of"), !is_found, "{notices}");
+    }
 
     // The machine and the indexes are lost.
     cluster.machines[0].kill();

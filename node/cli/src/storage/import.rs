@@ -30,7 +30,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut request = ImportArchive {
         archive: args.archive,
-        project: args.project,
+        project: args.project.clone(),
         include_deleted: args.include_deleted,
         dry_run: true,
         cursor: None,
@@ -47,6 +47,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     table::details(shared, &total, &fields(&total, args.dry_run));
     if !shared.json {
         print_notices(&total);
+        if let Some(name) = args.project.filter(|_| has_found_nothing(&total)) {
+            print_notice(&table::printable(&format!(
+                "The archive has no files of a project named {name:?}. Names are case-sensitive; to list them, use --dry-run without --project."
+            )));
+        }
         if let Some(problem) = &total.archive_problem {
             print_notice(&table::printable(&format!(
                 "The archive needs attention: {problem}."
@@ -83,6 +88,13 @@ pub(super) fn print_notices(total: &ArchiveImport) {
     if !total.projects.is_empty() {
         print_notice(NOT_IMPORTED);
     }
+}
+
+/// False if the node has added a note, as it does for a name that a hidden project can have.
+fn has_found_nothing(total: &ArchiveImport) -> bool {
+    let changed = total.files + total.relinked.files + total.moved.files;
+    let skipped = total.known + total.missing + total.deleted + total.failed;
+    changed + skipped == 0 && total.changes.is_empty()
 }
 
 pub(super) fn outcome(total: &ArchiveImport) -> Result<(), Error> {
