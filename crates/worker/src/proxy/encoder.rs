@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use gst::prelude::*;
 use protocol::failure::Failure;
 
+use super::alignment::aligned;
 use crate::pipeline::{Pipeline, Running, internal};
 
 /// Links encoder `lane` to its input, and passes only every `lanes`th frame to it.
@@ -23,6 +24,7 @@ pub(super) fn link(running: &Running, lane: u16, lanes: u16) -> Result<(), Failu
     if is_dnxhd {
         accept_any_size(&to, "video/x-raw,format={Y42B,I422_10LE}");
         accept_any_size(&pad(&encoder, "src")?, "video/x-dnxhd");
+        align_frames(&to, running);
     }
     let checks = if is_dnxhd {
         gst::PadLinkCheck::empty()
@@ -43,6 +45,24 @@ pub(super) fn link(running: &Running, lane: u16, lanes: u16) -> Result<(), Failu
         }
     });
     Ok(())
+}
+
+fn align_frames(pad: &gst::Pad, running: &Running) {
+    let failure_slot = running.failure_slot();
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, probe| {
+        let caps = pad.current_caps();
+        let info = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
+        let Some((buffer, info)) = probe.buffer_mut().zip(info) else {
+            return gst::PadProbeReturn::Ok;
+        };
+
+        let Some(frame) = aligned(buffer, &info) else {
+            let _ = failure_slot.set(internal("a frame cannot be aligned"));
+            return gst::PadProbeReturn::Handled;
+        };
+        *buffer = frame;
+        gst::PadProbeReturn::Ok
+    });
 }
 
 /// Answers caps queries so that `pad` accepts `caps` with any frame size.

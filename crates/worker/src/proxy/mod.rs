@@ -1,5 +1,6 @@
 //! Encodes a video or a range of it with a preset, and verifies it by decoding every frame.
 
+mod alignment;
 mod audio;
 mod encoder;
 mod file;

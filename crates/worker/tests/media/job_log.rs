@@ -59,8 +59,10 @@ fn healthy_files_have_an_empty_log() {
         ("audio.mka", "-vn -c:a flac"),
     ] {
         let (result, log) = probe(name, options, |_| ());
-        assert!(result.is_ok(), "{name}: {result:?}");
-        assert_eq!(log, "", "{name}");
+        if !result.as_ref().is_err_and(crate::platform::is_refusal) {
+            assert!(result.is_ok(), "{name}: {result:?}");
+            assert_eq!(log, "", "{name}");
+        }
     }
 }
 

@@ -33,7 +33,8 @@ impl Source {
         gst::init().expect("GStreamer is installed");
         let folder = tempfile::tempdir().expect("a temporary folder");
         let path = folder.path().join(name);
-        ffmpeg(&["-f", "lavfi", "-i", graph], options, &path);
+        let options = with_tagged_frames(options);
+        ffmpeg(&["-f", "lavfi", "-i", graph], &options, &path);
 
         let shot = name.contains("%d").then(|| {
             Shot::new((1..).map_while(|number| {
@@ -71,6 +72,24 @@ impl Source {
         let kept = self.folder.path().join(&proxy.object.name);
         std::fs::rename(file, &kept).expect("both folders are temporary");
         kept
+    }
+}
+
+/// Also sets the colour tags in `options` on the frames. FFmpeg 7 would otherwise convert the frames
+/// to that matrix and range, and ignore the other tags.
+fn with_tagged_frames(options: &str) -> String {
+    let words: Vec<&str> = options.split_whitespace().collect();
+    let tags = words.windows(2).filter_map(|pair| match pair[0] {
+        "-color_range" => Some(format!("range={}", pair[1])),
+        "-colorspace" | "-color_primaries" | "-color_trc" => {
+            Some(format!("{}={}", &pair[0][1..], pair[1]))
+        }
+        _ => None,
+    });
+
+    match tags.collect::<Vec<_>>().join(":").as_str() {
+        "" => options.to_owned(),
+        tags => format!("-vf setparams={tags} {options}"),
     }
 }
 
