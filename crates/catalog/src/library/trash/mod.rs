@@ -87,6 +87,13 @@ pub struct Trashed {
     pub held: Option<Box<Held>>,
 }
 
+impl Trashed {
+    /// The cards that were removed with the video, because it was their last file.
+    pub fn cards(&self) -> &[Card] {
+        &self.cards
+    }
+}
+
 /// A record that belonged to a video in the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]

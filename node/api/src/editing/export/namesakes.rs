@@ -17,7 +17,7 @@ use catalog::Catalog;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::Format;
-use protocol::id::{ProjectId, VideoId};
+use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
@@ -70,10 +70,7 @@ pub(super) fn warning(
             let raw = catalog.raw_original_of(other).filter(|_| !is_proxy);
             let file = raw.map_or(other, |(_, raw)| raw);
             let mut rival = Link::new(catalog, file, &link.name, is_proxy);
-            // A card goes to the trash with its last file, and can have had the same name.
-            if rival.card.is_none() && !file.slots.is_empty() {
-                rival.card.clone_from(&link.card);
-            }
+            rival.card = rival.card.or_else(|| trash.card_name(file));
             folded(rival.location(media_folder).plain()) == path
         };
 
@@ -90,27 +87,44 @@ pub(super) fn warning(
     ))
 }
 
-/// The videos in the trash of an export's projects, by project and [`file_key`] of their proxies.
-struct Trash<'a>(BTreeMap<(ProjectId, String), Vec<&'a Video>>);
+/// The trash of an export's projects.
+#[derive(Default)]
+struct Trash<'a> {
+    /// By project and [`file_key`] of their proxies.
+    videos: BTreeMap<(ProjectId, String), Vec<&'a Video>>,
+    card_names: BTreeMap<CardId, &'a str>,
+}
 
 impl<'a> Trash<'a> {
     fn of(catalog: &'a Catalog, exported: &BTreeSet<VideoId>) -> Self {
         let videos = exported.iter().filter_map(|id| catalog.video(*id));
         let projects: BTreeSet<ProjectId> = videos.map(|video| video.project).collect();
 
-        let mut by_name = BTreeMap::<_, Vec<_>>::new();
-        for video in catalog.trash().map(|trashed| &trashed.video) {
-            if projects.contains(&video.project) {
-                let key = (video.project, file_key(video, true));
-                by_name.entry(key).or_default().push(video);
+        let mut trash = Self::default();
+        for trashed in catalog.trash() {
+            let video = &trashed.video;
+            if !projects.contains(&video.project) {
+                continue;
+            }
+
+            let key = (video.project, file_key(video, true));
+            trash.videos.entry(key).or_default().push(video);
+            for card in trashed.cards() {
+                trash.card_names.insert(card.id, &card.name);
             }
         }
-        Self(by_name)
+        trash
+    }
+
+    /// The name of the card of `video`, if that card is in the trash.
+    fn card_name(&self, video: &Video) -> Option<String> {
+        let name = self.card_names.get(&video.slots.first()?.card)?;
+        Some((*name).to_owned())
     }
 
     fn namesakes(&self, video: &Video, is_proxy: bool) -> impl Iterator<Item = &'a Video> {
         let name = file_key(video, is_proxy);
-        let similar = self.0.get(&(video.project, file_key(video, true)));
+        let similar = self.videos.get(&(video.project, file_key(video, true)));
         let similar = similar.into_iter().flatten().copied();
         similar.filter(move |other| file_key(other, is_proxy) == name)
     }

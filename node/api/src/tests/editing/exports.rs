@@ -320,6 +320,7 @@ async fn an_export_warns_of_an_equal_name_in_the_trash() {
     for (kept, deleted, expected) in [
         ("take.mov", "take.mxf", true),
         ("B001/C1.MP4", "B001/C1.MP4", true),
+        ("B001/C1.MP4", "B002/C1.MP4", false),
         ("B001/C1.MP4", "C1.MP4", false),
         ("take.mov", "other.mov", false),
     ] {
