@@ -49,7 +49,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         print_notices(&total);
         if let Some(name) = args.project.filter(|_| has_found_nothing(&total)) {
             print_notice(&table::printable(&format!(
-                "The archive has no files of a project named {name:?}. Names are case-sensitive; to list them, use --dry-run without --project."
+                "Found no files of a project named {name:?}. Names are case-sensitive; to list them, use --dry-run without --project."
             )));
         }
         if let Some(problem) = &total.archive_problem {
@@ -90,11 +90,11 @@ pub(super) fn print_notices(total: &ArchiveImport) {
     }
 }
 
-/// False if the node has added a note, as it does for a name that a hidden project can have.
+/// Also true for a project that the user can't see, which the node reports like an unknown one.
 fn has_found_nothing(total: &ArchiveImport) -> bool {
     let changed = total.files + total.relinked.files + total.moved.files;
     let skipped = total.known + total.missing + total.deleted + total.failed;
-    changed + skipped == 0 && total.changes.is_empty()
+    changed + skipped == 0
 }
 
 pub(super) fn outcome(total: &ArchiveImport) -> Result<(), Error> {
