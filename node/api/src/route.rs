@@ -108,12 +108,16 @@ pub(super) enum Idempotency {
 /// route that is not part of the API description.
 macro_rules! route {
     ($($handler:ident)::+, $permission:expr, $idempotency:expr) => {{
-        let mut schemas = Vec::new();
-        // The public form of this macro would also give axum the unboxed handler.
-        let annotation = utoipa_axum::routes!(@resolve_types $($handler)::+ : schemas);
+        // The public form of this macro would give axum the unboxed handler, and build the schemas.
+        use utoipa_axum::routes as read;
         $crate::route::Route::described(
-            annotation,
-            schemas,
+            $crate::route::Annotation {
+                path: read!(@path [path()] of $($handler)::+),
+                methods: read!(@path [methods()] of $($handler)::+),
+                operation: read!(@path [operation()] of $($handler)::+),
+                tags: read!(@path [tags()] of $($handler)::+),
+                add_schemas: |schemas| read!(@path [schemas(schemas)] of $($handler)::+),
+            },
             $crate::route::BoxedHandler::new($($handler)::+),
             $permission,
             $idempotency,
@@ -156,6 +160,19 @@ impl<S: Clone + 'static> Handler<(), S> for BoxedHandler<S> {
     }
 }
 
+/// Appends the schemas that an operation refers to. Only the API description needs them, and
+/// building them for every route would slow down a node's start.
+type AddSchemas = fn(&mut Vec<(String, RefOr<Schema>)>);
+
+/// A handler's `utoipa::path` annotation.
+pub(super) struct Annotation {
+    pub(super) path: String,
+    pub(super) methods: Vec<HttpMethod>,
+    pub(super) operation: Operation,
+    pub(super) tags: Vec<&'static str>,
+    pub(super) add_schemas: AddSchemas,
+}
+
 /// Everything about a route except its handler.
 pub(super) struct Declaration {
     pub(super) method: Method,
@@ -165,8 +182,7 @@ pub(super) struct Declaration {
     pub(super) idempotency: Idempotency,
     /// The handler's annotation, if the route is part of the API description.
     pub(super) operation: Option<Operation>,
-    /// The schemas that `operation` refers to.
-    pub(super) schemas: Vec<(String, RefOr<Schema>)>,
+    pub(super) add_schemas: AddSchemas,
 }
 
 /// One method of one path, with a handler whose state is `S`.
@@ -178,13 +194,12 @@ pub(super) struct Route<S = Api> {
 
 impl<S: Clone + Send + Sync + 'static> Route<S> {
     pub(super) fn described(
-        (path, operation, methods): (String, Operation, Vec<HttpMethod>),
-        schemas: Vec<(String, RefOr<Schema>)>,
+        annotation: Annotation,
         handler: BoxedHandler<S>,
         permission: RouteAccess,
         idempotency: Idempotency,
     ) -> Self {
-        let method = match methods[..] {
+        let method = match annotation.methods[..] {
             [HttpMethod::Get] => Method::GET,
             [HttpMethod::Head] => Method::HEAD,
             [HttpMethod::Options] => Method::OPTIONS,
@@ -194,10 +209,16 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
             [HttpMethod::Delete] => Method::DELETE,
             _ => unreachable!("an annotation has one method"),
         };
+        let mut operation = annotation.operation;
+        for tag in annotation.tags {
+            operation.tags.get_or_insert_default().push(tag.to_owned());
+        }
+
         let permission = permission.before_parsing(&operation, idempotency);
-        let mut route = Self::undescribed(method, &path, handler, permission, idempotency);
+        let mut route =
+            Self::undescribed(method, &annotation.path, handler, permission, idempotency);
         route.declaration.operation = Some(operation);
-        route.declaration.schemas = schemas;
+        route.declaration.add_schemas = annotation.add_schemas;
         route
     }
 
@@ -216,7 +237,7 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
                 permission,
                 idempotency,
                 operation: None,
-                schemas: Vec::new(),
+                add_schemas: |_| (),
             },
             handler: on(filter, handler),
             body_max_bytes: match permission {

@@ -54,7 +54,10 @@ fn whole() -> Value {
             continue;
         };
         whole["paths"][&route.path][route.method.as_str().to_lowercase()] = operation;
-        for (name, schema) in route.schemas {
+
+        let mut schemas = Vec::new();
+        (route.add_schemas)(&mut schemas);
+        for (name, schema) in schemas {
             whole["components"]["schemas"][name] = json!(schema);
         }
     }
