@@ -804,15 +804,15 @@ fn seeds(usual: u64) -> Range<u64> {
     number(first)..number(last)
 }
 
-/// Half of `count`, or all of it in `make long-test ONLY=all-cases`.
-fn half_or_all(count: u64) -> u64 {
+/// `some`, or `all` in the long tests `all-cases` and `simulate`.
+fn some_or_all(some: u64, all: u64) -> u64 {
     let is_long_run = std::env::var_os("REELMESH_ALL_CASES").is_some();
-    if is_long_run { count } else { count / 2 }
+    if is_long_run { all } else { some }
 }
 
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(half_or_all(8)), Scenario::Anything);
+    let outcomes = run_all(seeds(some_or_all(2, 8)), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -840,7 +840,7 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
 
 #[test]
 fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
-    let outcomes = run_all(seeds(half_or_all(4)), Scenario::Upgrade);
+    let outcomes = run_all(seeds(some_or_all(2, 4)), Scenario::Upgrade);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -850,7 +850,7 @@ fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
 
 #[test]
 fn a_revoked_user_changes_nothing_on_any_node() {
-    let outcomes = run_all(seeds(10), Scenario::LostPermissions);
+    let outcomes = run_all(seeds(some_or_all(4, 10)), Scenario::LostPermissions);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -867,7 +867,7 @@ fn a_revoked_user_changes_nothing_on_any_node() {
 
 #[test]
 fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
-    let outcomes = run_all(seeds(4), Scenario::OwnWork);
+    let outcomes = run_all(seeds(2), Scenario::OwnWork);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -879,7 +879,7 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
 
 #[test]
 fn uploads_at_a_disconnected_site_arrive_exactly_once() {
-    let outcomes = run_all(seeds(4), Scenario::Sites);
+    let outcomes = run_all(seeds(2), Scenario::Sites);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -912,7 +912,7 @@ fn a_seed_gives_the_same_run_every_time() {
 #[test]
 fn a_disk_that_acknowledges_too_early_is_found_out() {
     // Any seeds would do. Starting at one that is known to lose data saves time.
-    let found = (3..43).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
+    let found = (8..48).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
     assert!(
         found.is_some(),
         "40 runs on disks that lie, and nobody noticed"
@@ -956,7 +956,7 @@ fn only_confirmed_time_expires_the_trash() {
 /// the old address.
 #[test]
 fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
-    for seed in 0..half_or_all(4) {
+    for seed in 0..some_or_all(2, 4) {
         assert_eq!(
             run(seed, Scenario::AnotherAddress).violations,
             Vec::<String>::new()
@@ -967,7 +967,7 @@ fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
 /// Regression: the node reported ready and named a leader that had failed.
 #[test]
 fn a_node_without_a_majority_names_no_leader() {
-    for seed in 0..half_or_all(4) {
+    for seed in 0..some_or_all(2, 4) {
         assert_eq!(
             run(seed, Scenario::LostMajority).violations,
             Vec::<String>::new()

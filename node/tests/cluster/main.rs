@@ -93,6 +93,13 @@ fn refused(args: &[&str]) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
+/// A client for plain HTTP. Loading the system's certificates would cost more than the request.
+fn http_client() -> reqwest::Client {
+    drop(rustls::crypto::ring::default_provider().install_default());
+    let builder = reqwest::Client::builder().tls_certs_only([]);
+    builder.build().expect("a client")
+}
+
 /// Writes a test pattern with a tone.
 fn write_video(path: &str, size: &str, seconds: u32) {
     let arguments = format!(
@@ -195,8 +202,7 @@ impl Cluster {
     fn try_fetch(&self, at: usize, path: &str) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
         let url = format!("{}{path}", self.machines[at].url);
         let get = async {
-            drop(rustls::crypto::ring::default_provider().install_default());
-            let answer = reqwest::get(url).await?;
+            let answer = http_client().get(url).send().await?;
             if answer.error_for_status_ref().is_err() {
                 return Err(answer.text().await?.into());
             }
@@ -220,7 +226,7 @@ impl Cluster {
         let ask = async {
             let method = reqwest::Method::from_bytes(method.as_bytes()).expect("a method");
             let url = format!("{}{path}", self.machines[at].url);
-            let mut request = reqwest::Client::new().request(method, url);
+            let mut request = http_client().request(method, url);
             request = request.header("Tus-Resumable", "1.0.0");
             for (name, value) in headers {
                 request = request.header(*name, *value);

@@ -13,10 +13,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::costs::HD;
 use super::{Farm, POOL, VOTERS, pool_command, simulate};
-use crate::{PATIENCE, leader_of, propose_with_retry, seeds, tell};
+use crate::{PATIENCE, leader_of, propose_with_retry, seeds, some_or_all, tell};
 
 const WORKERS: usize = 12;
-const STEPS: u64 = 30;
 /// Time limit from a kill, or from a later election, until the worker's jobs run elsewhere.
 const RESTART_WITHIN: Duration = Duration::from_secs(10);
 /// After that limit, how long those jobs can still wait once a slot is free.
@@ -167,7 +166,7 @@ async fn run(farm: Arc<Farm>) -> usize {
     churn.start_workers(WORKERS);
     let shared = &farm.cluster.shared;
     let mut videos = 0;
-    for step in 0..STEPS {
+    for step in 0..some_or_all(12, 30) {
         sleep(shared.chance(|c| c.millis(1000..3000))).await;
         if step.is_multiple_of(4) {
             videos += 1;

@@ -18,8 +18,8 @@ use protocol::worker::{
 use testkit_base::samples;
 
 use crate::audio_files::made;
-use crate::named_or_all;
 use crate::render::{ladder, probe, render, rendered};
+use crate::{first_or_all, named_or_all};
 
 const VIDEO: &str = "-f lavfi -i testsrc2=s=256x144:r=30000/1001:d=2.4";
 const AUDIO: &str = "-f lavfi -i anoisesrc=d=2.4:r=48000:a=0.3:seed=1";
@@ -307,7 +307,7 @@ fn prores_and_dnxhr_files_are_identical() {
         EditCodec::DnxhrLb,
         EditCodec::ProresHq,
     ];
-    for (number, case) in SOURCES.into_iter().enumerate() {
+    for (number, case) in first_or_all(3, SOURCES).into_iter().enumerate() {
         let source = Source::new(case);
         let own = codecs[number % codecs.len()].to_string();
         for codec in named_or_all(&[&own], codecs.map(|it| (it.to_string(), it)), |it| &it.0) {
@@ -335,7 +335,7 @@ fn a_proxy_from_the_decode_of_a_ladder_is_identical() {
         ),
     ];
     let cases = SOURCES.into_iter().chain(others).enumerate();
-    let named = ["open-gop.mp4", "variable.mp4", "interlaced.mov", "deep.mov"];
+    let named = ["variable.mp4", "interlaced.mov"];
 
     for (number, case) in named_or_all(&named, cases, |(_, case)| case.0) {
         let source = Source::new(case);
@@ -431,7 +431,7 @@ fn h264_proxies_and_review_files_are_equally_good() {
 
 #[test]
 fn encoded_subclips_are_equally_good() {
-    for case in [SOURCES[0], SOURCES[5]] {
+    for case in first_or_all(1, [SOURCES[0], SOURCES[5]]) {
         let source = Source::new(case);
         let frames = FrameRange { start: 7, end: 66 };
         let task = |frames, output| {

@@ -19,6 +19,7 @@ if [ "${1:-}" = --short ]; then
   scale=1
 fi
 first=${FIRST:-$first}
+export REELMESH_ALL_CASES=1
 
 # The first argument is the number of seeds at the short size.
 simulate() {

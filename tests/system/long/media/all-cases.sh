@@ -39,5 +39,5 @@ export REELMESH_ALL_CASES=1
 tests/support/rust-test.sh --package node-ingest --lib in_place::tests::random
 tests/support/rust-test.sh --package node-publish --lib publishing_continues_after_a_kill
 tests/support/rust-test.sh --package coordinator --test simulation \
-  whatever_breaks_nothing whatever_breaks_an_upgrade listens_elsewhere names_no_leader
+  whatever_breaks_nothing whatever_breaks_an_upgrade a_revoked_user listens_elsewhere names_no_leader
 tests/support/rust-test.sh --test-threads num-cpus --package worker --test media "${tests[@]}"

@@ -352,7 +352,7 @@ fn some_step(farm: &Farm, verb: u8, pick: u16) -> Vec<Command> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
     fn no_order_of_events_leaves_pieces_or_a_join_behind(

@@ -85,7 +85,7 @@ fn a_range_is_a_part_of_the_whole_proxy() {
         ("intra.mkv", plain.clone(), "-c:v prores_aw -c:a pcm_s16le".to_owned()),
         ("intra.mxf", plain, "-c:v prores_aw -c:a pcm_s16le".to_owned()),
     ];
-    let names = ["long-gop.mov", "variable.mp4", "sequential.flv", "held.mov"];
+    let names = ["long-gop.mov", "variable.mp4"];
 
     for (name, graph, options) in named_or_all(&names, cases, |case| case.0) {
         let source = Source::new(name, &graph, &options);

@@ -327,7 +327,7 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         ("in.mkv", MPEG4, "-c:a pcm_s16le"),
         ("in.mov", "-c:v prores_aw", ""),
     ];
-    for (name, codec, options) in first_or_all(3, cases) {
+    for (name, codec, options) in first_or_all(2, cases) {
         // The noise makes each frame larger than the damage.
         let source = Source::new(name, &format!(",noise=alls=6:allf=t {codec} {options}"));
         // This packet is frame 20 or 21.
