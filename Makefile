@@ -46,7 +46,7 @@ long-test: ## Run the tests that are too slow for CI; all of them take hours (te
 		--changed '$(CHANGED)' --size '$(SIZE)' $(if $(LIST),--list)
 
 bench: ## Measure the figures in docs/internals/performance.md (bench/scripts)
-	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) bench/scripts --minutes 120
+	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) bench/scripts --recursive --minutes 120
 
 screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy of the footage)
 	@scripts/setup.sh run web test $(if $(CLIP),,footage-sources)

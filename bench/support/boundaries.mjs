@@ -1,4 +1,4 @@
-// Measures the drop in quality at the boundaries between pieces, for `bench/scripts/quality.mjs`.
+// Measures the drop in quality at the boundaries between pieces, for `bench/scripts/media/quality.mjs`.
 //
 // The sources need more than the smallest rendition's bit rate, and are equally complex throughout. So any drop is
 // caused by the encoder.

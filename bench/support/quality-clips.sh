@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds ten 1080p30 clips of 8 s and of different kinds, for `bench/scripts/quality.mjs`.
+# Builds ten 1080p30 clips of 8 s and of different kinds, for `bench/scripts/media/quality.mjs`.
 #
 #   bench/support/quality-clips.sh DIR
 #

@@ -9,7 +9,7 @@
 //! `list_bench --raise-level VIDEOS` does only that.
 //!
 //! `list_bench --data-folder FOLDER VIDEOS` only writes such a library into an empty data folder,
-//! for `bench/scripts/library.mjs`.
+//! for `bench/scripts/library/library.mjs`.
 
 #![allow(clippy::print_stdout, reason = "that is what it is for")]
 

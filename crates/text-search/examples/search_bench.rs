@@ -1,6 +1,6 @@
 //! Indexes generated speech, and prints the latency of searches and the peak memory as JSON lines.
 //!
-//! Usage: `search_bench FOLDER HOURS`. `bench/scripts/transcript-search.mjs` runs it.
+//! Usage: `search_bench FOLDER HOURS`. `bench/scripts/library/transcript-search.mjs` runs it.
 
 #![expect(clippy::print_stdout, reason = "the results are the output")]
 

@@ -2,15 +2,15 @@
 // fails if the larger plan takes more than 2 s, or more than twelve times as long. `shoot-day.mjs` measures the upload
 // of small files.
 //
-//   node bench/scripts/ingest-plan.mjs PROGRAM [--rounds 7]
+//   node bench/scripts/ingest/ingest-plan.mjs PROGRAM [--rounds 7]
 //
 // @build release
 
 import assert from "node:assert/strict";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { pause } from "../../tests/support/wait.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { pause } from "../../../tests/support/wait.mjs";
 
 const LIMIT_MS = 2000;
 const GROWTH_MAX = 12;

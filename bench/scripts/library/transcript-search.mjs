@@ -1,15 +1,15 @@
 // Measures the index of transcripts with generated speech: searches with excerpts for a page of 50, and memory.
 // Targets for 10,000 hours: under 100 ms at p99, and at most 300 MB. Time in the catalogue and in HTTP isn't included.
 //
-//   node bench/scripts/transcript-search.mjs [--hours N]
+//   node bench/scripts/library/transcript-search.mjs [--hours N]
 //
 // @build none
 
 import assert from "node:assert/strict";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { jsonLines, run, temporaryFolder } from "../../tests/support/process.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { jsonLines, run, temporaryFolder } from "../../../tests/support/process.mjs";
 
 /** The node's caches of parsed transcripts, which the index alone doesn't have. */
 const CACHES_MB = 34;

@@ -1,15 +1,15 @@
 // Measures signing in: whether the time of a refusal tells that a name exists, and how lists are served while a hundred
 // people sign in at once.
 //
-//     node bench/scripts/sign-in.mjs PROGRAM
+//     node bench/scripts/library/sign-in.mjs PROGRAM
 //
 // @build release
 
 import { readFileSync } from "node:fs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { choosePassword } from "../../tests/support/people.mjs";
-import { pause } from "../../tests/support/wait.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { choosePassword } from "../../../tests/support/people.mjs";
+import { pause } from "../../../tests/support/wait.mjs";
 
 const [, program] = readArguments("sign-in.mjs PROGRAM");
 const PASSWORD = "correct horse battery";

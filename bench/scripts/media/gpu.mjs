@@ -1,6 +1,6 @@
 // Compares the CPU time that workers use outside the GPU driver with that of software rendering, for 4K HEVC 10-bit.
 //
-//   node bench/scripts/gpu.mjs PROGRAM [--frames 50]
+//   node bench/scripts/media/gpu.mjs PROGRAM [--frames 50]
 //
 // The GPU is a stand-in, so this says nothing about a GPU's speed. Both figures cover all workers of a video, including
 // its probe and posters. Exits with 1 if a goal is missed.
@@ -11,10 +11,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { createDriver, gpuInState, render } from "../../tests/support/standin-gpu.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { createDriver, gpuInState, render } from "../../../tests/support/standin-gpu.mjs";
 
 const [given, program] = readArguments("gpu.mjs PROGRAM [--frames N]", { frames: 50 });
 const SOURCES = [

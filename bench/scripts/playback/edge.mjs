@@ -2,7 +2,7 @@
 // (h2load), and HTTP/3 against HTTP/2 of the same node (with our own `fetch`, because Debian's h2load has no
 // HTTP/3).
 //
-//   node bench/scripts/edge.mjs PROGRAM [SECONDS] [ROUNDS] [only: h1,h2,h3]
+//   node bench/scripts/playback/edge.mjs PROGRAM [SECONDS] [ROUNDS] [only: h1,h2,h3]
 //
 // Both serve the same file with the same certificate. Each figure is the median of several rounds, in which
 // the servers alternate. Client and server share the CPU, so only the ratios are meaningful.
@@ -15,13 +15,13 @@ import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { isOk } from "../../tests/support/api.mjs";
-import { makeReel } from "../../tests/support/files.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { freePort, temporaryFolder } from "../../tests/support/process.mjs";
-import { createCertificate, startNginx } from "../../tests/support/proxy.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { until } from "../../tests/support/wait.mjs";
+import { isOk } from "../../../tests/support/api.mjs";
+import { makeReel } from "../../../tests/support/files.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { freePort, temporaryFolder } from "../../../tests/support/process.mjs";
+import { createCertificate, startNginx } from "../../../tests/support/proxy.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { until } from "../../../tests/support/wait.mjs";
 
 const [program = "target/release/reelmesh", seconds = "4", rounds = "5", only = "h1,h2,h3"] = process.argv.slice(2);
 const fetcher = join(dirname(program), "examples", "fetch");

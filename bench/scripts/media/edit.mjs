@@ -1,7 +1,7 @@
 // Compares edit proxies, subclips, posters and sprite sheets with the ffmpeg command for the same job on the
 // same file: wall time, CPU time, memory, size, and SSIM against the original.
 //
-//   node bench/scripts/edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
+//   node bench/scripts/media/edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
 //     [--sources h264,prores,hevc] [--presets NAME,NAME] [--rounds 3] [--no-quality]
 //
 // PROGRAM is target/release/reelmesh. The stills also need target/release/examples/worker_bench next to it.
@@ -14,13 +14,13 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run } from "../../tests/support/process.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { pause } from "../../tests/support/wait.mjs";
-import { SOURCES, sourceFile } from "../support/render-sources.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run } from "../../../tests/support/process.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { pause } from "../../../tests/support/wait.mjs";
+import { SOURCES, sourceFile } from "../../support/render-sources.mjs";
 
 /** For each preset, the ffmpeg options that write the same codec. */
 const PRESETS = {

@@ -1,7 +1,7 @@
 // Measures the upload-to-ready time of one video on 1, 2 and 4 nodes, and the scaling efficiency. Each node
 // gets the same CPU share through a cgroup.
 //
-//   node bench/scripts/nodes.mjs PROGRAM CLIP [--nodes 1,2,4] [--share 0.45]
+//   node bench/scripts/cluster/nodes.mjs PROGRAM CLIP [--nodes 1,2,4] [--share 0.45]
 //
 // `--share` is in CPUs; the default is the most that four nodes can have at the same time on this machine.
 // Needs root for the cgroups.
@@ -14,11 +14,11 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestCluster } from "../../tests/support/node.mjs";
-import { atExit, run } from "../../tests/support/process.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestCluster } from "../../../tests/support/node.mjs";
+import { atExit, run } from "../../../tests/support/process.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
 
 const usage = "nodes.mjs PROGRAM CLIP [--nodes 1,2,4] [--share PROCESSORS]";
 const [options, program, clip] = readArguments(usage, { nodes: "1,2,4", share: 0 });

@@ -1,7 +1,7 @@
 // Measures how often files cross the link between two sites, and what packet loss costs, beside rsync with CUBIC and
 // with BBR. Berlin has two voters and the origin. Lyon has one voter and a delivery folder, and no access to the origin.
 //
-//   node bench/scripts/link.mjs PROGRAM [--only ROW,ROW] [--rounds 3] [--limit 15] [--fast-mb 400]
+//   node bench/scripts/cluster/link.mjs PROGRAM [--only ROW,ROW] [--rounds 3] [--limit 15] [--fast-mb 400]
 //
 //   delivery    Berlin uploads a card, and Lyon's folder gets the proxies.
 //   card        Lyon uploads a card, and its folder gets the proxies.
@@ -24,18 +24,18 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { waitUntilRendered } from "../../tests/support/farm/files.mjs";
-import { enterNamespaces, skip } from "../../tests/support/farm/namespaces.mjs";
-import { freeBox } from "../../tests/support/files.mjs";
-import { renditionsOf, segmentsOf } from "../../tests/support/playlists.mjs";
-import { run, start } from "../../tests/support/process.mjs";
-import { SiteCluster } from "../../tests/support/sites/cluster.mjs";
-import { EmulatedLink } from "../../tests/support/sites/link.mjs";
-import { addressAt, onDesk, onServer, withoutLocalNode } from "../../tests/support/sites/network.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
-import { measureRound, printTable } from "../support/comparison.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { waitUntilRendered } from "../../../tests/support/farm/files.mjs";
+import { enterNamespaces, skip } from "../../../tests/support/farm/namespaces.mjs";
+import { freeBox } from "../../../tests/support/files.mjs";
+import { renditionsOf, segmentsOf } from "../../../tests/support/playlists.mjs";
+import { run, start } from "../../../tests/support/process.mjs";
+import { SiteCluster } from "../../../tests/support/sites/cluster.mjs";
+import { EmulatedLink } from "../../../tests/support/sites/link.mjs";
+import { addressAt, onDesk, onServer, withoutLocalNode } from "../../../tests/support/sites/network.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
+import { measureRound, printTable } from "../../support/comparison.mjs";
 
 const SCENARIOS = { delivery, card, downloads, pull, download, viewers, fast };
 const [options, binary] = readArguments("link.mjs PROGRAM [OPTIONS]", {

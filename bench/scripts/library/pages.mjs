@@ -1,7 +1,7 @@
 // Opens 4000 pages' event streams at one node, sends 500 uploads at once to it, and measures how long health checks take
 // meanwhile. The page after the last one must be told to wait. Target: every health check within 100 ms.
 //
-//     node bench/scripts/pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
+//     node bench/scripts/library/pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
 //
 // @build release
 
@@ -10,11 +10,11 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
-import { uploadRequest } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { percentile } from "../../tests/support/statistics.mjs";
-import { pause } from "../../tests/support/wait.mjs";
+import { uploadRequest } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { percentile } from "../../../tests/support/statistics.mjs";
+import { pause } from "../../../tests/support/wait.mjs";
 
 const PIECE = 64 * 1024;
 const PIECES = 16;

@@ -5,7 +5,7 @@
 // Lighthouse makes the CPU four times slower to imitate a phone. That is too much for a slow machine, so the factor follows
 // Lighthouse's own benchmark.
 //
-//   [RUNS=5] [VIDEOS=6] node bench/scripts/lighthouse.mjs [PROGRAM]
+//   [RUNS=5] [VIDEOS=6] node bench/scripts/library/lighthouse.mjs [PROGRAM]
 //
 // @setup bench
 // @build release
@@ -13,13 +13,13 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { makeReel } from "../../tests/support/files.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run } from "../../tests/support/process.mjs";
-import { median } from "../../tests/support/statistics.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { makeReel } from "../../../tests/support/files.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run } from "../../../tests/support/process.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
 
-process.chdir(join(import.meta.dirname, "../.."));
+process.chdir(join(import.meta.dirname, "../../.."));
 const [program = "target/release/reelmesh"] = process.argv.slice(2);
 const runs = Number(process.env.RUNS ?? 5);
 const chromium = [

@@ -1,6 +1,6 @@
 // Compares `reelmesh pull` with one `ffmpeg -c copy` and a sync for each event, on 1080p ProRes HQ in MXF.
 //
-//   node bench/scripts/pull.mjs PROGRAM [--events 100] [--rounds 3]
+//   node bench/scripts/media/pull.mjs PROGRAM [--events 100] [--rounds 3]
 //
 // For a short run, use --events 10 --rounds 1. With 100 events, the originals and the output take 10 GB of disk space,
 // and each round up to 5 GB more on the node.
@@ -12,17 +12,17 @@ import assert from "node:assert/strict";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { blobPath } from "../../tests/support/files.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { mediaBytes, readPullList } from "../../tests/support/pulls/folder.mjs";
-import { frameHashes } from "../../tests/support/pulls/media.mjs";
-import { FPS, formatTimecode } from "../../tests/support/pulls/timecode.mjs";
-import { edl } from "../../tests/support/pulls/timelines.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { measureRound, prepareMachine, printTable } from "../support/comparison.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { blobPath } from "../../../tests/support/files.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { mediaBytes, readPullList } from "../../../tests/support/pulls/folder.mjs";
+import { frameHashes } from "../../../tests/support/pulls/media.mjs";
+import { FPS, formatTimecode } from "../../../tests/support/pulls/timecode.mjs";
+import { edl } from "../../../tests/support/pulls/timelines.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { measureRound, prepareMachine, printTable } from "../../support/comparison.mjs";
 
 const [options, program] = readArguments("pull.mjs PROGRAM [OPTIONS]", { events: 100, rounds: 3 });
 /** The highest acceptable ratios to ffmpeg's time and bytes. */

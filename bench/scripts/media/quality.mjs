@@ -2,7 +2,7 @@
 // kinds. The figures do not depend on time or load, so one round is enough. It also measures the worst boundary between
 // two pieces; `--only boundaries` measures nothing else.
 //
-//   node bench/scripts/quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]
+//   node bench/scripts/media/quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]
 //
 // FOLDER has 1080p30 clips, as `quality-clips.sh` makes them. `--ffmpeg` is one with the filter libvmaf, which
 // Debian's lacks; it only measures.
@@ -17,13 +17,13 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { downloadRendition, RUNGS } from "../../tests/support/ladder.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run } from "../../tests/support/process.mjs";
-import { mean, sum } from "../../tests/support/statistics.mjs";
-import { showBoundaries } from "../support/boundaries.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { downloadRendition, RUNGS } from "../../../tests/support/ladder.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run } from "../../../tests/support/process.mjs";
+import { mean, sum } from "../../../tests/support/statistics.mjs";
+import { showBoundaries } from "../../support/boundaries.mjs";
 
 const usage = "quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]";
 const [{ only, ffmpeg }, program, folder] = readArguments(usage, { only: "", ffmpeg: "target/vmaf/ffmpeg" });

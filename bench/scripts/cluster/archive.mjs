@@ -1,6 +1,6 @@
 // Compares archiving and restoring with rclone, on a SeaweedFS bucket and on a folder, and measures the node's memory.
 //
-//   node bench/scripts/archive.mjs PROGRAM [--rounds 3] [--files 4] [--size MIB] [--stores bucket,folder]
+//   node bench/scripts/cluster/archive.mjs PROGRAM [--rounds 3] [--files 4] [--size MIB] [--stores bucket,folder]
 //
 // For a short run, use --rounds 1 --size 256. Archiving ends when the archive's copies are verified, and restoring when
 // the node has the verified files. The baselines are `rclone copy` with `rclone check --download`, and `rclone copy`.
@@ -10,13 +10,18 @@
 
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { bucketSection, folderSection, startSeaweed, waitForArchives } from "../../tests/support/storage/archives.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
-import { watchMemory } from "../support/process-usage.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import {
+  bucketSection,
+  folderSection,
+  startSeaweed,
+  waitForArchives,
+} from "../../../tests/support/storage/archives.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
+import { watchMemory } from "../../support/process-usage.mjs";
 
 const defaults = { rounds: 3, files: 4, size: 512, stores: "bucket,folder" };
 const [options, program] = readArguments("archive.mjs PROGRAM [OPTIONS]", defaults);

@@ -1,7 +1,7 @@
 // Measures how soon any second of a one-hour 1080p30 video plays, while the node is still rendering that video.
 // Exits with 1 if the target is missed.
 //
-//   node bench/scripts/seek.mjs PROGRAM CLIP [--formats mp4,mov,mxf,ts] [--clients NAME,NAME] [--seeks 3]
+//   node bench/scripts/playback/seek.mjs PROGRAM CLIP [--formats mp4,mov,mxf,ts] [--clients NAME,NAME] [--seeks 3]
 //                               [--kbps 4000] [--keep-top never] [--seed 1]
 //
 // The clients are largest, smallest, multivariant, segment, gstreamer and browser. They run in the given order, each
@@ -16,15 +16,15 @@ import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { cpus } from "node:os";
 import { createInterface } from "node:readline";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { seeded } from "../../tests/support/chance.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { start } from "../../tests/support/process.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { CLIENTS, PLAY_SECONDS } from "../support/seek-clients.mjs";
-import { DURATION_S, FORMATS, makeSource } from "../support/seek-sources.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { seeded } from "../../../tests/support/chance.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { start } from "../../../tests/support/process.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { CLIENTS, PLAY_SECONDS } from "../../support/seek-clients.mjs";
+import { DURATION_S, FORMATS, makeSource } from "../../support/seek-sources.mjs";
 
 const TARGET_S = 3;
 /** The background render doesn't get this far during a run. */

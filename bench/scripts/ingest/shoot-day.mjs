@@ -1,7 +1,7 @@
 // Compares the fixed costs of a shoot day with the strongest peer: many short clips with tuned ffmpeg, and a card of
 // small files and one large file with `rsync --fsync`, the latter also over SSH. Run it on an idle machine.
 //
-//   node bench/scripts/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
+//   node bench/scripts/ingest/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
 //     [--older BINARY] [--no-older]
 //
 // `--older`, or the variable OLDER, names the released binary that is measured too.
@@ -14,16 +14,16 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { removeFolder, run, stop, temporaryFolder } from "../../tests/support/process.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { pause } from "../../tests/support/wait.mjs";
-import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../support/comparison.mjs";
-import { watchMemory } from "../support/process-usage.mjs";
-import { startDaemon, startSshServer } from "../support/rsync-servers.mjs";
-import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { removeFolder, run, stop, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { pause } from "../../../tests/support/wait.mjs";
+import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../../support/comparison.mjs";
+import { watchMemory } from "../../support/process-usage.mjs";
+import { startDaemon, startSshServer } from "../../support/rsync-servers.mjs";
+import { renderSmallest } from "../../support/tuned-ffmpeg.mjs";
 
 const CLIPS = 40;
 const SMALL_FILES = 2000;

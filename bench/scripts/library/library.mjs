@@ -1,6 +1,6 @@
 // Measures the real program with a large library: its start, its memory, the storage report, and lists under load.
 //
-//   [ROUNDS=3] node bench/scripts/library.mjs PROGRAM CLIP [--only start,lists,storage] [--older PROGRAM]
+//   [ROUNDS=3] node bench/scripts/library/library.mjs PROGRAM CLIP [--only start,lists,storage] [--older PROGRAM]
 //
 // target/release/examples/list_bench must be next to PROGRAM. An older program is measured in turns with the new one.
 //
@@ -12,13 +12,13 @@ import assert from "node:assert/strict";
 import { appendFileSync, cpSync, readFileSync, rmSync } from "node:fs";
 import { Agent, get } from "node:http";
 import { basename, dirname, join } from "node:path";
-import { fetchJson, isOk } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { freeBox } from "../../tests/support/files.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { median, percentile } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
+import { fetchJson, isOk } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { freeBox } from "../../../tests/support/files.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median, percentile } from "../../../tests/support/statistics.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
 
 const usage = "library.mjs PROGRAM CLIP [--only start,lists,storage] [--older PROGRAM]";
 const [{ only, older }, program, clip] = readArguments(usage, { only: "start,lists,storage", older: "" });

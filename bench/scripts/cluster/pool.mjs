@@ -1,6 +1,6 @@
 // Measures how quickly pool workers start and stop, and the costs that the simulation of a large farm uses.
 //
-//   node bench/scripts/pool.mjs PROGRAM CLIP [--rounds 5]
+//   node bench/scripts/cluster/pool.mjs PROGRAM CLIP [--rounds 5]
 //
 // Times come from polling the API every few milliseconds, and from job logs. Exits with 1 if a goal is missed.
 //
@@ -11,13 +11,13 @@
 
 import { chmodSync, copyFileSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { FarmCluster, isPiece } from "../../tests/support/farm/cluster.mjs";
-import { enterNamespaces } from "../../tests/support/farm/namespaces.mjs";
-import { PoolWorker } from "../../tests/support/farm/workers.mjs";
-import { stop, temporaryFolder } from "../../tests/support/process.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { until } from "../../tests/support/wait.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { FarmCluster, isPiece } from "../../../tests/support/farm/cluster.mjs";
+import { enterNamespaces } from "../../../tests/support/farm/namespaces.mjs";
+import { PoolWorker } from "../../../tests/support/farm/workers.mjs";
+import { stop, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { until } from "../../../tests/support/wait.mjs";
 
 const [options, binary, clip] = readArguments("pool.mjs PROGRAM CLIP [--rounds N]", { rounds: 5 });
 const program = await enterNamespaces(binary);

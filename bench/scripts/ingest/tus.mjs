@@ -2,7 +2,7 @@
 // one PATCH, the time to take over from a stalled connection, and the node's memory during 200 parallel
 // uploads.
 //
-//   node bench/scripts/tus.mjs PROGRAM [MIB] [RUNS]
+//   node bench/scripts/ingest/tus.mjs PROGRAM [MIB] [RUNS]
 //
 // @tus/server is loaded from $CLIENTS/node_modules (default target/clients) and installed from npm if it is
 // missing. Reelmesh hashes and syncs the data before it responds; @tus/server does neither.
@@ -16,17 +16,17 @@ import http from "node:http";
 import os from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { fetchJson, uploadRequest } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { installPackages } from "../../tests/support/packages.mjs";
-import { freePort, start, temporaryFolder } from "../../tests/support/process.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
-import { warm } from "../support/warm-memory.mjs";
+import { fetchJson, uploadRequest } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { installPackages } from "../../../tests/support/packages.mjs";
+import { freePort, start, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
+import { warm } from "../../support/warm-memory.mjs";
 
 const [, program, mib = "512", runs = "5"] = readArguments("tus.mjs PROGRAM [MIB] [RUNS]");
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../..");
+const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
 const clients = path.resolve(process.env.CLIENTS ?? path.join(root, "target/clients"));
 const MIB = 1024 * 1024;
 const AT_ONCE = 200;

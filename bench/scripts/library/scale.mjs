@@ -1,6 +1,6 @@
 // Compares two realistic libraries, one ten times the size of the other: the costs that have targets, and every route.
 //
-//   node bench/scripts/scale.mjs PROGRAM [--files 100000] [--card 500] [--rounds 5] [--parts targets,routes]
+//   node bench/scripts/library/scale.mjs PROGRAM [--files 100000] [--card 500] [--rounds 5] [--parts targets,routes]
 //                                        [--folder PATH]
 //
 // `--files` is the larger size, and `--card` the number of files on a card. The targets are for the default sizes.
@@ -15,11 +15,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { temporaryFolder } from "../../tests/support/process.mjs";
-import { Library } from "../support/scale/library.mjs";
-import { compareRoutes, measureRoutes } from "../support/scale/routes.mjs";
-import { measureChanges, measureRestart, printTargets, untilIdle } from "../support/scale/targets.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { temporaryFolder } from "../../../tests/support/process.mjs";
+import { Library } from "../../support/scale/library.mjs";
+import { compareRoutes, measureRoutes } from "../../support/scale/routes.mjs";
+import { measureChanges, measureRestart, printTargets, untilIdle } from "../../support/scale/targets.mjs";
 
 const usage = "scale.mjs PROGRAM [--files 100000] [--card 500] [--rounds 5] [--parts targets,routes] [--folder PATH]";
 const defaults = { files: 100_000, card: 500, rounds: 5, parts: "targets,routes", folder: "" };

@@ -1,7 +1,7 @@
 // Measures each importer with its worst known inputs at the size limit, each on a new node.
 // Targets: at most 5 s, and eight times the file's size in added peak memory. Both include indexing.
 //
-//   node bench/scripts/imports.mjs PROGRAM [--only lut,fields/full] [--scale 0.01] [--list]
+//   node bench/scripts/library/imports.mjs PROGRAM [--only lut,fields/full] [--scale 0.01] [--list]
 //
 // --scale shrinks the files to check the script itself; the targets don't apply then.
 //
@@ -10,13 +10,13 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson, uploadRequest } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { isRunning, removeFolder, run } from "../../tests/support/process.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { IMPORTERS, INDEXED_WORD } from "../support/import-inputs.mjs";
-import { cpuSeconds, watchMemory } from "../support/process-usage.mjs";
+import { fetchJson, uploadRequest } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { isRunning, removeFolder, run } from "../../../tests/support/process.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { IMPORTERS, INDEXED_WORD } from "../../support/import-inputs.mjs";
+import { cpuSeconds, watchMemory } from "../../support/process-usage.mjs";
 
 const TARGET_SECONDS = 5;
 const TARGET_FACTOR = 8;

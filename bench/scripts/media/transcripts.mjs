@@ -1,7 +1,7 @@
 // Compares speech recognition on one node with faster-whisper alone on the whole file: CPU time, word error rate (WER),
 // word times, words lost between pieces and windows, and words invented for music.
 //
-//   node bench/scripts/transcripts.mjs PROGRAM [--model tiny] [--seconds 610] [--only speech,silence,music,real]
+//   node bench/scripts/media/transcripts.mjs PROGRAM [--model tiny] [--seconds 610] [--only speech,silence,music,real]
 //
 // For a short run, pass `--seconds 90 --only speech,real`.
 // `speech` and `silence` are synthetic, so that their word times are known. `real` has three speakers; to add others,
@@ -14,13 +14,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { basename, join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { installEngine, setUpSpeech, startWithEngine } from "../../tests/support/speech.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { cpuSeconds } from "../support/process-usage.mjs";
-import { joinRealSpeech } from "../support/real-speech.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { installEngine, setUpSpeech, startWithEngine } from "../../../tests/support/speech.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { cpuSeconds } from "../../support/process-usage.mjs";
+import { joinRealSpeech } from "../../support/real-speech.mjs";
 
 const [options, program] = readArguments("transcripts.mjs PROGRAM [OPTIONS]", {
   model: "tiny",
@@ -28,7 +28,7 @@ const [options, program] = readArguments("transcripts.mjs PROGRAM [OPTIONS]", {
   "older-seconds": 28,
   only: "speech,silence,music,real",
 });
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const FOLDER = join(ROOT, "target/speech");
 const SPOKEN = `spoken-${options.seconds}`;
 const NUMBERS = "zero one two three four five six seven eight nine ten".split(" ");

@@ -1,7 +1,7 @@
 // Compares publishing through a peer with publishing directly to a folder, in three clusters of two nodes. In each,
 // node b gets the uploads and renders, and node a doesn't render.
 //
-//   node bench/scripts/origin.mjs PROGRAM [--rounds 5] [--seconds 300] [--subclip-mb 500]
+//   node bench/scripts/cluster/origin.mjs PROGRAM [--rounds 5] [--seconds 300] [--subclip-mb 500]
 //
 // For a short run, use --rounds 1 --seconds 30 --subclip-mb 50. The defaults need about 15 GB of disk space.
 //
@@ -17,15 +17,15 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { FarmCluster } from "../../tests/support/farm/cluster.mjs";
-import { waitUntilRendered } from "../../tests/support/farm/files.mjs";
-import { enterNamespaces } from "../../tests/support/farm/namespaces.mjs";
-import { renditionsOf, segmentsOf } from "../../tests/support/playlists.mjs";
-import { atExit, run, temporaryFolder } from "../../tests/support/process.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { measureRound, prepareMachine, printTable } from "../support/comparison.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { FarmCluster } from "../../../tests/support/farm/cluster.mjs";
+import { waitUntilRendered } from "../../../tests/support/farm/files.mjs";
+import { enterNamespaces } from "../../../tests/support/farm/namespaces.mjs";
+import { renditionsOf, segmentsOf } from "../../../tests/support/playlists.mjs";
+import { atExit, run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { measureRound, prepareMachine, printTable } from "../../support/comparison.mjs";
 
 const [options, binary] = readArguments("origin.mjs PROGRAM [OPTIONS]", { rounds: 5, seconds: 300, "subclip-mb": 500 });
 const program = await enterNamespaces(binary, { keepsTmp: true });

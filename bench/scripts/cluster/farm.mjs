@@ -1,6 +1,6 @@
 // Measures how well a farm shares one long video: its efficiency, the bytes fetched and the work lost.
 //
-//   node bench/scripts/farm.mjs PROGRAM [--only ROW,ROW] [--scale 1] [--cores 0.15]
+//   node bench/scripts/cluster/farm.mjs PROGRAM [--only ROW,ROW] [--scale 1] [--cores 0.15]
 //
 // Each pool worker has one slot and `--cores` of CPU time. The voter is unrestricted, and has no slots. The rows are:
 //
@@ -17,15 +17,20 @@
 
 import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { attemptsIn, createEncodedSubclip, createProxy, waitUntilRendered } from "../../tests/support/farm/files.mjs";
-import { enterNamespaces } from "../../tests/support/farm/namespaces.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { sum } from "../../tests/support/statistics.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { prepareCpuLimits } from "../support/cpu-limits.mjs";
-import { MeteredFarm } from "../support/metered-farm.mjs";
-import { cpuSeconds } from "../support/process-usage.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import {
+  attemptsIn,
+  createEncodedSubclip,
+  createProxy,
+  waitUntilRendered,
+} from "../../../tests/support/farm/files.mjs";
+import { enterNamespaces } from "../../../tests/support/farm/namespaces.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { sum } from "../../../tests/support/statistics.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { prepareCpuLimits } from "../../support/cpu-limits.mjs";
+import { MeteredFarm } from "../../support/metered-farm.mjs";
+import { cpuSeconds } from "../../support/process-usage.mjs";
 
 const WORKERS = 8;
 const FRAME_RATE = 25;

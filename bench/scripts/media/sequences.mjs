@@ -1,6 +1,6 @@
 // Measures image sequences on a single node. Run it on an idle machine.
 //
-//   node bench/scripts/sequences.mjs PROGRAM CLIP [--parts latency,render,inspect,memory,long] [OPTIONS]
+//   node bench/scripts/media/sequences.mjs PROGRAM CLIP [--parts latency,render,inspect,memory,long] [OPTIONS]
 //
 //   latency  From a new or rewritten 2K frame being complete until a viewer has downloaded it in the top rendition.
 //            Target: 5 s.  [--folders in_place,watch] [--samples 20]
@@ -22,18 +22,18 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { seeded } from "../../tests/support/chance.mjs";
-import { FarmCluster } from "../../tests/support/farm/cluster.mjs";
-import { decode } from "../../tests/support/farm/frames.mjs";
-import { renditionsOf, segmentAt } from "../../tests/support/playlists.mjs";
-import { atExit, removeFolder } from "../../tests/support/process.mjs";
-import { exrFrame, framePath, numbers } from "../../tests/support/sequences/frames.mjs";
-import { fetchSegments, saveMp4 } from "../../tests/support/sequences/playback.mjs";
-import { median } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
-import { cpuSeconds, watchMemory } from "../support/process-usage.mjs";
-import { renderWithPeer } from "../support/sequence-peer.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { seeded } from "../../../tests/support/chance.mjs";
+import { FarmCluster } from "../../../tests/support/farm/cluster.mjs";
+import { decode } from "../../../tests/support/farm/frames.mjs";
+import { renditionsOf, segmentAt } from "../../../tests/support/playlists.mjs";
+import { atExit, removeFolder } from "../../../tests/support/process.mjs";
+import { exrFrame, framePath, numbers } from "../../../tests/support/sequences/frames.mjs";
+import { fetchSegments, saveMp4 } from "../../../tests/support/sequences/playback.mjs";
+import { median } from "../../../tests/support/statistics.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
+import { cpuSeconds, watchMemory } from "../../support/process-usage.mjs";
+import { renderWithPeer } from "../../support/sequence-peer.mjs";
 import {
   CACHE,
   COMPRESSIONS,
@@ -45,7 +45,7 @@ import {
   SIZES,
   sourceFrames,
   VIEWS,
-} from "../support/sequence-sources.mjs";
+} from "../../support/sequence-sources.mjs";
 
 const SOURCE_2K = { size: "2k", compression: "zip", view: "aces2" };
 const LIMIT_SECONDS = 1800;

@@ -1,7 +1,7 @@
 // Compares the time from the start of an upload until the video is ready with the time that tuned ffmpeg takes for
 // the same four renditions, and then their SSIM and bit rate. Run it on an idle machine.
 //
-//   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-lazy] [--no-quality]
+//   node bench/scripts/media/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-lazy] [--no-quality]
 //     [--no-proxy] [--older BINARY] [--no-older]
 //
 // `--older`, or the variable OLDER, names the released binary that is measured too.
@@ -16,16 +16,16 @@
 
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { fetchJson } from "../../tests/support/api.mjs";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { downloadRendition } from "../../tests/support/ladder.mjs";
-import { TestNode } from "../../tests/support/node.mjs";
-import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { median, sum } from "../../tests/support/statistics.mjs";
-import { pause, until } from "../../tests/support/wait.mjs";
-import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../support/comparison.mjs";
-import { SOURCES, sourceFile } from "../support/render-sources.mjs";
-import { floor, lazyFloor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
+import { fetchJson } from "../../../tests/support/api.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { downloadRendition } from "../../../tests/support/ladder.mjs";
+import { TestNode } from "../../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../../tests/support/process.mjs";
+import { median, sum } from "../../../tests/support/statistics.mjs";
+import { pause, until } from "../../../tests/support/wait.mjs";
+import { measureRound, prepareMachine, printTable, releasedBinary, SETTLE_MS } from "../../support/comparison.mjs";
+import { SOURCES, sourceFile } from "../../support/render-sources.mjs";
+import { floor, lazyFloor, RENDITIONS, render } from "../../support/tuned-ffmpeg.mjs";
 
 /** The source that should be ready within `TARGET_SECONDS`. */
 const TIMED_SOURCE = "h264-60";

@@ -1,7 +1,7 @@
 // Fills three nodes with a realistic library, and checks that refusals, snapshots and a joining node cause no election,
 // and that the nodes write their snapshots at a clean stop.
 //
-//   node bench/scripts/scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]
+//   node bench/scripts/cluster/scale-cluster.mjs PROGRAM [--files 1000000] [--card 500] [--extra 0] [--folder PATH]
 //
 // `--extra` adds sidecar files to each card. They upload in batches, so the fill is faster, but has fewer videos.
 // With `--folder`, the cluster is kept, and the same command resumes an interrupted fill. The report covers all runs
@@ -16,12 +16,12 @@ import { createReadStream, readdirSync, readFileSync, rmSync, statSync } from "n
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { readArguments } from "../../tests/support/arguments.mjs";
-import { temporaryFolder } from "../../tests/support/process.mjs";
-import { until } from "../../tests/support/wait.mjs";
-import { Client } from "../support/scale/client.mjs";
-import { memoryOf, PATIENCE_S } from "../support/scale/cluster.mjs";
-import { Library, REFUSALS } from "../support/scale/library.mjs";
+import { readArguments } from "../../../tests/support/arguments.mjs";
+import { temporaryFolder } from "../../../tests/support/process.mjs";
+import { until } from "../../../tests/support/wait.mjs";
+import { Client } from "../../support/scale/client.mjs";
+import { memoryOf, PATIENCE_S } from "../../support/scale/cluster.mjs";
+import { Library, REFUSALS } from "../../support/scale/library.mjs";
 
 const FILES_BEFORE_STOP = 10_000;
 
