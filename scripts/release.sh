@@ -51,7 +51,11 @@ cargo update --quiet --workspace
 # The binary names its commit, so the commit is made before the build. It joins the branch afterwards.
 export GIT_AUTHOR_DATE="@$SOURCE_DATE_EPOCH +0000" GIT_COMMITTER_DATE="@$SOURCE_DATE_EPOCH +0000"
 tree=$(export GIT_INDEX_FILE=$work/index && git read-tree HEAD && git add -- "${versioned[@]}" && git write-tree)
-commit=${tagged:-$(git commit-tree -p HEAD -m "Release $version" "$tree")}
+if [ -n "$tagged" ] || [ "$tree" = "$(git rev-parse 'HEAD^{tree}')" ]; then
+  commit=$(git rev-parse HEAD)
+else
+  commit=$(git commit-tree -p HEAD -m "Release $version" "$tree")
+fi
 export REELMESH_COMMIT=${commit:0:8}
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 rustflags="'--remap-path-prefix=$cargo_home=/cargo', '--remap-path-prefix=$PWD=/reelmesh'"
