@@ -14,14 +14,15 @@ use std::iter::{once, successors};
 use std::sync::Arc;
 
 use catalog::Catalog;
+use catalog::access::users::Permissions;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::Format;
-use protocol::id::{CardId, ProjectId, VideoId};
+use protocol::id::{CardId, VideoId};
 use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
-use super::paths::{Link, has_paths, listed};
+use super::paths::{Link, has_paths, listed, located};
 use crate::view::proxy_name;
 
 /// Number of videos that are read at a time. Most names are unique.
@@ -30,6 +31,7 @@ const PAGE_SIZE: usize = 16;
 /// Equal names within the export, and the proxies in ZIP downloads, are left to [`super::paths::assign`].
 pub(super) fn warning(
     catalog: &Catalog,
+    permissions: &Permissions,
     format: Format,
     media_folder: &str,
     exported: &[Exported],
@@ -53,15 +55,16 @@ pub(super) fn warning(
         .map(|one| one.video)
         .collect();
 
-    let trash = Trash::of(catalog, &included);
+    let trash = Trash::of(catalog, permissions);
 
-    let mut names = BTreeSet::new();
+    let mut ambiguous = BTreeSet::new();
     for (id, link, is_proxy) in files.filter(|(id, ..)| !separated_proxies.contains(id)) {
         let Some(video) = catalog.video(id) else {
             continue;
         };
 
-        let path = folded(link.location(media_folder).plain());
+        let location = link.location(media_folder);
+        let path = folded(location.plain());
         let is_rival = |other: &Video| {
             if included.contains(&other.id) || (other.blob.is_some() && other.blob == video.blob) {
                 return false;
@@ -71,43 +74,49 @@ pub(super) fn warning(
             let file = raw.map_or(other, |(_, raw)| raw);
             let mut rival = Link::new(catalog, file, &link.name, is_proxy);
             rival.card = rival.card.or_else(|| trash.card_name(file));
-            folded(rival.location(media_folder).plain()) == path
+
+            // After a card is removed, its videos' folders in the library still have their old paths.
+            let in_own_folder = located(media_folder, rival.path_in_own_folder());
+            [rival.location(media_folder), in_own_folder]
+                .iter()
+                .any(|other| folded(other.plain()) == path)
         };
 
+        // The paths of proxies are compared across projects, as in `ZipPaths`.
+        let is_compared =
+            |other: &&Video| other.project == video.project || (has_paths && is_proxy);
+        let mut trashed = trash.namesakes(video, is_proxy).filter(is_compared);
         if namesakes(catalog, video, is_proxy).any(|other| is_rival(&other))
-            || trash.namesakes(video, is_proxy).any(is_rival)
+            || trashed.any(is_rival)
         {
-            names.insert(link.name.as_str());
+            ambiguous.insert(location.plain().to_owned());
         }
     }
 
-    let names = listed(&names)?;
+    let paths = listed(&ambiguous.iter().map(String::as_str).collect())?;
     Some(format!(
-        "The project has other files with these names, so the NLE can link to the wrong one: {names}. The other files can be in the trash. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
+        "There are other files with these names, so the NLE can link to the wrong one: {paths}. The other files can be in the trash. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
     ))
 }
 
-/// The trash of an export's projects.
+/// The trash of the projects that the user can see.
 #[derive(Default)]
 struct Trash<'a> {
-    /// By project and [`file_key`] of their proxies.
-    videos: BTreeMap<(ProjectId, String), Vec<&'a Video>>,
+    /// By the [`file_key`] of their proxies.
+    videos: BTreeMap<String, Vec<&'a Video>>,
     card_names: BTreeMap<CardId, &'a str>,
 }
 
 impl<'a> Trash<'a> {
-    fn of(catalog: &'a Catalog, exported: &BTreeSet<VideoId>) -> Self {
-        let videos = exported.iter().filter_map(|id| catalog.video(*id));
-        let projects: BTreeSet<ProjectId> = videos.map(|video| video.project).collect();
-
+    fn of(catalog: &'a Catalog, permissions: &Permissions) -> Self {
         let mut trash = Self::default();
         for trashed in catalog.trash() {
             let video = &trashed.video;
-            if !projects.contains(&video.project) {
+            if !permissions.sees(video.project) {
                 continue;
             }
 
-            let key = (video.project, file_key(video, true));
+            let key = file_key(video, true);
             trash.videos.entry(key).or_default().push(video);
             for card in trashed.cards() {
                 trash.card_names.insert(card.id, &card.name);
@@ -124,7 +133,7 @@ impl<'a> Trash<'a> {
 
     fn namesakes(&self, video: &Video, is_proxy: bool) -> impl Iterator<Item = &'a Video> {
         let name = file_key(video, is_proxy);
-        let similar = self.videos.get(&(video.project, file_key(video, true)));
+        let similar = self.videos.get(&file_key(video, true));
         let similar = similar.into_iter().flatten().copied();
         similar.filter(move |other| file_key(other, is_proxy) == name)
     }

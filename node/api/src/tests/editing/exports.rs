@@ -3,7 +3,9 @@
 use api_types::Page;
 use api_types::editing::marker_import::{MarkerList, MarkerOutcome};
 use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport};
+use api_types::library::video::Video;
 use axum::http::{Method, StatusCode};
+use protocol::id::ProjectId;
 use protocol::media::probe::{Probe, VideoTrack};
 
 use crate::tests::library::zip_downloads::files;
@@ -337,6 +339,78 @@ async fn an_export_warns_of_an_equal_name_in_the_trash() {
     }
 }
 
+#[tokio::test]
+async fn an_export_warns_of_a_trashed_video_whose_card_was_removed() {
+    for (card, expected) in [("B001", true), ("B002", false)] {
+        let node = Node::new().await;
+        let video = Box::pin(with_proxy(&node, 1, "B001/C1.MP4")).await;
+        let other = Box::pin(with_proxy(&node, 2, &format!("{card}/C1.MP4"))).await;
+
+        let shown: Video = node.get(&format!("/api/v1/videos/{other}")).await.json();
+        let path = format!("/api/v1/cards/{}", shown.cards[0].card);
+        assert!(
+            node.json(Method::DELETE, &path, "")
+                .await
+                .status
+                .is_success()
+        );
+
+        // An upload would have put the video into its card's folder.
+        let folders = format!("/api/v1/projects/{}/folders", ProjectId::LIBRARY);
+        let body = serde_json::json!({"path": card}).to_string();
+        let folder: serde_json::Value = node.json(Method::POST, &folders, &body).await.json();
+        let path = format!("{folders}/{}/videos", folder["id"].as_str().unwrap());
+        let body = serde_json::json!({"videos": [other]}).to_string();
+        node.json(Method::POST, &path, &body).await;
+
+        let path = format!("/api/v1/videos/{other}");
+        assert!(
+            node.json(Method::DELETE, &path, "")
+                .await
+                .status
+                .is_success()
+        );
+
+        let format = "otio&media=proxies&media_folder=/Proxies/%7Bcard%7D";
+        let (_, warnings) = exported(&node, &[video], format).await;
+        let is_warned = warnings.contains("wrong one: /Proxies/B001/C1.mov");
+        assert_eq!(is_warned, expected, "{card}: {warnings}");
+    }
+}
+
+#[tokio::test]
+async fn an_export_of_proxies_checks_the_trash_of_all_visible_projects() {
+    let (node, video) = Node::studio().await;
+    let at = format!("/api/v1/videos/{video}");
+    let subclip = r#"{"name":"a","in_frame":10,"out_frame":40}"#;
+    node.by("editor", "POST", &format!("{at}/clips"), subclip)
+        .await;
+    let preset = r#"{"preset":"prores-proxy"}"#;
+    node.by("editor", "POST", &format!("{at}/proxies"), preset)
+        .await;
+    fixture::render(&node.catalog, video, &node.outbox()).await;
+    node.publish_until(|all| all.proxies_of_video(video).all(|it| it.rendered.is_some()))
+        .await;
+
+    let (other, _) = fixture::probed(&node.catalog, 2, "Reel é.mov", b"other").await;
+    node.by("admin", "DELETE", &format!("/api/v1/videos/{other}"), "")
+        .await;
+
+    for (role, media, expected) in [
+        ("admin", "proxies", true),
+        ("admin", "originals", false),
+        ("editor", "proxies", false),
+    ] {
+        let path = format!("{at}/export?format=otio&media={media}");
+        let answer = node.by(role, "GET", &path, "").await;
+        assert_eq!(answer.status, StatusCode::OK);
+
+        let warnings = answer.header("reelmesh-remarks");
+        let is_warned = warnings.contains("other files with these names");
+        assert_eq!(is_warned, expected, "{role}, {media}: {warnings}");
+    }
+}
+
 /// Every camera card has a C0001.
 #[tokio::test]
 async fn an_export_identifies_a_video_whose_name_is_not_unique() {
@@ -399,8 +473,7 @@ async fn a_timeline_import_is_idempotent() {
         .await
         .json();
     assert_eq!((markers.total, markers.items[0].in_frame), (1, 15));
-    let shown: api_types::library::video::Video =
-        node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     let subclip: &Subclip = &shown.subclips[0];
     assert_eq!((subclip.in_frame, subclip.out_frame), (10, 40));
     node.call(Method::POST, "/api/v1/clips/import", &[], "nonsense")
