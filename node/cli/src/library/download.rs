@@ -1,11 +1,11 @@
 //! `reelmesh download`: downloads one video as a plain file, or several as a ZIP archive.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api_types::editing::proxy::{Proxies, ProxyStatus};
-use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
-use protocol::id::{ProjectId, VideoId};
+use api_types::library::video::{ArchiveSummary, CardLocation, MISSING_FILES_HEADER, Video};
+use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::name::folded;
 use protocol::search::MediaKind;
 use protocol::sequence::set::FrameSet;
@@ -187,12 +187,7 @@ async fn save(
     if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
         bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
     }
-    // Files on cards are in their cards' folders.
-    let loose = videos.iter().filter(|video| video.cards.is_empty());
-    let names: Vec<&str> = loose.map(|video| video.filename.as_str()).collect();
-    if !args.separate_names && has_equal_names(&names, args.proxies) {
-        bars.say("Files with the same name are numbered, so an exported timeline may not find the right one. To put them into separate folders, add --separate-names.");
-    }
+    warn_of_numbering(&bars, videos, args);
     if is_plain && summary.parts > 0 {
         bars.say("This recording consists of several files, and only the first is saved. To get all of them, download it to a .zip file.");
     }
@@ -239,6 +234,25 @@ async fn save(
     check_complete(&headers)
 }
 
+/// Warns if the ZIP file numbers files or folders, which an exported timeline doesn't link to.
+fn warn_of_numbering(bars: &Bars, videos: &[Video], args: &Args) {
+    // Files on cards are in their cards' folders.
+    let loose = videos.iter().filter(|video| video.cards.is_empty());
+    let names: Vec<&str> = loose.map(|video| video.filename.as_str()).collect();
+    if !args.separate_names && has_equal_names(&names, args.proxies) {
+        bars.say("Files with the same name are numbered, so an exported timeline may not find the right one. To put them into separate folders, add --separate-names.");
+    }
+
+    if has_equal_cards(videos.iter().filter_map(|video| video.cards.first())) {
+        let advice = if args.proxies && !args.separate_names {
+            "To keep proxies with the same path apart, add --separate-names."
+        } else {
+            "Check their clips when you relink."
+        };
+        bars.say(&format!("Cards with the same name get numbered folders, so an exported timeline may not find the right files. {advice}"));
+    }
+}
+
 /// Whether two of these originals, or their proxies, have the same name.
 fn has_equal_names(filenames: &[&str], is_proxy: bool) -> bool {
     let distinct: BTreeSet<String> = filenames
@@ -249,6 +263,13 @@ fn has_equal_names(filenames: &[&str], is_proxy: bool) -> bool {
         })
         .collect();
     distinct.len() < filenames.len()
+}
+
+/// Whether different cards have the same name, so that a ZIP file numbers their folders.
+fn has_equal_cards<'a>(locations: impl Iterator<Item = &'a CardLocation>) -> bool {
+    let cards: BTreeMap<CardId, &str> = locations.map(|it| (it.card, it.name.as_str())).collect();
+    let names: Vec<&str> = cards.into_values().collect();
+    has_equal_names(&names, false)
 }
 
 /// Fails if the response headers of a ZIP file say that it lacks originals.
@@ -357,5 +378,22 @@ mod tests {
         assert!(has_equal_names(&["a.mov", "b.mov", "A.MOV"], false));
         assert!(!has_equal_names(&["a.mov", "a.mxf"], false));
         assert!(has_equal_names(&["a.mov", "a.mxf"], true));
+    }
+
+    #[test]
+    fn only_different_cards_can_have_equal_names() {
+        let on = |key: &str, name: &str| CardLocation {
+            card: CardId::of_key(key),
+            name: name.to_owned(),
+            path: "C1.MP4".to_owned(),
+        };
+        let locations = [
+            on("1", "A001"),
+            on("1", "A001"),
+            on("2", "A002"),
+            on("3", "a001"),
+        ];
+        assert!(!has_equal_cards(locations[..3].iter()));
+        assert!(has_equal_cards(locations.iter()));
     }
 }
