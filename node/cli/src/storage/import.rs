@@ -49,7 +49,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         print_notices(&total);
         if let Some(name) = args.project.filter(|_| has_found_nothing(&total)) {
             print_notice(&table::printable(&format!(
-                "Found no files of a project named {name:?}. Names are case-sensitive; to list them, use --dry-run without --project."
+                "Found no files that you can see in a project named {name:?}. Names are case-sensitive. To list the projects that still have files to import, use --dry-run without --project."
             )));
         }
         if let Some(problem) = &total.archive_problem {
