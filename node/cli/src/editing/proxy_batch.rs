@@ -121,7 +121,7 @@ async fn wait(
 
     drop(status);
     let all = estimate::proxies_ready(ready, proxies.len() as u64);
-    bars.detail(&format!("{all} ready"));
+    bars.say(&format!("{all} ready"));
     Ok(())
 }
 
