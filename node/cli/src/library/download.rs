@@ -249,7 +249,7 @@ fn warn_of_numbering(bars: &Bars, videos: &[Video], args: &Args) {
         } else {
             "Check their clips when you relink."
         };
-        bars.say(&format!("Cards with the same name get numbered folders, so an exported timeline may not find the right files. {advice}"));
+        bars.say(&format!("Different cards have the same name, so an exported timeline may not find the right files in the ZIP file. {advice}"));
     }
 }
 

@@ -22,7 +22,7 @@ use protocol::id::{CardId, VideoId};
 use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
-use super::paths::{Link, has_paths, listed, located};
+use super::paths::{Link, has_paths, listed};
 use crate::view::proxy_name;
 
 /// Number of videos that are read at a time. Most names are unique.
@@ -74,12 +74,7 @@ pub(super) fn warning(
             let file = raw.map_or(other, |(_, raw)| raw);
             let mut rival = Link::new(catalog, file, &link.name, is_proxy);
             rival.card = rival.card.or_else(|| trash.card_name(file));
-
-            // After a card is removed, its videos' folders in the library still have their old paths.
-            let in_own_folder = located(media_folder, rival.path_in_own_folder());
-            [rival.location(media_folder), in_own_folder]
-                .iter()
-                .any(|other| folded(other.plain()) == path)
+            folded(rival.location(media_folder).plain()) == path || was_at_path(catalog, file, link)
         };
 
         // The paths of proxies are compared across projects, as in `ZipPaths`.
@@ -97,6 +92,24 @@ pub(super) fn warning(
     Some(format!(
         "There are other files with these names, so the NLE can link to the wrong one: {paths}. The other files can be in the trash. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
     ))
+}
+
+/// Whether `other` can have had the path of `link` on a card that has since been removed.
+///
+/// A removed card leaves no record. But its name and its folders are at the end of the path that the
+/// file was uploaded from, and of its folder in the library unless that has changed.
+fn was_at_path(catalog: &Catalog, other: &Video, link: &Link) -> bool {
+    if link.card.is_none() || !other.slots.is_empty() {
+        return false;
+    }
+
+    let key = |folder: &str| folded(&format!("/{}", folder.replace('\\', "/")));
+    let path = link.path_in_own_folder();
+    let on_card = key(path.rsplit_once('/').map_or("", |(folder, _)| folder));
+
+    let in_library = other.folder.map(|id| catalog.folder_path(id));
+    let mut folders = other.source_folders.iter().chain(&in_library);
+    folders.any(|folder| key(folder).ends_with(&on_card))
 }
 
 /// The trash of the projects that the user can see.

@@ -222,7 +222,10 @@ fn move_apart(
     taken: BTreeSet<usize>,
     locations: &mut [Location],
 ) -> BTreeSet<usize> {
-    let locate = |path: String| located(media_folder, path);
+    let locate = |path: String| match media_folder {
+        "" => Location::Name(path),
+        _ => Location::within(media_folder, None, &path),
+    };
 
     let mut moved = taken;
     moved.extend(conflicts(links, locations.iter().map(Location::plain)));
@@ -238,14 +241,6 @@ fn move_apart(
         moved.insert(index);
     }
     moved
-}
-
-/// The location of a `path` that already starts with its card's folder, if it has one.
-pub(super) fn located(media_folder: &str, path: String) -> Location {
-    match media_folder {
-        "" => Location::Name(path),
-        _ => Location::within(media_folder, None, &path),
-    }
 }
 
 /// The indices of the links that share their path with a different file. Case is ignored, as on

@@ -3,10 +3,10 @@
 use api_types::Page;
 use api_types::editing::marker_import::{MarkerList, MarkerOutcome};
 use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport};
-use api_types::library::video::Video;
 use axum::http::{Method, StatusCode};
 use protocol::id::ProjectId;
 use protocol::media::probe::{Probe, VideoTrack};
+use serde_json::{Value, json};
 
 use crate::tests::library::zip_downloads::files;
 use crate::tests::*;
@@ -204,16 +204,16 @@ async fn an_export_warns_of_an_equal_name_that_it_does_not_include() {
     }
 }
 
-/// Adds a video with a finished proxy. `path` is `CARD/FILE`, or a file name.
+/// Adds a video with a finished proxy. `path` is `CARD/PATH`, or a file name.
 async fn with_proxy(node: &Node, number: u8, path: &str) -> VideoId {
-    let (card, name) = path.split_once('/').unzip();
-    let name = name.unwrap_or(path);
+    let card = path.split_once('/');
+    let name = path.rsplit('/').next().unwrap();
     let video = marked(node, number, name, fixture::probe()).await;
     node.play(video).await;
 
-    if let Some(card) = card {
+    if let Some((card, path)) = card {
         let key = number.to_string();
-        let body = serde_json::json!({"key": key, "name": card, "path": name, "video": video});
+        let body = json!({"key": key, "name": card, "path": path, "video": video});
         let answer = node
             .json(Method::POST, "/api/v1/cards", &body.to_string())
             .await;
@@ -340,41 +340,35 @@ async fn an_export_warns_of_an_equal_name_in_the_trash() {
 }
 
 #[tokio::test]
-async fn an_export_warns_of_a_trashed_video_whose_card_was_removed() {
-    for (card, expected) in [("B001", true), ("B002", false)] {
+async fn an_export_warns_of_a_video_whose_card_was_removed() {
+    for (source, in_library, expected) in [
+        ("/Volumes/B001/CLIP", "Selects", true),
+        ("E:\\b001\\CLIP", "Selects", true),
+        ("/mnt/card", "Day 1/B001/CLIP", true),
+        ("/Volumes/B002/CLIP", "B002/CLIP", false),
+        ("/Volumes/AB001/CLIP", "Selects", false),
+    ] {
         let node = Node::new().await;
-        let video = Box::pin(with_proxy(&node, 1, "B001/C1.MP4")).await;
-        let other = Box::pin(with_proxy(&node, 2, &format!("{card}/C1.MP4"))).await;
+        let video = Box::pin(with_proxy(&node, 1, "B001/CLIP/C1.MP4")).await;
+        let other = Box::pin(with_proxy(&node, 2, "C1.MP4")).await;
+        let at = format!("/api/v1/videos/{other}");
+        let post = async |path: &str, body: Value| {
+            let answer = node.json(Method::POST, path, &body.to_string()).await;
+            assert!(answer.status.is_success(), "{:?}", answer.body);
+            answer
+        };
 
-        let shown: Video = node.get(&format!("/api/v1/videos/{other}")).await.json();
-        let path = format!("/api/v1/cards/{}", shown.cards[0].card);
-        assert!(
-            node.json(Method::DELETE, &path, "")
-                .await
-                .status
-                .is_success()
-        );
-
-        // An upload would have put the video into its card's folder.
+        post(&format!("{at}/source-folders"), json!({"folder": source})).await;
         let folders = format!("/api/v1/projects/{}/folders", ProjectId::LIBRARY);
-        let body = serde_json::json!({"path": card}).to_string();
-        let folder: serde_json::Value = node.json(Method::POST, &folders, &body).await.json();
+        let folder: Value = post(&folders, json!({"path": in_library})).await.json();
         let path = format!("{folders}/{}/videos", folder["id"].as_str().unwrap());
-        let body = serde_json::json!({"videos": [other]}).to_string();
-        node.json(Method::POST, &path, &body).await;
-
-        let path = format!("/api/v1/videos/{other}");
-        assert!(
-            node.json(Method::DELETE, &path, "")
-                .await
-                .status
-                .is_success()
-        );
+        post(&path, json!({"videos": [other]})).await;
+        node.json(Method::DELETE, &at, "").await;
 
         let format = "otio&media=proxies&media_folder=/Proxies/%7Bcard%7D";
         let (_, warnings) = exported(&node, &[video], format).await;
-        let is_warned = warnings.contains("wrong one: /Proxies/B001/C1.mov");
-        assert_eq!(is_warned, expected, "{card}: {warnings}");
+        let is_warned = warnings.contains("wrong one: /Proxies/B001/CLIP/C1.mov");
+        assert_eq!(is_warned, expected, "{source}, {in_library}: {warnings}");
     }
 }
 
@@ -473,7 +467,8 @@ async fn a_timeline_import_is_idempotent() {
         .await
         .json();
     assert_eq!((markers.total, markers.items[0].in_frame), (1, 15));
-    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let shown: api_types::library::video::Video =
+        node.get(&format!("/api/v1/videos/{video}")).await.json();
     let subclip: &Subclip = &shown.subclips[0];
     assert_eq!((subclip.in_frame, subclip.out_frame), (10, 40));
     node.call(Method::POST, "/api/v1/clips/import", &[], "nonsense")
