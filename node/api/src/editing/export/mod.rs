@@ -248,8 +248,14 @@ impl<'a> Request<'a> {
                 ZipPaths::default()
             };
             let equal_names = paths::assign(format, &media_folder, &zip, &mut exported);
-            let ambiguous =
-                namesakes::warning(&catalog, &permissions, format, &media_folder, &exported);
+            let ambiguous = namesakes::warning(
+                &catalog,
+                &permissions,
+                format,
+                &media_folder,
+                &zip,
+                &exported,
+            );
             model::write(format, &name, media, exported, stringout.as_ref())
                 .map(|document| (document, ambiguous, equal_names))
         };

@@ -23,17 +23,20 @@ use protocol::name::{folded, natural_key};
 
 use super::model::Exported;
 use super::paths::{Link, has_paths, listed};
+use super::zip_paths::{ZipPaths, file_name};
 use crate::view::proxy_name;
 
 /// Number of videos that are read at a time. Most names are unique.
 const PAGE_SIZE: usize = 16;
 
-/// Equal names within the export, and the proxies in ZIP downloads, are left to [`super::paths::assign`].
+/// Equal names within the export, and the current paths of proxies in ZIP downloads, are left to
+/// [`super::paths::assign`].
 pub(super) fn warning(
     catalog: &Catalog,
     permissions: &Permissions,
     format: Format,
     media_folder: &str,
+    zip: &ZipPaths,
     exported: &[Exported],
 ) -> Option<String> {
     let has_paths = has_paths(format, media_folder);
@@ -65,8 +68,11 @@ pub(super) fn warning(
 
         let location = link.location(media_folder);
         let path = folded(location.plain());
+        let is_other_file = |other: &Video| {
+            !included.contains(&other.id) && (other.blob.is_none() || other.blob != video.blob)
+        };
         let is_rival = |other: &Video| {
-            if included.contains(&other.id) || (other.blob.is_some() && other.blob == video.blob) {
+            if !is_other_file(other) {
                 return false;
             }
 
@@ -81,8 +87,13 @@ pub(super) fn warning(
         let is_compared =
             |other: &&Video| other.project == video.project || (has_paths && is_proxy);
         let mut trashed = trash.namesakes(video, is_proxy).filter(is_compared);
+        let mut with_proxies = zip
+            .namesakes(link)
+            .filter(|_| is_proxy)
+            .filter_map(|id| catalog.video(id));
         if namesakes(catalog, video, is_proxy).any(|other| is_rival(&other))
             || trashed.any(is_rival)
+            || with_proxies.any(|other| is_other_file(other) && was_at_path(catalog, other, link))
         {
             ambiguous.insert(location.plain().to_owned());
         }
@@ -90,16 +101,17 @@ pub(super) fn warning(
 
     let paths = listed(&ambiguous.iter().map(String::as_str).collect())?;
     Some(format!(
-        "There are other files with these names, so the NLE can link to the wrong one: {paths}. The other files can be in the trash. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
+        "There are other files with these names, so the NLE can link to the wrong one: {paths}. The other files can be in the trash or in another project. Check these clips after the import, or download only the exported videos to an empty folder and link to that."
     ))
 }
 
 /// Whether `other` can have had the path of `link` on a card that has since been removed.
 ///
 /// A removed card leaves no record. But its name and its folders are at the end of the path that the
-/// file was uploaded from, and of its folder in the library unless that has changed.
+/// file was uploaded from, and of its folder in the library unless that has changed. The slots of
+/// `other` prove nothing: it keeps them in the trash, and it can be on another card too.
 fn was_at_path(catalog: &Catalog, other: &Video, link: &Link) -> bool {
-    if link.card.is_none() || !other.slots.is_empty() {
+    if link.card.is_none() {
         return false;
     }
 
@@ -115,7 +127,7 @@ fn was_at_path(catalog: &Catalog, other: &Video, link: &Link) -> bool {
 /// The trash of the projects that the user can see.
 #[derive(Default)]
 struct Trash<'a> {
-    /// By the [`file_key`] of their proxies.
+    /// By each of the [`file_keys`] of their proxies.
     videos: BTreeMap<String, Vec<&'a Video>>,
     card_names: BTreeMap<CardId, &'a str>,
 }
@@ -129,8 +141,9 @@ impl<'a> Trash<'a> {
                 continue;
             }
 
-            let key = file_key(video, true);
-            trash.videos.entry(key).or_default().push(video);
+            for key in file_keys(video, true) {
+                trash.videos.entry(key).or_default().push(video);
+            }
             for card in trashed.cards() {
                 trash.card_names.insert(card.id, &card.name);
             }
@@ -145,26 +158,38 @@ impl<'a> Trash<'a> {
     }
 
     fn namesakes(&self, video: &Video, is_proxy: bool) -> impl Iterator<Item = &'a Video> {
-        let name = file_key(video, is_proxy);
-        let similar = self.videos.get(&file_key(video, true));
-        let similar = similar.into_iter().flatten().copied();
-        similar.filter(move |other| file_key(other, is_proxy) == name)
+        let names = file_keys(video, is_proxy);
+        file_keys(video, true)
+            .into_iter()
+            .filter_map(|key| self.videos.get(&key))
+            .flatten()
+            .copied()
+            .filter(move |other| !file_keys(other, is_proxy).is_disjoint(&names))
     }
 }
 
-/// Equal for two videos whose originals, or whose proxies, have the same name.
-fn file_key(video: &Video, is_proxy: bool) -> String {
+/// Equal for two file names if the originals, or their proxies, have the same name.
+fn file_key(filename: &str, is_proxy: bool) -> String {
     if is_proxy {
-        folded(&proxy_name(&video.filename))
+        folded(&proxy_name(filename))
     } else {
-        folded(&video.filename)
+        folded(filename)
     }
+}
+
+/// The [`file_key`] of the name of `video`, and of its name on its card, which a rename doesn't change.
+fn file_keys(video: &Video, is_proxy: bool) -> BTreeSet<String> {
+    let on_card = video.slots.first().map(|slot| file_name(&slot.path));
+    once(video.filename.as_str())
+        .chain(on_card)
+        .map(|name| file_key(name, is_proxy))
+        .collect()
 }
 
 /// The videos whose original or proxy has the same name as that of `video`, which is one of them.
 /// Other projects aren't searched, because the user may not have permission to see them.
 fn namesakes(catalog: &Catalog, video: &Video, is_proxy: bool) -> impl Iterator<Item = Arc<Video>> {
-    let name = file_key(video, is_proxy);
+    let name = file_key(&video.filename, is_proxy);
 
     // The originals of two proxies can differ in their extensions.
     let start = match video.filename.rsplit_once('.') {
@@ -191,5 +216,5 @@ fn namesakes(catalog: &Catalog, video: &Video, is_proxy: bool) -> impl Iterator<
     successors(Some(first), move |page| page.next.clone().map(page_after))
         .flat_map(|page| page.items)
         .take_while(move |other| natural_key(&other.filename).starts_with(&prefix))
-        .filter(move |other| file_key(other, is_proxy) == name)
+        .filter(move |other| file_key(&other.filename, is_proxy) == name)
 }

@@ -22,6 +22,8 @@ use crate::view::proxy_name;
 #[derive(Debug, Default)]
 pub(crate) struct ZipPaths {
     videos: BTreeMap<String, BTreeSet<VideoId>>,
+    /// The videos whose proxies have each file name, in any folder.
+    names: BTreeMap<String, BTreeSet<VideoId>>,
     /// The cards of each folder name. All but one of them get a numbered folder.
     cards: BTreeMap<String, BTreeSet<CardId>>,
 }
@@ -83,8 +85,17 @@ impl ZipPaths {
         has_other(&path) || is_numbered_file || is_on_numbered_card
     }
 
+    /// The videos whose proxies have the file name of `link`, which can be one of them.
+    pub(super) fn namesakes(&self, link: &Link) -> impl Iterator<Item = VideoId> {
+        let videos = self.names.get(&file_key(&link.path));
+        videos.into_iter().flatten().copied()
+    }
+
     /// Adds the usual path of a proxy, and the one that it has with separate names.
     fn add(&mut self, link: &Link) {
+        let namesakes = self.names.entry(file_key(&link.path)).or_default();
+        namesakes.insert(link.video);
+
         let usual = match &link.card {
             Some(card) => format!("{}/{}", card_folder(card), link.path),
             None => link.name.clone(),
@@ -101,7 +112,7 @@ fn card_folder(name: &str) -> String {
     name.replace('/', "_")
 }
 
-fn file_name(path: &str) -> &str {
+pub(super) fn file_name(path: &str) -> &str {
     path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 

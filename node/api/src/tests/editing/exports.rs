@@ -7,7 +7,9 @@ use axum::http::{Method, StatusCode};
 use protocol::id::ProjectId;
 use protocol::media::probe::{Probe, VideoTrack};
 use serde_json::{Value, json};
+use testkit::commands;
 
+use crate::tests::access::users::test_project;
 use crate::tests::library::zip_downloads::files;
 use crate::tests::*;
 
@@ -369,6 +371,82 @@ async fn an_export_warns_of_a_video_whose_card_was_removed() {
         let (_, warnings) = exported(&node, &[video], format).await;
         let is_warned = warnings.contains("wrong one: /Proxies/B001/CLIP/C1.mov");
         assert_eq!(is_warned, expected, "{source}, {in_library}: {warnings}");
+    }
+}
+
+/// Something that happens to a video on a card after its proxy was downloaded.
+#[derive(Debug, Clone, Copy)]
+enum Change {
+    Trash,
+    RemoveCard,
+    Rename,
+    MoveToProject,
+}
+
+#[tokio::test]
+async fn an_export_warns_of_an_earlier_card_after_changes_in_any_order() {
+    use Change::{MoveToProject, RemoveCard, Rename, Trash};
+
+    for (card, changes, expected) in [
+        ("B001", &[Trash, RemoveCard][..], true),
+        ("B001", &[RemoveCard, Trash], true),
+        ("B001", &[RemoveCard, MoveToProject], true),
+        ("B001", &[Rename, Trash], true),
+        ("B001", &[Rename, Trash, RemoveCard], true),
+        ("B002", &[Trash, RemoveCard], false),
+        ("B002", &[RemoveCard, MoveToProject], false),
+    ] {
+        let node = Node::new().await;
+        let other = Box::pin(with_proxy(&node, 2, &format!("{card}/CLIP/C1.MP4"))).await;
+        let card_id = node.catalog.read(|all| all.cards().next().unwrap().id);
+        let second = marked(&node, 3, "C2.MP4", fixture::probe()).await;
+        let video = Box::pin(with_proxy(&node, 1, "B001/CLIP/C1.MP4")).await;
+
+        node.add_users().await;
+        let send = async |method: &str, path: &str, body: &str| {
+            let answer = node.by("admin", method, path, body).await;
+            assert!(answer.status.is_success(), "{changes:?}: {:?}", answer.body);
+            answer
+        };
+
+        let at = format!("/api/v1/videos/{other}");
+        let source = json!({"folder": format!("/Volumes/{card}/CLIP")});
+        send("POST", &format!("{at}/source-folders"), &source.to_string()).await;
+
+        // Its folder in the library no longer tells which card it was on.
+        let folders = format!("/api/v1/projects/{}/folders", ProjectId::LIBRARY);
+        let folder: Value = send("POST", &folders, r#"{"path":"Selects"}"#).await.json();
+        let path = format!("{folders}/{}/videos", folder["id"].as_str().unwrap());
+        send("POST", &path, &json!({"videos": [other]}).to_string()).await;
+
+        // The second clip keeps the card out of the trash.
+        let filing = json!({"key": "2", "name": card, "path": "CLIP/C2.MP4", "video": second});
+        send("POST", "/api/v1/cards", &filing.to_string()).await;
+
+        for change in changes {
+            match change {
+                Trash => {
+                    send("DELETE", &at, "").await;
+                }
+                RemoveCard => {
+                    send("DELETE", &format!("/api/v1/cards/{card_id}"), "").await;
+                }
+                Rename => {
+                    send("PATCH", &at, r#"{"filename":"Take.MP4"}"#).await;
+                }
+                MoveToProject => {
+                    let command = commands::move_video(other, test_project());
+                    node.users(command).await;
+                }
+            }
+        }
+
+        let query = "format=otio&media=proxies&media_folder=/Proxies/%7Bcard%7D";
+        let path = format!("/api/v1/videos/{video}/export?{query}");
+        let answer = send("GET", &path, "").await;
+        let warnings = answer.header("reelmesh-remarks");
+        let is_warned = warnings.contains("wrong one: /Proxies/B001/CLIP/C1.mov");
+        assert_eq!(is_warned, expected, "{card}, {changes:?}: {warnings}");
     }
 }
 

@@ -56,18 +56,16 @@ impl Node {
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
-    /// Creates a node with one video in the project "Film", and a signed-in user for each role.
-    pub(crate) async fn studio() -> (Self, VideoId) {
-        let node = Self::new().await;
-        let (video, _) = node.ready().await;
+    /// Adds the project "Film", and a signed-in user for each role.
+    pub(crate) async fn add_users(&self) {
         for (role, level) in ROLES {
-            node.users(commands::create_user(user(role), role, role == "admin"))
+            self.users(commands::create_user(user(role), role, role == "admin"))
                 .await;
             if role == "admin" {
-                node.users(commands::create_project(test_project(), "Film"))
+                self.users(commands::create_project(test_project(), "Film"))
                     .await;
             }
-            node.users(UserCommand::SignIn(SignIn {
+            self.users(UserCommand::SignIn(SignIn {
                 credential: secret(role).hash(),
                 user: user(role),
                 label: "test".to_owned(),
@@ -76,7 +74,7 @@ impl Node {
             }))
             .await;
             if let Some(level) = level {
-                node.users(commands::set_member(
+                self.users(commands::set_member(
                     test_project(),
                     user(role),
                     Some(level),
@@ -84,6 +82,13 @@ impl Node {
                 .await;
             }
         }
+    }
+
+    /// Creates a node with one video in the project "Film", and a signed-in user for each role.
+    pub(crate) async fn studio() -> (Self, VideoId) {
+        let node = Self::new().await;
+        let (video, _) = node.ready().await;
+        node.add_users().await;
         node.users(commands::move_video(video, test_project()))
             .await;
         (node, video)
