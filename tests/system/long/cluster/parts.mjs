@@ -102,7 +102,8 @@ const received = async (node) => {
 };
 const shares = await Promise.all(
   others.map(async (node) => {
-    const own = pieces.filter((job) => job.node === node.name);
+    // A node also fetches for a duplicate of a late piece. If the other attempt wins, only its log has that job.
+    const own = pieces.filter((job) => job.node === node.name || node.log.includes(job.id));
     const share = own.reduce((sum, job) => sum + framesOf(job), 0) / allFrames;
     return { node, own: own.length, share, fetched: await received(node) };
   }),
