@@ -33,11 +33,13 @@ impl FormatLevel {
     pub const FOURTH: Self = Self(4);
     /// The format that version 0.3.0 (commit `585cf39e`) reads and writes.
     pub const FIFTH: Self = Self(5);
+    /// The format that version 0.4.0 (commit `e9d34256`) reads and writes.
+    pub const SIXTH: Self = Self(6);
     /// The newest released format level. New records and rules belong to the next one.
-    pub const RELEASED: Self = Self::FIFTH;
+    pub const RELEASED: Self = Self::SIXTH;
     /// The newest format level that this binary supports. The first new record or rule after a
     /// release raises it, so that a cluster never gives up its way back for an empty level.
-    pub const NEWEST: Self = Self(6);
+    pub const NEWEST: Self = Self(7);
 
     pub const fn new(number: u8) -> Self {
         Self(number)

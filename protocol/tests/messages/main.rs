@@ -23,12 +23,13 @@ use testkit_base::golden::Golden;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 
 /// Hashes of the golden files of released format levels, starting with level 1.
-const RELEASED: [&str; 5] = [
+const RELEASED: [&str; 6] = [
     "a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4",
     "3b25bfbe345d9655253959ef787d4e3c2275a6a64a0e7e9ee0974b82127ef2e9",
     "68f9b75fa55ed199575a15e6d80af5c22afc4a8feddb704cb079023eebd8c155",
     "8e089b2edbb11938665018291d5f3ab0c57c3519391b4018571ac3eded70dbd8",
     "c01a8246465186f1b2fca52935b479d23d65e160e134782c706c580ecad5b5c9",
+    "96edb139cbf2d947c65a79b9d5a3871d3a94cf628031a574ef3fd8b82f082884",
 ];
 
 fn at(millis: i64) -> Timestamp {

@@ -33,7 +33,7 @@ from .models import (
 )
 from .webhook import verify_webhook
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 __all__ = [
     "ApiError",

@@ -110,7 +110,7 @@ mod tests {
         let mut golden = Golden::read(FOLDER);
         golden.check_since(3, "offline_requests", &requests());
         golden.check_since(3, "offline_responses", &responses());
-        golden.finish(&[EMPTY, EMPTY, LEVEL_3, EMPTY, LEVEL_5]);
+        golden.finish(&[EMPTY, EMPTY, LEVEL_3, EMPTY, LEVEL_5, EMPTY]);
     }
 
     #[test]

@@ -107,12 +107,13 @@ mod webhooks;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
 
 /// Hashes of the golden files of released format levels, starting with level 1.
-const RELEASED: [&str; 5] = [
+const RELEASED: [&str; 6] = [
     "4194304f3654592b37cc7f47074527b3a6165d48d70377d2259e8961d796e57d",
     "ee48a94cc582bdc01589d8c06ca4f98e14bc7735228233af420410c8c30f3b0e",
     "ae64f86aef004581df63f949f3f23aa91ea3cacea3932b8c2cd39fe17a3033ab",
     "5e306670c7ee1b417b0dfec0eea0fced3138d2b91b9282363901c876d15cba62",
     "337198afba6d0d6b2c99f1484706be47c6fbc4be32c6f1df0427ed9026c49931",
+    "8f800c76d65c58f8be5af4d260039d9a265b21ca42582655b6a7c2430821fdf6",
 ];
 
 fn job_id() -> JobId {
