@@ -1,59 +1,35 @@
-// Checks that web/openapi.json breaks no client of a release: node --test tests/openapi.test.mjs
+// Checks that web/openapi.json breaks no client of the last release, and that the changelog has each deliberate break.
+//
+//     node --test tests/openapi.test.mjs
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { gunzipSync } from "node:zlib";
 import { breakingChanges } from "./support/openapi-changes.mjs";
+import { assertDeliberate, BREAKS, baseline } from "./support/released/baseline.mjs";
 
-const RELEASES = join(import.meta.dirname, "released");
-const released = (name) => JSON.parse(gunzipSync(readFileSync(join(RELEASES, name, "openapi.json.gz"))));
-const current = JSON.parse(readFileSync(join(import.meta.dirname, "../web/openapi.json")));
+const read = (path) => readFileSync(join(import.meta.dirname, "..", path), "utf8");
+const released = () => JSON.parse(baseline("openapi.json"));
 
-/** A client of server-sent events gets only the events whose names it listens for. */
-const NEW_EVENT = /^Event: can now return the variant /;
+test("clients of the last release keep working", () => {
+  assertDeliberate("api", breakingChanges(released(), JSON.parse(read("web/openapi.json"))));
+});
 
-const RELEASED_IN_AA2FE677 = [
-  // A break that the changelog's upgrade notes list.
-  "EditCodec: can now return the value h264",
-  // The route accepts any content type.
-  "POST /api/v1/luts body: lost the content type text/plain",
-];
+test("each deliberate break has an upgrade step", () => {
+  const [, newestEntry] = read("CHANGELOG.md").split(/^## /m);
+  const steps = newestEntry.split(/^### /m).find((section) => section.startsWith("Upgrading"));
 
-/** The parameter `versions` was described as the response of the same name. It still accepts the same strings. */
-const MISDESCRIBED_VERSIONS = [
-  "GET /api/v1/videos query versions: no longer accepts the type object",
-  "Versions: lost the field candidates",
-  "Versions: lost the field versions",
-  "Versions: no longer accepts the value *",
-];
-
-/** The changes that later releases already have. Don't add to them: use a new field instead. */
-const EXCEPTIONS = {
-  "464a10b": [
-    ...RELEASED_IN_AA2FE677,
-    // Its description confused a video track's colour with a comment's; the response is unchanged.
-    "VideoTrack.colour: can now return the type object",
-    "Colour: can now return the value *",
-  ],
-  // The changelog lists this break too.
-  f5b1a520: [...RELEASED_IN_AA2FE677, ...MISDESCRIBED_VERSIONS, "Format: can now return the value teams"],
-  aa2fe677: MISDESCRIBED_VERSIONS,
-};
-
-for (const name of readdirSync(RELEASES)) {
-  test(`clients of ${name} keep working`, () => {
-    const changes = breakingChanges(released(name), current).filter((change) => !NEW_EVENT.test(change));
-    assert.deepEqual(changes.sort(), (EXCEPTIONS[name] ?? []).toSorted());
-  });
-}
+  for (const [change, phrase] of Object.values(BREAKS).flatMap(Object.entries)) {
+    assert.ok(phrase && steps.includes(phrase), `the upgrade steps in CHANGELOG.md lack "${phrase}", for ${change}`);
+  }
+});
 
 test("the comparison finds each kind of break, and allows additions", () => {
   const after = (edit) => {
-    const document = released("aa2fe677");
+    const document = released();
     edit(document.components.schemas, document.paths["/api/v1/videos"]);
-    return breakingChanges(released("aa2fe677"), document).join("\n");
+    return breakingChanges(released(), document).join("\n");
   };
   const parameter = ({ get }, name) => get.parameters.find((one) => one.name === name);
   const breaks = [
@@ -66,16 +42,17 @@ test("the comparison finds each kind of break, and allows additions", () => {
     [({ Video }) => Video.required.splice(Video.required.indexOf("id"), 1), /^Video: can now omit id$/],
     [({ Video }) => Object.assign(Video.properties.filename, { type: ["string", "null"] }), /the type null$/],
     [({ VideoChange }) => Object.assign(VideoChange, { required: ["filename"] }), /now requires filename$/],
-    [({ VideoStatus }) => VideoStatus.enum.push("archived"), /^VideoStatus: can now return the value archived$/],
     [({ Priority }) => Priority.enum.pop(), /^Priority: no longer accepts the value high$/],
-    [({ ViewTransform }) => ViewTransform.oneOf.push({ properties: { kind: { enum: ["agx"] } } }), /variant agx$/],
+    [({ ViewTransform }) => ViewTransform.oneOf.pop(), /lost the variant/],
   ];
   for (const [edit, expected] of breaks) assert.match(after(edit), expected);
 
-  const additions = ({ Video, VideoChange }, { get }) => {
+  const additions = ({ Video, VideoChange, VideoStatus, ViewTransform }, { get }) => {
     Video.properties.tier = { type: "string", enum: ["hot", "cold"] };
     Video.required.push("tier");
     VideoChange.properties.tier = { type: "string" };
+    VideoStatus.enum.push("mislaid");
+    ViewTransform.oneOf.push({ properties: { kind: { enum: ["agx"] } } });
     get.parameters.push({ in: "query", name: "tier", schema: { type: "string" } });
   };
   assert.equal(after(additions), "");

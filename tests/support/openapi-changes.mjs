@@ -38,7 +38,7 @@ class Comparison {
     for (const name of names) this.changes.add(`${place}: ${change} ${name}`.trim());
   }
 
-  /** Clients write an input and read an output, so inputs may only widen and outputs only narrow. */
+  /** Clients write an input and read an output, so inputs may only widen and outputs only narrow, except for their enums. */
   #schema(at, isInput, ...schemas) {
     const [old, now] = [flatten(this.before, schemas[0]), flatten(this.after, schemas[1])];
     const place = old.name ?? at;
@@ -48,7 +48,7 @@ class Comparison {
     const [written, read] = isInput ? [old, now] : [now, old];
     const verb = isInput ? "no longer accepts" : "can now return";
     if (read.types.length > 0) this.#report(at, `${verb} the type`, missing(written.types, read.types));
-    if (read.enum) this.#report(place, `${verb} the value`, missing(written.enum ?? ["*"], read.enum));
+    if (isInput && read.enum) this.#report(place, `${verb} the value`, missing(written.enum ?? ["*"], read.enum));
     this.#report(place, "lost the field", missing(Object.keys(old.properties), Object.keys(now.properties)));
     const unwritten = missing(read.required, written.required).filter((name) => now.properties[name]);
     this.#report(place, isInput ? "now requires" : "can now omit", unwritten);
@@ -67,14 +67,12 @@ class Comparison {
       Object.values(properties).find((field) => field.enum?.length === 1)?.enum[0] ?? name ?? types.join();
     const [old, now] = lists.map((variants) => new Map(variants.map((variant) => [tagOf(variant), variant])));
     this.#report(place, "lost the variant", missing([...old.keys()], [...now.keys()]));
-    if (!isInput) this.#report(place, "can now return the variant", missing([...now.keys()], [...old.keys()]));
     for (const [tag, variant] of old) if (now.has(tag)) this.#schema(`${place}.${tag}`, isInput, variant, now.get(tag));
   }
 
   #content(place, isInput, old, now) {
     for (const [type, { schema }] of entries(old?.content)) {
-      // The first releases described errors as plain JSON.
-      const found = now?.content?.[type] ?? now?.content?.[type.replace("/json", "/problem+json")];
+      const found = now?.content?.[type];
       if (found) this.#schema(place, isInput, schema, found.schema);
       else this.#report(place, "lost the content type", [type]);
     }

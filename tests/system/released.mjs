@@ -1,6 +1,6 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
 // with unfinished uploads, a backup of the catalogue, archives, and a cluster with offline uploads.
-// It also checks that the release's commands, configuration keys and metrics still exist.
+// It also checks that the last release's commands, configuration keys and metrics still exist.
 //
 //     node tests/system/released.mjs target/debug/reelmesh [FOLDER] [--short]
 //
@@ -19,6 +19,7 @@ import { basename, join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { enterNamespaces, hasNamespaces } from "../support/farm/namespaces.mjs";
 import { run } from "../support/process.mjs";
+import { RELEASES } from "../support/released/baseline.mjs";
 import { limitClock } from "../support/released/clock.mjs";
 import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
 import { checkCommands, checkConfigKeys } from "../support/released/names.mjs";
@@ -31,13 +32,9 @@ const [{ short }, binary = "target/debug/reelmesh", given] = readArguments(usage
 // The recorded clusters first dial their old ports, which a developer's own node may be using.
 const program = hasNamespaces() ? await enterNamespaces(binary, { keepsTmp: true }) : binary;
 const releases = "tests/released";
-/** Newest first. */
-const RELEASES = ["585cf39e", "edd2b89d", "aa2fe677", "f5b1a520", "464a10b"];
 
 async function check(release, isFolderOnly) {
   const name = basename(release);
-  checkConfigKeys(release);
-  await checkCommands(program, release);
   const { work, json } = await unpack(release);
   const notes = await json("notes.json");
   if (notes.passwords) return checkWithUsers(program, release, work, json, { isShort: short, isFolderOnly });
@@ -84,6 +81,9 @@ async function check(release, isFolderOnly) {
 }
 
 limitClock();
+checkConfigKeys();
+await checkCommands(program);
+
 const folders = given ? [given] : RELEASES.map((name) => join(releases, name));
 if (!given) assert.deepEqual((await readdir(releases)).sort(), RELEASES.toSorted(), "RELEASES lists every folder");
 

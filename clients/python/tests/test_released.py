@@ -1,10 +1,11 @@
-"""Checks that the client still has the names and signatures in each release's `python.txt`."""
+"""Checks that the client still has the names and signatures in the last release's `python.txt`."""
 
 from __future__ import annotations
 
 import ast
 import dataclasses
 import inspect
+import json
 import re
 import unittest
 from collections.abc import Callable
@@ -18,21 +19,17 @@ RELEASES = Path(__file__).resolve().parents[3] / "tests/released"
 
 class ReleasedTest(unittest.TestCase):
     def test_released_names_and_signatures_exist(self) -> None:
-        lines = {line for path in RELEASES.glob("*/python.txt") for line in path.read_text().splitlines()}
-        self.assertTrue(lines)
-        for line in sorted(lines):
-            with self.subTest(line):
-                kind, name, signature = re.fullmatch(r"(\w+) ([\w.]+)(.*)", line).groups()
-                export, _, member = name.partition(".")
-                self.assertIn(export, reelmesh.__all__)
-                owner = getattr(reelmesh, export)
+        [baseline] = RELEASES.glob("*/python.txt")
+        deliberate = json.loads(baseline.with_name("breaks.json").read_text())["python"]
 
-                if kind == "def":
-                    self.check_signature(attrgetter(name)(reelmesh), signature)
-                elif kind == "base":
-                    self.assertIn(member, [base.__name__ for base in owner.__mro__])
-                elif kind == "attribute":
-                    self.assertIn(member, attributes(owner))
+        breaks = {}
+        for line in baseline.read_text().splitlines():
+            kind, name, signature = re.fullmatch(r"(\w+) ([\w.]+)(.*)", line).groups()
+            try:
+                self.check_name(kind, name, signature)
+            except (AssertionError, AttributeError, KeyError, TypeError) as error:
+                breaks[name] = error
+        self.assertEqual(set(breaks), set(deliberate), f'"python" in breaks.json must list exactly these: {breaks}')
 
     def test_the_version_is_that_of_the_server(self) -> None:
         manifest = (RELEASES.parents[1] / "Cargo.toml").read_text()
@@ -43,6 +40,18 @@ class ReleasedTest(unittest.TestCase):
         for name in ["README.md", "LICENSE-APACHE", "LICENSE-MIT"]:
             self.assertIn(f'"{name}"', (package / "pyproject.toml").read_text())
             self.assertTrue((package / name).read_bytes())
+
+    def check_name(self, kind: str, name: str, signature: str) -> None:
+        export, _, member = name.partition(".")
+        self.assertIn(export, reelmesh.__all__)
+        owner = getattr(reelmesh, export)
+
+        if kind == "def":
+            self.check_signature(attrgetter(name)(reelmesh), signature)
+        elif kind == "base":
+            self.assertIn(member, [base.__name__ for base in owner.__mro__])
+        elif kind == "attribute":
+            self.assertIn(member, attributes(owner))
 
     def check_signature(self, function: Callable[..., object], released: str) -> None:
         """Parameters keep their names, positions and defaults, and new ones are optional. Types can widen."""

@@ -34,6 +34,11 @@ async fn the_log_of_585cf39e_gives_the_same_catalogue() {
     replay("585cf39e").await;
 }
 
+#[tokio::test]
+async fn the_log_of_e9d34256_gives_the_same_catalogue() {
+    replay("e9d34256").await;
+}
+
 async fn replay(commit: &str) {
     let dir = TempDir::new().expect("a folder");
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");

@@ -1,4 +1,4 @@
-//! Checks the whole command tree: examples, help groups, released forms and the reference page.
+//! Checks the whole command tree: examples, help groups, synonyms and the reference page.
 
 use std::ffi::OsString;
 
@@ -89,15 +89,6 @@ fn the_options_of_a_command_come_before_its_filters() {
     let (options, filters) = help.split_once("\nFilters:").expect("it has filters");
     assert!(options.contains("--output <PATH>"), "{help}");
     assert!(filters.contains("--card <NAME>"), "{help}");
-}
-
-#[test]
-fn released_command_lines_still_parse() {
-    let lines = include_str!("released.txt").lines();
-    for line in lines.filter(|line| !line.starts_with('#')) {
-        let line = line.replace("ID", "019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07");
-        assert_parses(&format!("reelmesh {line}"));
-    }
 }
 
 #[test]

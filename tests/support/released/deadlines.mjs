@@ -12,9 +12,10 @@ const mapDeadlines = (snapshot, replace) =>
 
 /** Accepts `date`, postponed by at most the time since the last entry in the snapshot's audit log. */
 function postponed(snapshot, date) {
-  if (!snapshot.level5) return date;
+  const entries = snapshot.level5 ? snapshot.history : Object.values(snapshot["audit log"] ?? {});
+  if (entries.length === 0) return date;
 
-  const recorded = Math.max(...snapshot.history.map(({ at }) => Date.parse(at)));
+  const recorded = Math.max(...entries.map(({ at }) => Date.parse(at)));
   return (found) => {
     const delay = Date.parse(found) - Date.parse(date);
     return delay >= 0 && delay <= Date.now() - recorded + BACKUP_AGE_MS;

@@ -19,10 +19,10 @@ async function renameRecords(records, folder) {
   }
 }
 
-/** Unpacks `data.tar.xz` of `release`. Returns the folder, and a function that reads a JSON file in it. */
-export async function unpack(release) {
+/** Unpacks an archive of `release`. Returns the folder, and a function that reads a JSON file in it. */
+export async function unpack(release, archive = "data.tar.xz") {
   const work = temporaryFolder("release");
-  await run("tar", ["-xJf", join(release, "data.tar.xz"), "-C", work]);
+  await run("tar", ["-xJf", join(release, archive), "-C", work]);
   await renameRecords(join(work, "data/watch"), join(work, "watched"));
   return { work, json: async (name) => JSON.parse(await readFile(join(work, name), "utf8")) };
 }

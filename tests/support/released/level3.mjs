@@ -114,7 +114,7 @@ async function onlyCard(reader) {
 }
 
 /** Starts the cluster in `work`/pending on free ports. The uploads that its learner accepted offline must sync. */
-export async function checkPending(program, work, { token, videos, card }) {
+export async function checkPending(program, work, { token, videos, card, proxies = {} }) {
   const folder = join(work, "pending");
   const [voter, learner] = [await TestNode.in(folder, program, "a"), await TestNode.in(folder, program, "b")];
   const config = (await readFile(voter.config, "utf8"))
@@ -127,9 +127,13 @@ export async function checkPending(program, work, { token, videos, card }) {
   await Promise.all([voter.start(), learner.start()]);
 
   const reader = new Reader(voter.url, bearer(token));
-  await holds("the offline uploads", { videos, card }, async () => {
+  await holds("the offline uploads", { videos, card, proxies }, async () => {
     return {
       card: await onlyCard(reader),
+      proxies: await mapEntries(proxies, async (video) => {
+        const proxy = (await reader.json(`/api/v1/videos/${video}/proxies`)).items?.[0];
+        return proxy && reader.hash(`/api/v1/proxies/${proxy.id}/download`);
+      }),
       videos: await mapEntries(videos, async (id) => ({
         filename: (await reader.json(`/api/v1/videos/${id}`)).filename,
         sha256: await reader.hash(`/api/v1/videos/${id}/original`),

@@ -8,6 +8,7 @@ import { sha256 } from "../files.mjs";
 import { bearer, send } from "./fixture.mjs";
 import { readInbox } from "./level3.mjs";
 import { holds, mapEntries, Reader } from "./reader.mjs";
+import { readValues } from "./values.mjs";
 
 /** The fields of a video that are the same after an import from an archive. */
 const IMPORTED_FIELDS = [
@@ -174,6 +175,13 @@ function archivedPart({ admin, level4 }, notes) {
   };
 }
 
+/** Like `archivedPart`, for the snapshots from 0.4.0 on. */
+function archivedValues({ archived, videos }) {
+  const isImported = ([key]) => ["id", "original", "frames", ...IMPORTED_FIELDS].includes(key);
+  const inArchives = videos.filter((video) => video["archive.copies.archive"]?.length > 0);
+  return { archived, videos: inArchives.map((video) => Object.fromEntries(Object.entries(video).filter(isImported))) };
+}
+
 /** Imports the archives in `work` into the new cluster of `node`, and compares its library with `snapshot`. */
 export async function checkImport(node, work, notes, snapshot) {
   // A first start refuses archives that belong to a cluster.
@@ -184,8 +192,12 @@ export async function checkImport(node, work, notes, snapshot) {
   node.command(["users", "add", "ana", "--admin"]);
   const reader = new Reader(node.url, bearer(node.command(["tokens", "create", "--api", "--name=test"])));
 
-  for (const { name } of snapshot.level4.archives.items) node.command(["originals", "import", name, "--yes"]);
+  for (const name of ["nas", "tape"]) node.command(["originals", "import", name, "--yes"]);
 
+  if (notes.level6) {
+    await holds("the imported archives", archivedValues(snapshot), (then) => readValues({ admin: reader, work }, then));
+    return node.remove();
+  }
   await holds("the imported archives", archivedPart(snapshot, notes.level4), async (then) => ({
     videos: await mapEntries(then.videos, (id) => get(reader, `videos/${id}`)),
     projects: await mapEntries(then.projects, (id) => get(reader, `projects/${id}`)),

@@ -116,9 +116,10 @@ export async function checkLevel5(node, { level5: notes }, headers) {
 }
 
 /** Restores the encrypted backup in the online archive into the empty data folder of `node`. */
-export async function checkEncryptedBackup(node, recoveryKey) {
+export async function checkEncryptedBackup(node, recoveryKey, notes) {
   const [restored] = await local(node, "restore", "--archive", "nas", "--recovery-key", recoveryKey);
-  // The counts that 585cf39e prints for this backup.
-  assert.deepEqual([restored.videos, restored.clips, restored.originals], [50, 10, 49], "the backup is complete");
+  // The counts that the release itself prints for its backup.
+  const counts = notes.level6 ? [57, 21, 56] : [50, 10, 49];
+  assert.deepEqual([restored.videos, restored.clips, restored.originals], counts, "the backup is complete");
   await node.remove();
 }

@@ -1,46 +1,35 @@
-// Checks that the commands, options, configuration keys and metrics of a release still exist.
+// Checks that the commands, options, configuration keys and metrics of the last release still exist.
 
-import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
 import { run } from "../process.mjs";
 import { untilPasses } from "../wait.mjs";
-
-/** Returns the text of a compressed file of `release`. Older releases lack these files, and give an empty text. */
-function recorded(release, name) {
-  const path = join(release, `${name}.gz`);
-  return existsSync(path) ? gunzipSync(readFileSync(path)).toString() : "";
-}
+import { assertDeliberate, baseline } from "./baseline.mjs";
 
 const missing = (then, now) => [...new Set(then)].filter((name) => !now.includes(name));
 
-/** Lists the short and long options in a command's help, with a placeholder if they take a value. */
+/** Lists the options in a command's help: the short and the long name, and each value that the help lists. */
 function options(help) {
-  return [...help.matchAll(/^ {2}(?:(-\w), | {4})(--[\w-]+)( <)?/gm)].flatMap(([, short, long, value]) =>
-    [short, long].filter(Boolean).map((name) => (value ? `${name} VALUE` : name)),
-  );
+  return help.split(/^(?= {2}-\w| {6}--)/m).flatMap((text) => {
+    const [, short, long, value] = /^ {2}(?:(-\w), | {4})(--[\w-]+)( <)?/.exec(text) ?? [];
+    const inline = /\[possible\s+values:\s([^\]]+)\]/.exec(text)?.[1].split(/,\s+/) ?? [];
+    const described = text.match(/(?<=^ {10}- )[\w-]+/gm) ?? [];
+    const names = [short, long].filter(Boolean).map((name) => (value ? `${name} VALUE` : name));
+    return long ? [...names, ...[...inline, ...described].map((choice) => `${long} ${choice}`)] : [];
+  });
 }
 
-/** The help of each command. Most commands are in several releases, and each is run only once. */
-const helpPages = new Map();
+export async function checkCommands(program) {
+  const breaks = [];
+  const [, ...pages] = baseline("help.txt").split(/^\$ /m);
+  for (const page of pages) {
+    const command = page.split("\n")[0].replace(/ --help$/, "");
+    const help = await run(program, [...command.split(" ").slice(1), "--help"]).catch(() => undefined);
 
-export async function checkCommands(program, release) {
-  const pages = recorded(release, "help.txt").split(/^\$ reelmesh /m);
-  for (const page of pages.slice(1)) {
-    const command = page.split("\n")[0].split(" ").slice(0, -1);
-    const help = (...words) => run(program, [...command, ...words, "--help"]);
-
-    if (!helpPages.has(String(command))) helpPages.set(String(command), help());
-    const { stdout } = await helpPages.get(String(command));
-
-    // An option that the help no longer lists must be a hidden alias.
-    for (const option of missing(options(page), options(stdout))) {
-      await help(...option.split(" ")).catch(({ stderr }) =>
-        assert.match(stderr, /invalid value 'VALUE'/, `reelmesh ${command.join(" ")} lost ${option}`),
-      );
-    }
+    if (help) breaks.push(...missing(options(page), options(help.stdout)).map((name) => `${command}: lost ${name}`));
+    else breaks.push(`${command}: was removed`);
   }
+  assertDeliberate("cli", breaks);
 }
 
 /** Lists the keys of a `cluster.toml`, including the optional ones, which are commented out. */
@@ -55,10 +44,9 @@ function configKeys(text) {
 }
 
 /** Compares with the documented `cluster.toml`, whose keys a Rust test parses. */
-export function checkConfigKeys(release) {
+export function checkConfigKeys() {
   const current = readFileSync(join(import.meta.dirname, "../../../cluster.toml"), "utf8");
-  const lost = missing(configKeys(recorded(release, "cluster.toml")), configKeys(current));
-  assert.deepEqual(lost, [], `cluster.toml lost keys: ${lost.join(", ")}`);
+  assertDeliberate("config", missing(configKeys(baseline("cluster.toml")), configKeys(current)));
 }
 
 /** Lists each metric with its type, and with the name of each of its labels. */
@@ -71,11 +59,9 @@ function metrics(text) {
 }
 
 /** The node of `reader` must have the release's data, because some metrics need a pool, an archive or an alert. */
-export function checkMetrics(reader, release) {
-  const then = metrics(recorded(release, "metrics.txt"));
-  const hasAll = async () => {
-    const lost = missing(then, metrics(String(await reader.bytes("/metrics"))));
-    assert.deepEqual(lost, [], `/metrics lost: ${lost.join(", ")}`);
-  };
+export function checkMetrics(reader) {
+  const then = metrics(baseline("metrics.txt"));
+  const hasAll = async () =>
+    assertDeliberate("metrics", missing(then, metrics(String(await reader.bytes("/metrics")))));
   return untilPasses(hasAll, 60, 500);
 }

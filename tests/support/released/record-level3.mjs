@@ -9,7 +9,7 @@ import { poolTokenFor } from "./level3.mjs";
 
 const FUTURE = "2040-01-01T00:00:00Z";
 
-const subclipOf = ({ clips }, video) => clips.items.find(({ clip }) => clip.video_id === video).clip.id;
+const subclipOf = async (list, video) => (await list("clips")).find(({ clip }) => clip.video_id === video).clip.id;
 
 async function fields({ max, eve, video }) {
   const [pier, stream, locked] = [video("pier.mov"), video("stream.ts"), video("C0007.mov")];
@@ -48,10 +48,10 @@ async function sequences({ node, work, notes, ana, max, video, project }) {
 }
 
 /** Returns a string-out that has a subclip, and a video that follows its newest version. */
-async function stringouts({ level3, max, eve, video, project }) {
+async function stringouts({ list, max, eve, video, project }) {
   const [gif, spanned] = [video("animation.gif"), video("GX010042.MP4")];
   const items = [
-    { clip: subclipOf(level3, video("pier.mov")) },
+    { clip: await subclipOf(list, video("pier.mov")) },
     { video: gif, follow_newest: true },
     { video: spanned, in_frame: 5, out_frame: 45 },
     { video: video("by link.mp4") },
@@ -73,8 +73,8 @@ async function stringouts({ level3, max, eve, video, project }) {
   return id;
 }
 
-async function reviewLinks({ notes, level3, max, eve, guest, video }, stringout) {
-  const clip = subclipOf(level3, video("pier.mov"));
+async function reviewLinks({ notes, list, max, eve, guest, video }, stringout) {
+  const clip = await subclipOf(list, video("pier.mov"));
   const options = { restrict_subclips: true, watermark: true, download_mp4: true, welcome: "Hello", ends_at: FUTURE };
   const link = await max("POST", "shares", { title: "Options", items: [{ clip }], ...options });
   await max("PATCH", `shares/${link.id}`, { download: ["original"] });
@@ -83,8 +83,8 @@ async function reviewLinks({ notes, level3, max, eve, guest, video }, stringout)
   await eve("PATCH", `shares/${link.id}`, { restrict_subclips: false, comments: false, passphrase: "open sesame" });
   await eve("POST", "shares", { title: "Assembly", stringouts: [stringout] });
 
-  for (const [name, path] of Object.entries(notes.restricted_links)) {
-    const at = `${path}/videos/${level3.guest[name].review.videos[0].id}`;
+  for (const path of Object.values(notes.restricted_links)) {
+    const at = `${path}/videos/${(await guest("GET", `${path}/review`)).videos[0].id}`;
     const comment = await guest("POST", `${at}/notes`, { in_frame: 3, name: "Gus", text: "Shorter" });
     await guest("POST", `${at}/notes`, { in_frame: 5000, name: "Gus", text: "After the end" });
     await guest("PUT", `${at}/verdict`, { decision: "needs_changes", name: "Gus" });
@@ -110,17 +110,17 @@ async function uploadLinks({ node, notes, ana, max, eve, project }) {
   await ana("PATCH", `projects/${project("Shots")}`, { quota_bytes: 1e12 });
 }
 
-async function pools({ node, notes, level3, ana, project }) {
+async function pools({ node, notes, list, ana, project }) {
   const token = ["--join", poolTokenFor(node, notes.pool_token)];
   const worker = start(node.program, ["work", ...token, "--scratch", node.folder, "--sandbox", "best-effort"]);
   await until("the worker has joined", async () => (await ana("GET", "pools/night/workers")).items.length > 0, 60);
-  node.command(["tokens", "create", "--pool", "day", "--max-workers", "2", "--project", "Lyon", "--expires", "1h"]);
-  await ana("PATCH", `projects/${project("Lyon")}`, { pools: ["day"] });
+  node.command(["tokens", "create", "--pool", "evening", "--max-workers", "2", "--project", "Lyon", "--expires", "1h"]);
+  await ana("PATCH", `projects/${project("Lyon")}`, { pools: ["evening"] });
   await ana("PATCH", `projects/${project("Lyon")}`, { pools: ["unknown"] });
   await ana("PATCH", `projects/${project("Lyon")}`, { original_sites: ["here"] });
   await ana("PATCH", "pools/night", { max_workers: 1, projects: [project("Coast")] });
-  await ana("DELETE", `pools/night/tokens/${level3.pools.items[0].tokens[0].id}`);
-  await ana("DELETE", "pools/day");
+  await ana("DELETE", `pools/night/tokens/${(await list("pools")).find(({ name }) => name === "night").tokens[0].id}`);
+  await ana("DELETE", "pools/evening");
   await killNow(worker);
 }
 

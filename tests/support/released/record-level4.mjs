@@ -56,7 +56,7 @@ async function review({ notes, ana, eve, guest, video }) {
 }
 
 async function archives(fixture) {
-  const { notes, level4, ana, video } = fixture;
+  const { notes, list, ana, video } = fixture;
   const { card, project, copied_project } = notes.level4;
   const transfer = async (action, selection, options) => {
     await ana("POST", `originals/${action}`, { selection, ...options });
@@ -70,7 +70,7 @@ async function archives(fixture) {
   await transfer("cancel", { project });
   await upload(fixture, "also by policy.txt", "A document", "Second copy");
 
-  const [disabled, , unused] = level4["storage/policies"].items;
+  const [disabled, , unused] = await list("storage/policies");
   await ana("PUT", `storage/policies/${disabled.id}`, { ...disabled.settings, archive: "tape" });
   await ana("POST", "storage/policies", disabled.settings);
   await ana("DELETE", `storage/policies/${unused.id}`);
@@ -97,7 +97,7 @@ async function trashAndMoves({ notes, ana, video }) {
   await ana("DELETE", `videos/${talk}?permanently=true`);
 }
 
-/** `fixture` is that of `requestLevel3`, with the snapshot's key `level4`. */
+/** `fixture` is that of `requestLevel3`. */
 export async function requestLevel4(fixture) {
   await transcripts(fixture);
   await metadata(fixture);

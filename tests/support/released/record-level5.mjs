@@ -147,7 +147,7 @@ async function review({ notes, ana, eve, guest, video }) {
   await ana("POST", `videos/${video("reindeer.mp4")}/render`, {});
 }
 
-async function secondFactors({ node, notes, admin, ana, as }) {
+async function secondFactors({ node, notes, list, ana, as }) {
   const { name, password, secret, recovery_codes, used_recovery_code } = notes.level5.totp;
   const signIn = (body) => as({})("POST", "session", { name, password, token_name: "test", ...body });
   const code = await totpCode(node, secret);
@@ -160,7 +160,7 @@ async function secondFactors({ node, notes, admin, ana, as }) {
 
   const { secret: totp_secret } = await as({})("POST", "session/totp", { name });
   await signIn({ totp_secret, code: await totpCode(node, totp_secret, 1) });
-  await ana("DELETE", `people/${admin.people.items.find((user) => user.name === name).id}/totp`);
+  await ana("DELETE", `people/${(await list("people")).find((user) => user.name === name).id}/totp`);
   node.command(["users", "recover", "ana@studio.example"]);
 }
 
@@ -195,7 +195,7 @@ async function deletions(fixture) {
   await ana("DELETE", `videos/${notes.level5.fjord}?permanently=true`);
 }
 
-/** `fixture` is that of `requestLevel4`, with the snapshot's key `admin`, and `as`, which makes a request function. */
+/** `fixture` is that of `requestLevel4`, with `as`, which makes a request function. */
 export async function requestLevel5(fixture) {
   await ingest(fixture);
   await folders(fixture);

@@ -1,6 +1,6 @@
-// Records the Raft log of a release whose data folder has users and projects. The log of that folder is extended with
-// requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments. For a
-// release with format level 3 or later, the requests in record-level3.mjs and its successors come first.
+// Records the Raft log of the last release. The log of its data folder is extended with requests whose rules are likely
+// to change: moves, locks, sealed projects, the trash, cards and comments. The requests in record-level3.mjs and its
+// successors come first.
 //
 //     node tests/support/released/record-log-users.mjs PROGRAM FOLDER
 //
@@ -16,13 +16,14 @@ import { bearer, nodeOver, send, signIn, unpack } from "./fixture.mjs";
 import { requestLevel3 } from "./record-level3.mjs";
 import { requestLevel4 } from "./record-level4.mjs";
 import { requestLevel5, retireArchive } from "./record-level5.mjs";
+import { requestLevel6 } from "./record-level6.mjs";
 import { indexOfBackup } from "../upgrade/catalogues.mjs";
 import { lastEntry } from "../upgrade/journal.mjs";
 
 const [, program, folder] = readArguments("record-log-users.mjs PROGRAM FOLDER");
 const { work, json } = await unpack(folder);
-const [notes, hidden] = [await json("notes.json"), await json("hidden.json")];
-const { admin, level3, level4, level5 } = await json("snapshot.json");
+const notes = await json("notes.json");
+const { hidden } = notes.level6;
 // The replay starts at the newest snapshot that it finds, so it gets only the oldest one.
 const byIndex = (a, b) => a.localeCompare(b, "en", { numeric: true });
 const [oldest] = (await readdir(join(work, "data", "snap"))).sort(byIndex);
@@ -40,16 +41,20 @@ const as = (headers) => async (method, path, body) => {
 const user = async (name) => as(await signIn(node, notes, name));
 const [ana, max, eve] = [await user("ana"), await user("max"), await user("eve")];
 const [guest, token] = [as({ cookie: notes.link.guest_cookie }), as(bearer(notes.tokens["coast editor"]))];
-const video = (name) => admin.videos.find(({ filename }) => filename === name).id;
-const project = (name) => admin.projects.items.find((each) => each.name === name).id;
-const person = (name) => admin.people.items.find((each) => each.name === `${name}@studio.example`).id;
-const [library, coast, sealed] = [project("Library"), project("Coast"), hidden.video.sealed.video.project];
+const list = async (path) => (await ana("GET", path)).items;
+const [videos, projects, users] = [await list("videos?limit=200"), await list("projects"), await list("people")];
+const [cards, groups] = [await list("cards"), await list("groups")];
+const video = (name) => videos.find(({ filename }) => filename === name).id;
+const project = (name) => projects.find((each) => each.name === name).id;
+const person = (name) => users.find((each) => each.name === `${name}@studio.example`).id;
+const [library, coast, sealed] = [project("Library"), project("Coast"), hidden.sealed.project];
 const [older, newer] = [video("cut_v1.mov"), video("cut_v2.mov")];
 
-const fixture = { node, work, notes, admin, level3, level4, as, ana, max, eve, guest, video, project };
-if (level5) await requestLevel5(fixture);
-if (level4) await requestLevel4(fixture);
-if (level3) await requestLevel3(fixture);
+const fixture = { node, work, notes, list, as, ana, max, eve, guest, video, project };
+await requestLevel6(fixture);
+await requestLevel5(fixture);
+await requestLevel4(fixture);
+await requestLevel3(fixture);
 
 // Comments of guests and API tokens, and large drawings.
 const note = await guest("POST", `${notes.link.path}/videos/${newer}/notes`, {
@@ -82,10 +87,10 @@ await ana("DELETE", `trash/${video("C0007.mov")}`);
 // The trash, and a card in a locked project.
 await ana("DELETE", `videos/${video("interview.mov")}`);
 await ana("POST", `videos/${video("interview.mov")}/restore`);
-await ana("POST", `videos/${hidden.video.deleted.video.id}/restore`);
+await ana("POST", `videos/${hidden.deleted.id}/restore`);
 await ana("PATCH", `projects/${library}`, { locked_until: "2040-01-01T00:00:00Z" });
-const laterCards = [notes.level4?.card, ...Object.values(notes.level5?.cards ?? {})];
-await ana("DELETE", `cards/${admin.cards.find(({ id }) => !laterCards.includes(id)).id}`);
+const laterCards = [notes.level4.card, ...Object.values(notes.level5.cards)];
+await ana("DELETE", `cards/${cards.find(({ id }) => !laterCards.includes(id)).id}`);
 
 // Closed and sealed projects, and settings for all projects.
 await ana("POST", "rules", { name: "For all", filter: { tags: "unused" }, preset: "dailies" });
@@ -98,9 +103,9 @@ await ana("PUT", "presets/unused", { codec: "prores_proxy" });
 // Users who have comments and review links leave.
 await ana("PATCH", `people/${person("rita")}`, { is_disabled: true });
 await ana("DELETE", `people/${person("eve")}`);
-await ana("DELETE", `groups/${admin.groups.items[0].id}`);
+await ana("DELETE", `groups/${groups[0].id}`);
 
-if (level5) await retireArchive(fixture);
+await retireArchive(fixture);
 
 const journal = join(node.data, "raft", "journal");
 const backup = join(node.folder, "backup");

@@ -7,14 +7,17 @@ import { basename, join } from "node:path";
 import { sha256 } from "../files.mjs";
 import { run } from "../process.mjs";
 import { until } from "../wait.mjs";
+import { RELEASES } from "./baseline.mjs";
 import { afterDowntime, afterRestore } from "./deadlines.mjs";
 import { bearer, nodeOver, onlyArchives, restoredNode, send, signIn, withoutCatalogue } from "./fixture.mjs";
 import { checkLevel3, checkPending, readLevel3, undoExpectedChanges } from "./level3.mjs";
 import { checkImport, checkLevel4, readLevel4 } from "./level4.mjs";
 import { checkAccess, checkEncryptedBackup, checkLevel5, readLevel5 } from "./level5.mjs";
+import { checkKilled, checkPulls, finishRenders } from "./level6.mjs";
 import { checkMetrics } from "./names.mjs";
 import { Reader, holds, mapEntries } from "./reader.mjs";
 import { finishUploads } from "./uploads.mjs";
+import { readValues, readVideo } from "./values.mjs";
 
 /** Removes the demuxer's raw output from the videos of a snapshot: it may change. */
 const withoutRawProbes = (videos) => {
@@ -78,6 +81,11 @@ async function everything(node, notes, work, [admin, viewer, manager, editor], t
 async function compare(what, node, notes, work, snapshot) {
   const sessions = await checkCredentials(node, notes);
   const readers = ["ana", "vic", "max", "eve"].map((user) => new Reader(node.url, sessions[user]));
+  if (notes.level6) {
+    await holds(what, snapshot, (then) => readValues({ admin: readers[0], manager: readers[2], notes, work }, then));
+    return sessions;
+  }
+
   const { admin, viewer, history, delivered, guest, level3, level4, level5 } = snapshot;
   withoutRawProbes(admin.video);
   // This is much cheaper to poll than the whole snapshot.
@@ -119,12 +127,16 @@ async function checkLinksAndSessions(node, notes) {
 
 /** Brings back the videos in the trash, in the closed project and in the sealed project. */
 async function checkHidden(node, { ana, max }, hidden) {
-  const { deleted, closed, sealed } = hidden.video;
-  withoutRawProbes(hidden.video);
-  await send(node, ana, "POST", `videos/${deleted.video.id}/restore`);
-  await send(node, ana, "PATCH", `projects/${closed.video.project}`, { is_closed: false });
-  await send(node, max, "PATCH", `projects/${sealed.video.project}`, { is_sealed: false });
+  const { deleted, closed, sealed } = await mapEntries(hidden.video ?? hidden, (_, was) => was.video ?? was);
+  await send(node, ana, "POST", `videos/${deleted.id}/restore`);
+  await send(node, ana, "PATCH", `projects/${closed.project}`, { is_closed: false });
+  await send(node, max, "PATCH", `projects/${sealed.project}`, { is_sealed: false });
+
   const admin = new Reader(node.url, ana);
+  const readVideos = (then) => mapEntries(then, (_, was) => readVideo(admin, was));
+  if (!hidden.video) return holds("the hidden videos", hidden, readVideos);
+
+  withoutRawProbes(hidden.video);
   await holds("the hidden videos", hidden, async (then) => ({
     rules: await admin.json("/api/v1/rules"),
     video: await mapEntries(then.video, (_, was) => admin.video(was.video.id, was)),
@@ -138,6 +150,10 @@ async function checkDataFolder(node, release, work, json, say, { isShort, isFold
     say(`the responses, files and credentials are unchanged ${when}`);
     return sessions;
   };
+  if (notes.level6 && !isFolderOnly) {
+    await checkPulls(node, notes);
+    say("the pulled files are unchanged");
+  }
   await node.start();
   const ana = isShort ? await signIn(node, notes, "ana") : (await check("at its own format level")).ana;
   // Directly after a release, its data is already at the newest format level.
@@ -149,8 +165,12 @@ async function checkDataFolder(node, release, work, json, say, { isShort, isFold
   await node.stop();
   await node.start();
   const sessions = await check("after a restart");
+  if (notes.level6) {
+    await finishRenders(node, notes, sessions.ana);
+    say("the unfinished renders finish");
+  }
   // Some metrics appear only after the comparison's requests.
-  await checkMetrics(new Reader(node.url, sessions.ana), release);
+  if (basename(release) === RELEASES[0]) await checkMetrics(new Reader(node.url, sessions.ana));
   // Last, because opening a review link adds a visit to it.
   await checkLinksAndSessions(node, notes);
 
@@ -166,15 +186,15 @@ async function checkDataFolder(node, release, work, json, say, { isShort, isFold
   });
   await finishUploads(node, notes, join(work, "files"), (await signedIn.json()).token);
   say("unfinished uploads over tus and QUIC resume");
-  if (snapshot.level3) {
+  if (notes.upload_links) {
     await checkLevel3(node, notes, sessions.ana);
     say("upload links, pool tokens, the trash and rendering on demand work");
   }
-  if (snapshot.level4) {
+  if (notes.level4) {
     await checkLevel4(node, notes, sessions.ana);
     say("subclips, replies and subtitles come back from the trash, and originals from the archives");
   }
-  if (snapshot.level5) {
+  if (notes.level5) {
     await checkAccess(node, notes, sessions.ana);
     await checkLevel5(node, notes, sessions.ana);
     say("the second factor, the hold on deletions, a deleted folder and an unknown original are intact");
@@ -185,7 +205,7 @@ async function checkDataFolder(node, release, work, json, say, { isShort, isFold
 async function checkBackup(node, work, json, say) {
   const notes = await json("notes.json");
   const restored = afterRestore(await json("restored.json"));
-  if (notes.level5) {
+  if (restored.level5) {
     // The newest entries are the recorded restore and the sign-ins after it, which the backup doesn't have.
     restored.history.splice(0, restored.history.findIndex(({ action }) => action === "backup.restore") + 1);
   }
@@ -216,8 +236,13 @@ export async function checkWithUsers(program, release, work, json, size) {
   await dataFolder();
   await checkBackup(await restoredNode(program, release, lost), lost, json, say);
   if (level5) {
-    await checkEncryptedBackup(await nodeOver(program, release, await onlyArchives(work)), join(work, "recovery.key"));
+    const node = await nodeOver(program, release, await onlyArchives(work));
+    await checkEncryptedBackup(node, join(work, "recovery.key"), notes);
     say("the recovery key decrypts the backup in the archive");
+  }
+  if (notes.level6) {
+    await checkKilled(program, release);
+    say("the killed node has every acknowledged change");
   }
   if (!pending) return;
   await checkPending(program, work, pending);

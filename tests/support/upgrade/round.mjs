@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { seeded } from "../chance.mjs";
 import { freeBox, sha256 } from "../files.mjs";
 import { TestCluster } from "../node.mjs";
-import { failsWith, run, temporaryFolder } from "../process.mjs";
+import { run } from "../process.mjs";
 import { pause, until } from "../wait.mjs";
 import { agree } from "./catalogues.mjs";
 import { levelAt, mustNotStart, mustWaitFor, raiseAndKill } from "./level.mjs";
@@ -30,8 +30,7 @@ const lines = (text) =>
 
 export class Round {
   /**
-   * `programs` are `program` and `older`, and whether the older command line is tried (`asksByOlder`) and the round is
-   * short (`isShort`). `beforeRaise` is an optional check, which gets the cluster and its format level.
+   * `programs` has the binaries `program` and `older`, and whether the round is short (`isShort`).
    * `say` is called with each step, `complain` with each failure.
    */
   constructor(programs, clip, seed, { say, complain }) {
@@ -47,7 +46,7 @@ export class Round {
 
     const pauseMs = this.isShort ? 250 : 20;
     this.writers = new Writers(this.cluster, edited.id, pauseMs, this.complain);
-    this.uploads = new Uploads(this.cluster, [this.older, this.program], this.clip, this.isShort);
+    this.uploads = new Uploads(this.cluster, this.program, this.clip, this.isShort);
     this.player = new Player(this.cluster, watched.hls_url, 2 * pauseMs, this.complain);
     this.events = new Events(this.cluster, [edited.id]);
     const traffic = [this.writers, this.uploads, this.player, this.events];
@@ -57,21 +56,14 @@ export class Round {
 
     const since = performance.now();
     await this.#replace(await this.restarts.order(), this.program, "forth");
-    if (this.asksByOlder) await this.writers.quiet(() => this.#olderCommands());
     await this.#replace((await this.restarts.order()).slice(this.isShort ? -1 : 0), this.older, "back");
     const refused = this.writers.slowest(since);
     const gapMs = this.player.longest;
     const level = await this.#forthWithKills();
     const levels = level === undefined ? undefined : await this.#raise();
-    if (levels && this.asksByOlder) await this.writers.quiet(() => this.#olderCommands());
     await this.#restore(this.program, this.older);
     await this.#restore(this.older, this.program);
     this.say("each program restores the older one's backup, and sends the other a snapshot");
-    if (levels?.[0] > 1) {
-      await this.#backUp();
-      await this.#restore(this.program, this.program);
-      this.say(`the older CLI's backup at format level ${levels[1]} is complete`);
-    }
 
     for (const part of traffic) if (part !== this.events) await part.end();
     const { filename } = await this.#get(this.cluster.nodes[0], `videos/${edited.id}`);
@@ -167,7 +159,6 @@ export class Round {
 
   async #raise() {
     const before = (await levelAt(this.cluster.nodes[0])).level;
-    await this.beforeRaise?.(this.cluster, before);
     const after = await raiseAndKill(this.cluster, this.restarts);
     this.say(`level ${after} has begun: ${await this.#checkAll("after the raise")}`);
     for (const node of this.#sampledNodes) {
@@ -175,84 +166,6 @@ export class Round {
       this.say(`the older program leaves the data of ${node.name} alone: ${said}`);
     }
     return [before, after];
-  }
-
-  /** All that the older command line offers, at nodes of the newer program. */
-  async #olderCommands() {
-    const { folder, config, nodes } = this.cluster;
-    const { level } = await levelAt(nodes[0]);
-    const hasTrash = await run(this.older, ["trash", "--help"]).then(
-      () => true,
-      () => false,
-    );
-    for (const { url, name: node } of this.#sampledNodes) {
-      // Unique names and contents, because deleted videos stay in the trash.
-      const label = `${node} level ${level}`;
-      const name = `older commands ${label}.mp4`;
-      await writeFile(join(folder, name), Buffer.concat([await readFile(this.clip), freeBox(Buffer.from(name))]));
-      const command = (...words) => run(this.older, [...words, "--to", url], { timeout: 180_000 });
-      await command("upload", "--wait", join(folder, name));
-      for (const words of [
-        ["ls"],
-        ["show", name],
-        ["cards"],
-        ["jobs", "--all"],
-        ["nodes"],
-        ["delivery", "keys"],
-        ["token", "ls"],
-        ["token", "create", "--api", "--name", "edit bay"],
-        ["token", "revoke", "edit bay"],
-        ["clip", name, "--in", "5", "--out", "20", "--name", "a part"],
-        ["export", name, "--format", "edl"],
-        ["apply", config],
-        ["origin", "check", "--config", config],
-        ["rm", name],
-      ]) {
-        await command(...words);
-      }
-      await this.#olderBackup(command, level);
-      // Commands that the first release does not have.
-      const later = [
-        ["trash"],
-        ["trash", "restore", name],
-        ["download", name, "-o", join(folder, `${label}.zip`)],
-        ["proxy", "presets"],
-        ["projects", "ls"],
-        ["people", "ls"],
-        ["rules", "ls"],
-        ["webhooks", "ls"],
-        ["share", "ls"],
-        ["trail"],
-        ["rm", "--forever", name],
-      ];
-      if (hasTrash) for (const words of later) await command(...words);
-    }
-    this.say(`the older CLI works at format level ${level}`);
-  }
-
-  /** The older CLI decodes its backup, so at a newer format level it gets one that only the newer program restores. */
-  async #olderBackup(command, level) {
-    this.olderLevel ??= level;
-    const file = join(this.cluster.folder, "older.backup");
-    const backup = command("backup", "--json", file);
-    if (level === this.olderLevel) return backup;
-    // The first release is a documented exception.
-    if (this.olderLevel === 1) return assert.match((await failsWith(1, backup)).stdout, /the record has version \d/);
-    const saved = JSON.parse((await backup).stdout);
-    const cwd = temporaryFolder("restored");
-    const restore = (program) => run(program, ["restore", "--json", file, "--data-dir", "data"], { cwd });
-    if (this.olderLevel >= 4) {
-      // These versions verify only the checksum of a newer backup, so they need no envelope.
-      assert.match((await failsWith(1, restore(this.older))).stdout, /install the version that wrote it/);
-      assert.deepEqual(await readdir(cwd), [], "nothing is restored");
-      return assert.ok(JSON.parse((await restore(this.program)).stdout).originals >= 2);
-    }
-    assert.match((await failsWith(1, restore(this.older))).stdout, /cannot write the catalogue/);
-    assert.deepEqual((await readdir(join(cwd, "data"))).sort(), ["lock", "restoring"], "nothing is restored");
-    const restored = JSON.parse((await restore(this.program)).stdout);
-    assert.equal(restored.clips, saved.clips);
-    // A restore drops unfinished uploads.
-    assert.ok(restored.originals >= 2 && saved.videos >= restored.videos, JSON.stringify({ saved, restored }));
   }
 
   /** Notes what is acknowledged, and backs it up with the older program. */

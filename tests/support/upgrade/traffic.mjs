@@ -27,11 +27,11 @@ export class Uploads {
   #running;
 
   /**
-   * The commands are those of `programs`, in turn. With `isShort`, each uploads only once: on a busy machine, every
-   * further upload would add renders that slow the test down even more.
+   * With `isShort`, there are only two uploads: on a busy machine, every further one would add renders that slow the
+   * test down even more.
    */
-  constructor(cluster, programs, clip, isShort) {
-    Object.assign(this, { cluster, programs, clip }, isShort ? SHORT_UPLOADS : UPLOADS);
+  constructor(cluster, program, clip, isShort) {
+    Object.assign(this, { cluster, program, clip }, isShort ? SHORT_UPLOADS : UPLOADS);
   }
 
   begin() {
@@ -51,8 +51,7 @@ export class Uploads {
       const file = join(this.cluster.folder, `upload-${number}.mp4`);
       const bytes = Buffer.concat([await readFile(this.clip), freeBox(randomBytes(this.size))]);
       await writeFile(file, bytes);
-      const program = this.programs[number % this.programs.length];
-      const child = spawn(program, ["upload", "--json", "--config", this.cluster.config, file]);
+      const child = spawn(this.program, ["upload", "--json", "--config", this.cluster.config, file]);
       const forget = atExit(() => child.kill("SIGKILL"));
       const [ended, said] = [once(child, "exit"), []];
       child.stderr.on("data", (text) => said.push(String(text)));

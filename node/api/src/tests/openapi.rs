@@ -32,21 +32,6 @@ fn description() -> serde_json::Value {
 }
 
 #[test]
-fn released_operations_keep_their_ids() {
-    let description = description();
-    for line in include_str!("released-operations.txt").lines() {
-        let [method, path, id] = line.split(' ').collect::<Vec<_>>()[..] else {
-            panic!("{line}");
-        };
-        assert_eq!(
-            description["paths"][path][method.to_lowercase()]["operationId"],
-            id,
-            "an id is TAG_HANDLER; a renamed handler needs its old name as operation_id"
-        );
-    }
-}
-
-#[test]
 fn the_description_has_authentication_uploads_keys_and_errors() {
     let description = description();
     let components = &description["components"];

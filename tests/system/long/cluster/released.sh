@@ -2,7 +2,7 @@
 # Opens the data of each release. Unlike CI, it compares the data before and after the format level is raised,
 # and checks the uploads, backups and archives of every release.
 #
-# @setup test
+# @setup test faults
 # @required
 # @final
 # @seconds 70

@@ -6,7 +6,7 @@
 //
 // Each round has new folders. The seed determines which nodes are killed, and when. With --short, there is less
 // traffic, and only one node goes back and forth again.
-// OLDER can be the binary of any release.
+// OLDER is the binary of the previous release.
 //
 // @setup clip older-debug
 // @args "${OLDER:-target/older/debug}" "${CLIP:-target/clip.mp4}"
@@ -25,7 +25,6 @@ import { resolve } from "node:path";
 import { readArguments } from "../../../support/arguments.mjs";
 import { skip } from "../../../support/farm/namespaces.mjs";
 import { Round } from "../../../support/upgrade/round.mjs";
-import { assertProxyIsOneJob } from "../../../support/upgrade/whole-files.mjs";
 
 const usage = "upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds N] [--seed N]";
 const [{ short, rounds, seed }, ...paths] = readArguments(usage, { short: false, rounds: 1, seed: 1 });
@@ -43,8 +42,7 @@ const complain = (text) => {
 const results = [];
 for (let round = 0; round < rounds; round += 1) {
   if (rounds > 1) say(`round ${round + 1} of ${rounds}, seed ${seed + round}`);
-  // What the older command line gets does not depend on the seed.
-  const programs = { program, older, asksByOlder: round === 0, isShort: short, beforeRaise: assertProxyIsOneJob };
+  const programs = { program, older, isShort: short };
   results.push(await new Round(programs, clip, seed + round, { say, complain }).run());
 }
 

@@ -2,8 +2,6 @@
 //
 //     node tests/system/long/ingest/conformance-defaults.mjs PROGRAM OLDER [--short]
 //
-// Both nodes get the current Python client, which keeps its released rules for the older one.
-//
 // @setup test python older-debug
 // @args "${OLDER:-target/older/debug}"
 // @minutes 60
@@ -33,19 +31,6 @@ const named = (studio) =>
       .map((path) => join(studio.root(name), path)),
   );
 
-// The corrections turn the released library into the right one.
-
-/** A watch folder imported a camera's proxy as a video. */
-const withoutProxy = (items) => items.filter(({ path }) => path !== "C0001S03.MP4");
-
-/** A single subtitle file stayed unattached if another folder had a video with its name. */
-const withSubtitles = (items) =>
-  items.map((item) => (item.path === "cut_v001.mov" ? { ...item, subtitles: ["cut_v001.srt"] } : item));
-
-/** Without sign-in, a copy with the same name is the same video, but it wasn't while both were being sent. */
-const withoutCopy = (items) =>
-  items.filter(({ path }, index) => path !== "cut_v002.mov" || items[index - 1].path !== path);
-
 /** `--sequences` refused a tree with a camera card or a checksum file, so only these folders can be compared. */
 const SHOT_FOLDERS = ["Coast/ep01", "Coast/ep02", "Lighting"];
 
@@ -53,9 +38,9 @@ const SHOT_FOLDERS = ["Coast/ep01", "Coast/ep02", "Lighting"];
 const LIBRARY = "00000000-0000-0000-0000-000000000000";
 
 const SHORT_CASES = [
-  ["the CLI with folders", (studio) => studio.cli(studio.roots), withoutCopy],
-  ["Python", (studio) => studio.python(`client.upload(path, project="${LIBRARY}")`, named(studio)), withSubtitles],
-  ["a watch folder with sequences", (studio) => studio.scanToEnd("watch", "sequences = true"), withoutProxy],
+  ["the CLI with folders", (studio) => studio.cli(studio.roots)],
+  ["Python", (studio) => studio.python(`client.upload(path, project="${LIBRARY}")`, named(studio))],
+  ["a watch folder with sequences", (studio) => studio.scanToEnd("watch", "sequences = true")],
   ["in-place media with sequences", (studio) => studio.scanToEnd("in_place", "sequences = true")],
 ];
 const OTHER_CASES = [
@@ -64,13 +49,12 @@ const OTHER_CASES = [
     async (studio) => {
       for (const path of named(studio)) await studio.cli([path]);
     },
-    withSubtitles,
   ],
   [
     "the CLI with --sequences",
     (studio) => studio.cli(["--sequences", ...SHOT_FOLDERS.map((name) => studio.root(name))]),
   ],
-  ["a watch folder", (studio) => studio.scanToEnd("watch", "", { findsShots: false }), withoutProxy],
+  ["a watch folder", (studio) => studio.scanToEnd("watch", "", { findsShots: false })],
   ["a watch folder with cards", (studio) => studio.scanToEnd("watch", "cards = true", { findsShots: false })],
   ["in-place media with stills", (studio) => studio.scanToEnd("in_place", "stills = true", { findsShots: false })],
 ];
@@ -86,9 +70,9 @@ async function libraryOf(binary, ingest) {
   );
 }
 
-for (const [title, ingest, correct = (items) => items] of [...SHORT_CASES, ...(short ? [] : OTHER_CASES)]) {
+for (const [title, ingest] of [...SHORT_CASES, ...(short ? [] : OTHER_CASES)]) {
   console.log(title);
   const released = await libraryOf(older, ingest);
   assert.ok(released.length > 0);
-  assert.deepEqual(await libraryOf(program, ingest), correct(released));
+  assert.deepEqual(await libraryOf(program, ingest), released);
 }
