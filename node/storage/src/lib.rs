@@ -13,5 +13,6 @@ pub mod origin;
 pub mod playlists;
 pub mod policies;
 pub mod renditions;
+mod reserve;
 pub mod sequence;
 pub mod usage_history;

@@ -6,12 +6,14 @@
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use tokio::sync::{Semaphore, oneshot};
 use tracing::warn;
+
+use crate::reserve::Reserve;
 
 /// Maximum number of threads per mount: twice the origin's default limit for concurrent writes, so
 /// that reads don't queue behind them.
@@ -49,6 +51,7 @@ struct Inner {
     threads: Mutex<usize>,
     /// When the running probe started.
     probing_since: Mutex<Option<Instant>>,
+    reserve: OnceLock<Arc<Reserve>>,
 }
 
 impl Mount {
@@ -73,6 +76,7 @@ impl Mount {
                 permits: Arc::new(Semaphore::new(THREADS)),
                 threads: Mutex::new(0),
                 probing_since: Mutex::new(None),
+                reserve: OnceLock::new(),
             }),
             is_tape: false,
         }
@@ -93,6 +97,16 @@ impl Mount {
 
     pub fn path(&self) -> &Path {
         &self.inner.path
+    }
+
+    /// Sets the space that writes leave free. Call it once.
+    pub(crate) fn set_reserve(&self, size_bytes: u64) {
+        let reserve = || Reserve::new(self.path().to_owned(), size_bytes);
+        self.inner.reserve.get_or_init(reserve);
+    }
+
+    pub(crate) fn reserve(&self) -> Option<&Arc<Reserve>> {
+        self.inner.reserve.get()
     }
 
     /// Whether the file system has stopped responding. Does not block.

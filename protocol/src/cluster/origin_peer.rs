@@ -38,6 +38,9 @@ pub enum Operation {
     Upload {
         key: String,
         headers: Headers,
+        /// The object's size, for which a folder reserves space; 0 if it isn't known.
+        #[since(7)]
+        size_bytes: u64,
     },
     /// A part of an upload on this connection. Their numbers start at 0.
     Part {

@@ -33,6 +33,12 @@ pub(super) fn check(golden: &mut Golden, report: &StatusReport) {
         operation,
     });
     golden.check_since(6, "origin_requests", &requests.to_vec());
+    let upload = Operation::Upload {
+        key: key(),
+        headers: Headers::default(),
+        size_bytes: 1 << 39,
+    };
+    golden.check_since(7, "origin_upload_with_size", &upload);
     golden.check_since(6, "origin_ends", &vec![End::Complete, End::Abort]);
     golden.check_since(6, "origin_responses", &responses().to_vec());
 }
@@ -68,6 +74,7 @@ fn operations() -> [Operation; 7] {
         Operation::Upload {
             key: key(),
             headers,
+            size_bytes: 0,
         },
         Operation::Part {
             upload: 4,

@@ -250,6 +250,7 @@ fn origin_opener(
         environment,
         route: Route::new(peers, pools, &link),
         link,
+        reserve_bytes: config.limits.disk_reserve.as_bytes(),
     })
 }
 

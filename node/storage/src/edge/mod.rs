@@ -226,6 +226,11 @@ impl Edge {
         self.origin.current()
     }
 
+    /// See [`origin::Handle::read_problem`].
+    pub fn read_problem(&self) -> Option<String> {
+        self.origin.read_problem()
+    }
+
     /// See [`origin::Handle::is_far`].
     pub fn is_origin_far(&self) -> bool {
         self.origin.is_far()

@@ -106,7 +106,8 @@ impl Error {
         )
     }
 
-    pub(super) fn is_full(&self) -> bool {
+    /// Whether the store has no space for the write, or none above `limits.disk_reserve`.
+    pub fn is_full(&self) -> bool {
         matches!(
             self,
             Self::Store {

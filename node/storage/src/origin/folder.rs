@@ -23,7 +23,10 @@ use object_store::{
 };
 
 use super::Error;
+use super::keys::Key;
+use super::upload::ObjectBytes;
 use crate::mount::{Guarded, Mount};
+use crate::reserve::Claim;
 
 /// Timeout of a call on a mount that still responds. Long enough for concurrent writes over a slow
 /// link.
@@ -42,6 +45,9 @@ const CHUNK_BYTES: u64 = 1 << 20;
 const LIST_BATCH: usize = 256;
 
 const DELETES_AT_ONCE: usize = 8;
+
+/// Objects up to this size, such as markers, can use the reserve.
+const SMALL_BYTES: u64 = 4096;
 
 #[derive(Debug, Clone)]
 pub(super) struct FolderStore {
@@ -103,6 +109,20 @@ impl FolderStore {
     }
 }
 
+/// Claims the space for an object, before any of it is written. Blocks.
+///
+/// Markers are exempt, because a node needs them to delete from a full origin. So are manifests and
+/// playlists, which only complete the media files that have fitted.
+pub(super) fn claim(mount: &Mount, key: &str, size_bytes: Option<u64>) -> io::Result<Claim> {
+    let is_exempt = size_bytes.is_some_and(|size_bytes| size_bytes <= SMALL_BYTES)
+        || Key::parse(key).is_some_and(|key| !key.is_immutable());
+
+    match mount.reserve() {
+        Some(reserve) if !is_exempt => reserve.claim(size_bytes.unwrap_or(0)),
+        _ => Ok(Claim::default()),
+    }
+}
+
 /// Opens a folder that must exist. Blocks.
 pub(super) fn existing(path: &std::path::Path) -> io::Result<LocalFileSystem> {
     if !path.try_exists()? {
@@ -127,9 +147,13 @@ impl ObjectStore for FolderStore {
         payload: PutPayload,
         opts: PutOptions,
     ) -> Result<PutResult> {
-        let location = location.clone();
-        self.call(move |local| block_on(local.put_opts(&location, payload, opts)))
-            .await
+        let (location, mount) = (location.clone(), self.mount.clone());
+        self.call(move |local| {
+            let size_bytes = Some(payload.content_length() as u64);
+            let _claim = claim(&mount, location.as_ref(), size_bytes).map_err(generic)?;
+            block_on(local.put_opts(&location, payload, opts))
+        })
+        .await
     }
 
     async fn put_multipart_opts(
@@ -139,9 +163,16 @@ impl ObjectStore for FolderStore {
     ) -> Result<Box<dyn MultipartUpload>> {
         let (location, mount) = (location.clone(), self.mount.clone());
         let upload = self.call(move |local| {
+            let size_bytes = ObjectBytes::of(&opts);
+            let claim = claim(&mount, location.as_ref(), size_bytes).map_err(generic)?;
+
             let upload = block_on(local.put_multipart_opts(&location, opts))?;
-            let upload = Some(mount.guard(OpenUpload(upload)));
-            Ok(Upload { mount, upload })
+            let open = Some(mount.guard(OpenUpload(upload)));
+            Ok(Upload {
+                mount,
+                open,
+                claim: Arc::new(claim),
+            })
         });
         Ok(Box::new(upload.await?))
     }
@@ -288,7 +319,8 @@ fn version(file: &File) -> io::Result<(u64, SystemTime)> {
 struct Upload {
     mount: Mount,
     /// `None` once it is completed or aborted.
-    upload: Option<Guarded<OpenUpload>>,
+    open: Option<Guarded<OpenUpload>>,
+    claim: Arc<Claim>,
 }
 
 /// An upload with its open temporary file.
@@ -303,24 +335,25 @@ impl fmt::Debug for Upload {
 #[async_trait]
 impl MultipartUpload for Upload {
     fn put_part(&mut self, data: PutPayload) -> UploadPart {
+        let (claim, size_bytes) = (Arc::clone(&self.claim), data.content_length() as u64);
         // This only assigns the part's offset. The write starts when the future is polled.
         let part = self
-            .upload
+            .open
             .as_mut()
             .map(|upload| upload.get_mut().0.put_part(data));
         let part = part.map(|part| self.mount.guard(Part(part)));
-        Box::pin(write_part(self.mount.clone(), part))
+        Box::pin(write_part(self.mount.clone(), part, claim, size_bytes))
     }
 
     async fn complete(&mut self) -> Result<PutResult> {
-        let mut upload = self.upload.take().ok_or_else(ended)?;
+        let mut upload = self.open.take().ok_or_else(ended)?;
         let complete = move || block_on(upload.get_mut().0.complete());
         let completed = self.mount.run(LONG_TIMEOUT, complete).await;
         completed.map_err(generic)?
     }
 
     async fn abort(&mut self) -> Result<()> {
-        let mut upload = self.upload.take().ok_or_else(ended)?;
+        let mut upload = self.open.take().ok_or_else(ended)?;
         let abort = move || block_on(upload.get_mut().0.abort());
         self.mount.run(TIMEOUT, abort).await.map_err(generic)?
     }
@@ -329,9 +362,17 @@ impl MultipartUpload for Upload {
 /// A part that is not written yet, which shares its upload's open file.
 struct Part(UploadPart);
 
-async fn write_part(mount: Mount, part: Option<Guarded<Part>>) -> Result<()> {
+async fn write_part(
+    mount: Mount,
+    part: Option<Guarded<Part>>,
+    claim: Arc<Claim>,
+    size_bytes: u64,
+) -> Result<()> {
     let mut part = part.ok_or_else(ended)?;
-    let write = move || block_on(&mut part.get_mut().0);
+    let write = move || {
+        let written = claim.spend(size_bytes, || block_on(&mut part.get_mut().0));
+        written.map_err(generic)?
+    };
     mount.run(TIMEOUT, write).await.map_err(generic)?
 }
 

@@ -32,6 +32,8 @@ pub struct Opener {
     pub environment: fn(&str) -> Option<String>,
     pub route: Route,
     pub link: Link,
+    /// `limits.disk_reserve`.
+    pub reserve_bytes: u64,
 }
 
 impl Opener {
@@ -79,6 +81,7 @@ impl Opener {
             return Origin::through_peers(section, &self.data_dir, self.route.clone(), version);
         }
         let origin = Origin::from_section(section, &self.data_dir, &self.environment)?;
+        let origin = origin.with_reserve(self.reserve_bytes);
         Ok(origin.with_link(self.link.clone()).at_version(version))
     }
 

@@ -33,6 +33,12 @@ impl Handle {
         self.relay().map(|relay| self.with_class(&relay.origin))
     }
 
+    /// Why this node can read published files neither directly nor through a relay, as a clause.
+    pub fn read_problem(&self) -> Option<String> {
+        let problem = self.current().read_problem();
+        problem.filter(|_| self.relay().is_none())
+    }
+
     /// The nodes through which rendered files go to and from the origin.
     pub fn through(&self) -> Vec<String> {
         let current = self.current();
@@ -95,5 +101,29 @@ impl Handle {
 impl From<Origin> for Handle {
     fn from(origin: Origin) -> Self {
         Self::new(watch::channel(origin).1, watch::channel(Path::default()).1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::origin::Problem;
+
+    #[test]
+    fn a_node_with_a_working_relay_can_read() {
+        let (direct, relayed) = (Origin::in_memory(), Origin::in_memory());
+        direct.set_problem(Some(Problem::Unreadable("no route".to_owned())));
+        let path = Path {
+            is_far: true,
+            relay: Some(Relay {
+                node: "berlin-1".to_owned(),
+                origin: relayed.clone(),
+            }),
+        };
+        let handle = Handle::new(watch::channel(direct).1, watch::channel(path).1);
+        assert_eq!(handle.read_problem(), None);
+
+        relayed.inner.trouble.send_replace(Some("down".to_owned()));
+        assert!(handle.read_problem().unwrap().contains("no route"));
     }
 }

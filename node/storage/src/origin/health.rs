@@ -123,8 +123,10 @@ impl Origin {
     }
 
     /// Remembers the size of a write if it failed because the store is full.
-    pub(super) fn record_failed_write(&self, error: &Error, size_bytes: usize) {
+    pub(super) fn record_failed_write(&self, error: &Error, size_bytes: u64) {
         if error.is_full() {
+            // The probe is held in memory.
+            let size_bytes = usize::try_from(size_bytes.min(self.part_bytes())).unwrap_or(0);
             let rejected_bytes = &self.inner.health.rejected_bytes;
             rejected_bytes.fetch_max(size_bytes, Ordering::Relaxed);
         }

@@ -287,6 +287,15 @@ impl Origin {
         self
     }
 
+    /// Makes writes to a folder leave this much disk space free. Call it once.
+    #[must_use]
+    pub fn with_reserve(self, size_bytes: u64) -> Self {
+        if let Some(mount) = &self.inner.folder {
+            mount.set_reserve(size_bytes);
+        }
+        self
+    }
+
     fn read_class(&self) -> bandwidth::Class {
         self.class.unwrap_or(bandwidth::Class::Viewer)
     }

@@ -13,10 +13,11 @@ use futures::stream::{BoxStream, StreamExt as _};
 use object_store::UpdateVersion;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-use super::folder::{TIMEOUT, generic};
+use super::folder::{TIMEOUT, claim, generic};
 use super::{Change, Error, Origin, PutReceipt, adopt};
 use crate::bandwidth::{Class, Direction, Link};
 use crate::mount::Mount;
+use crate::reserve::Claim;
 
 /// A queued request body sends one byte at this interval, so that neither the store nor this node
 /// takes it for stalled.
@@ -121,6 +122,7 @@ struct Draft {
     file: File,
     path: Option<PathBuf>,
     target: PathBuf,
+    claim: Claim,
 }
 
 impl Drop for Draft {
@@ -157,9 +159,8 @@ impl Origin {
     ) -> Result<PutReceipt, Error> {
         let _permit = self.write_permit(Change::Write).await?;
         let began = Instant::now();
-        let written = self.write_paced(mount, key, source).await;
+        let written = self.write_paced(mount, key, source, size_bytes).await;
         let written = written.map_err(|error| Error::of("write", key)(generic(error)));
-        let size_bytes = usize::try_from(size_bytes).unwrap_or(usize::MAX);
         let written = written.inspect_err(|error| self.record_failed_write(error, size_bytes));
         self.record("write", began, written)?;
         let version = UpdateVersion {
@@ -174,13 +175,20 @@ impl Origin {
         mount: &Mount,
         key: &str,
         mut source: impl AsyncRead + Unpin,
+        size_bytes: u64,
     ) -> io::Result<()> {
         let (guard, key) = (mount.clone(), key.to_owned());
         let create = move || {
             let target = adopt::prepare(guard.path(), key.split('/'))?;
+            let claim = claim(&guard, &key, Some(size_bytes))?;
             let (path, file) = adopt::draft(&target, |path| File::create_new(path))?;
             let path = Some(path);
-            Ok::<_, io::Error>(guard.guard(Draft { file, path, target }))
+            Ok::<_, io::Error>(guard.guard(Draft {
+                file,
+                path,
+                target,
+                claim,
+            }))
         };
         let mut draft = mount.run(TIMEOUT, create).await??;
         let mut offset = 0;
@@ -194,13 +202,20 @@ impl Origin {
             }
             self.acquire_write(length).await;
             let write = move || {
-                let file = &draft.get_mut().file;
-                file.write_all_at(&bytes, offset)?;
-                file.sync_data()?;
+                let Draft { file, claim, .. } = draft.get();
+                claim.spend(length as u64, || {
+                    file.write_all_at(&bytes, offset)?;
+                    file.sync_data()
+                })??;
                 Ok::<_, io::Error>(draft)
             };
             draft = mount.run(TIMEOUT, write).await??;
             offset += length as u64;
+        }
+        if offset != size_bytes {
+            return Err(io::Error::other(
+                "the file to upload has an unexpected size",
+            ));
         }
         let publish = move || {
             let draft = draft.get_mut();

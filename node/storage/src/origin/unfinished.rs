@@ -6,8 +6,10 @@ use futures::StreamExt as _;
 use node_base::config::Provider;
 use object_store::path::Path;
 use object_store::signer::{Method, SignedUrlOptions};
+use protocol::time::Timestamp;
 use serde::Deserialize;
 
+use super::keys::Key;
 use super::listing::exact_path;
 use super::{Change, Class, Error, Origin, SIGNED_FOR, archive, folder};
 
@@ -30,7 +32,8 @@ pub struct Unfinished {
     pub key: String,
     /// Upload id; for a folder, the name of the temporary file.
     pub id: String,
-    /// Milliseconds since 1970; `None` if the store does not say.
+    /// Milliseconds since 1970; `None` if the store does not say. In a folder, it is the time of the
+    /// last write.
     pub begun_ms: Option<i64>,
 }
 
@@ -97,6 +100,26 @@ impl Origin {
             }
         }
         Ok(UnfinishedList::Found(found))
+    }
+
+    /// Removes the partial files in a folder that were last written before `started_at`, when this
+    /// process started. No other process may write to the folder.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn remove_partial_files(&self, started_at: Timestamp) -> Result<(), Error> {
+        if self.inner.folder.is_some()
+            && let UnfinishedList::Found(found) = self.unfinished().await?
+        {
+            let is_left_over = |it: &&Unfinished| {
+                Key::parse(&it.key).is_some()
+                    && it.begun_ms.is_some_and(|ms| ms < started_at.as_millis())
+            };
+            for upload in found.iter().filter(is_left_over) {
+                self.abort(upload).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Aborts an upload that [`Origin::unfinished`] found.
@@ -290,6 +313,31 @@ mod tests {
         assert_eq!(shown, [("a&b/c", "U-1=="), ("e", "U-2")]);
         assert_eq!(found[0].begun_ms, Some(1_795_514_400_000));
         assert!(parse("<html>no").0.is_empty());
+    }
+
+    #[tokio::test]
+    async fn only_the_partial_files_of_an_earlier_process_are_removed() {
+        let data = tempfile::tempdir().unwrap();
+        let origin = Origin::open("file://./origin", data.path()).unwrap();
+        let (video, generation) = (
+            testkit::world::video_id(1),
+            protocol::id::GenerationId::LEAST,
+        );
+        let folder = media::hls::names::folder(video, generation);
+        let folder = data.path().join("origin").join(folder);
+        std::fs::create_dir_all(&folder).unwrap();
+
+        let paths = [10, 30].map(|secs| {
+            let path = folder.join(format!("clip-0123456789abcdef.mov#{secs}"));
+            let written_at = SystemTime::UNIX_EPOCH + Duration::from_secs(secs);
+            let file = std::fs::File::create(&path).unwrap();
+            file.set_modified(written_at).unwrap();
+            path
+        });
+        let started_at = Timestamp::from_millis(20_000);
+        origin.remove_partial_files(started_at).await.unwrap();
+
+        assert_eq!(paths.map(|path| path.exists()), [false, true]);
     }
 
     #[tokio::test]

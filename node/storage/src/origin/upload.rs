@@ -23,6 +23,25 @@ const PARTS_IN_MEMORY: u64 = 16;
 /// Maximum number of parts per object, slightly below the stores' limit.
 pub(super) const PARTS_MAX: u64 = 9_000;
 
+/// The size of a whole object, as an extension of the options of its multipart upload.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ObjectBytes(u64);
+
+impl ObjectBytes {
+    /// The options for an object of `size_bytes`, which is 0 if it isn't known.
+    pub(super) fn options(size_bytes: u64, attributes: Attributes) -> PutMultipartOptions {
+        let mut options = PutMultipartOptions::from(attributes);
+        if size_bytes > 0 {
+            options.extensions.insert(Self(size_bytes));
+        }
+        options
+    }
+
+    pub(super) fn of(options: &PutMultipartOptions) -> Option<u64> {
+        options.extensions.get::<Self>().map(|it| it.0)
+    }
+}
+
 /// The data of an object, which must have the announced length.
 pub(super) struct Source<'a> {
     stream: BoxStream<'a, io::Result<Bytes>>,
@@ -108,10 +127,7 @@ impl Origin {
     ) -> Result<Option<PutResult>, Error> {
         let path = self.path(key)?;
         let part_bytes = self.inner.part_bytes.max(source.left_bytes / PARTS_MAX + 1);
-        let options = PutMultipartOptions {
-            attributes,
-            ..PutMultipartOptions::default()
-        };
+        let options = ObjectBytes::options(source.left_bytes, attributes);
         let begun = self.write_request(Change::Write, "start the multipart upload of", key, || {
             self.inner.store.put_multipart_opts(&path, options)
         });
@@ -130,7 +146,6 @@ impl Origin {
             drop(upload.abort().await);
         }
         pending.0 = None;
-        let part_bytes = usize::try_from(part_bytes).unwrap_or(usize::MAX);
         let written = written.inspect_err(|error| self.record_failed_write(error, part_bytes));
         self.record("write", began, written)
     }

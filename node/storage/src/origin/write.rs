@@ -7,6 +7,7 @@
 //! renames it and syncs the folder, so an object that exists is complete.
 
 use std::io;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path as FilePath;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -19,8 +20,7 @@ use object_store::{
     Attribute, Attributes, ObjectStore, ObjectStoreExt as _, PutMode, PutOptions, PutPayload,
     PutResult, UpdateVersion,
 };
-use tokio::io::AsyncReadExt as _;
-use tokio_util::io::ReaderStream;
+use tokio_util::io::{ReaderStream, StreamReader};
 use tracing::info;
 
 use super::upload::Source;
@@ -156,7 +156,7 @@ impl Origin {
             }
         });
         let written = written.await;
-        written.inspect_err(|error| self.record_failed_write(error, size_bytes))
+        written.inspect_err(|error| self.record_failed_write(error, size_bytes as u64))
     }
 
     async fn overwrite(
@@ -179,7 +179,7 @@ impl Origin {
             self.inner.store.put_opts(&path, payload, options).await
         });
         let put = put.await;
-        let put = put.inspect_err(|error| self.record_failed_write(error, size_bytes));
+        let put = put.inspect_err(|error| self.record_failed_write(error, size_bytes as u64));
         put.map(|put| PutReceipt {
             version: put.into(),
         })
@@ -217,30 +217,15 @@ impl Origin {
         source: &FilePath,
         headers: Headers,
     ) -> Result<PutReceipt, Error> {
-        self.refuse_original(key)?;
         let unreadable = |error| Error::File {
             path: source.to_owned(),
             source: error,
         };
-        let mut file = tokio::fs::File::open(source).await.map_err(unreadable)?;
+        let file = tokio::fs::File::open(source).await.map_err(unreadable)?;
         let size_bytes = file.metadata().await.map_err(unreadable)?.len();
-        if let Some(mount) = self.limited_mount(key) {
-            return self.put_paced(mount, key, file, size_bytes).await;
-        }
-        if size_bytes <= self.inner.part_bytes {
-            let mut bytes = Vec::new();
-            file.read_to_end(&mut bytes).await.map_err(unreadable)?;
-            return self.put_with(key, bytes.into(), headers).await;
-        }
-        let source = Source::new(
-            ReaderStream::with_capacity(file, READ_BYTES).boxed(),
-            size_bytes,
-        );
-        let finished = self.put_parts(key, source, self.attributes(Some(headers)), true);
-        let finished = Box::pin(finished).await?.expect("it replaces any object");
-        Ok(PutReceipt {
-            version: finished.into(),
-        })
+
+        let stream = ReaderStream::with_capacity(file, READ_BYTES).boxed();
+        self.put_from(key, stream, size_bytes, headers).await
     }
 
     /// Writes an object from a stream of `size_bytes`, in parts if it is large; durable once this
@@ -254,19 +239,37 @@ impl Origin {
         stream: BoxStream<'_, io::Result<Bytes>>,
         size_bytes: u64,
         headers: Headers,
-    ) -> Result<(), Error> {
+    ) -> Result<PutReceipt, Error> {
         self.refuse_original(key)?;
+        if let Some(mount) = self.limited_mount(key) {
+            let source = StreamReader::new(stream);
+            return self.put_paced(mount, key, source, size_bytes).await;
+        }
+
         let mut source = Source::new(stream, size_bytes);
-        let attributes = self.attributes(Some(headers));
         if size_bytes > self.inner.part_bytes {
-            return Box::pin(self.put_parts(key, source, attributes, true))
-                .await
-                .map(drop);
+            let finished = self.put_parts(key, source, self.attributes(Some(headers)), true);
+            let finished = Box::pin(finished).await?.expect("it replaces any object");
+            return Ok(PutReceipt {
+                version: finished.into(),
+            });
         }
 
         let payload = source.read(size_bytes).await?;
         source.finish().await?;
-        self.put_with(key, payload.into(), headers).await.map(drop)
+        self.put_with(key, payload.into(), headers).await
+    }
+
+    /// Whether the origin is a folder on the file system of `source`, as [`Self::adopt`] requires.
+    pub async fn can_adopt(&self, source: &FilePath) -> bool {
+        let Some(mount) = &self.inner.folder else {
+            return false;
+        };
+        let paths = [mount.path().to_owned(), source.to_owned()];
+        let devices = move || paths.map(|path| path.metadata().map(|it| it.dev()));
+
+        let devices = mount.run(folder::TIMEOUT, devices).await;
+        matches!(devices, Ok([Ok(folder), Ok(file)]) if folder == file)
     }
 
     /// Turns the file at `source` into an object without copying it, if the origin is a folder on

@@ -295,6 +295,12 @@ impl Renditions {
         matches!(self.open(&nodes, key, None, 0..0).await, Ok(Some(_)))
     }
 
+    /// Whether every voter and learner can be asked for its copies.
+    pub fn can_ask_all_nodes(&self) -> bool {
+        let count = self.catalog.read(|all| all.voters_and_learners().count());
+        self.online_holders().len() == count
+    }
+
     fn online_holders(&self) -> Vec<NodeId> {
         let mut nodes: Vec<NodeId> = self
             .catalog

@@ -28,6 +28,7 @@ use super::route::{Connected, Route, Traffic};
 use super::transfer::{self, Stream};
 use super::{Forwarded, upload};
 use crate::bandwidth::{Class, Direction, Meter};
+use crate::origin::upload::ObjectBytes;
 
 /// Ranges of one object that are requested at once. Together they fill 300 Mbit/s at 200 ms.
 const READS_AT_ONCE: usize = 8;
@@ -39,9 +40,9 @@ const READS_PER_S: u64 = 4;
 /// for memory, and some of the connection's window must remain for those that it is reading.
 const WRITES_AT_ONCE: usize = 24;
 
-/// Multipart uploads at once. With their parts and the other writes, they stay below the limit on a
-/// connection's streams.
-const UPLOADS_AT_ONCE: usize = 6;
+/// Multipart uploads at once: a connection's share on the server. With their parts and the other
+/// writes, they stay below the limit on a connection's streams.
+const UPLOADS_AT_ONCE: usize = 5;
 
 /// Keys in one request to delete. The server's own store may need a request for each.
 const DELETE_BATCH: usize = 256;
@@ -273,6 +274,7 @@ impl ObjectStore for PeerStore {
         let begin = Operation::Upload {
             key: location.to_string(),
             headers: headers(&options.attributes),
+            size_bytes: ObjectBytes::of(&options).unwrap_or(0),
         };
         let class = class_in(&options.extensions).unwrap_or(Class::Proxy);
         Ok(Box::new(upload::Upload::new(self.clone(), class, begin)))

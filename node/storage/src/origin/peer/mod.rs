@@ -10,6 +10,7 @@ mod failure;
 pub(super) mod relay;
 mod route;
 mod server;
+mod share;
 #[cfg(test)]
 mod tests;
 mod transfer;

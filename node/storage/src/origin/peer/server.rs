@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use coordinator::raft;
 use futures::future::BoxFuture;
 use futures::stream::{StreamExt as _, TryStreamExt as _};
 use object_store::{
-    Attribute, Attributes, GetOptions, MultipartUpload, ObjectMeta, PutMode, PutMultipartOptions,
-    PutResult, UpdateVersion,
+    Attribute, Attributes, GetOptions, MultipartUpload, ObjectMeta, PutMode, PutResult,
+    UpdateVersion,
 };
 use protocol::cluster::origin_peer::{
     Condition, End, FailureKind, Headers, Object, Operation, READ_BYTES, Request, Response, Version,
@@ -22,9 +23,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 use transport::{Admit, Handler};
 
-use super::transfer::Stream;
+use super::share::{Pool, Share};
+use super::transfer::{Stream, TIMEOUT, interrupted};
 use super::{Access, Forwarded, is_allowed};
 use crate::bandwidth::{Class, Link};
+use crate::origin::upload::ObjectBytes;
 use crate::origin::{self, Change, Error, Origin, Scope};
 
 /// The memory for objects that are being received. It is also the size of the largest one, as of
@@ -33,7 +36,7 @@ const WRITE_MEMORY_BYTES: u32 = 256 << 20;
 
 /// Multipart uploads at once, and the parts of one that can be in memory. A client sends at most
 /// four at once.
-const UPLOADS_AT_ONCE: usize = 16;
+const UPLOADS_AT_ONCE: u32 = 16;
 const PARTS_AT_ONCE: usize = 5;
 
 /// The largest part. The parts of an object grow with its size, and reach this at 9 TB.
@@ -53,14 +56,16 @@ struct Shared {
     origin: origin::Handle,
     catalog: raft::Handle,
     cluster: ClusterId,
-    write_memory: Semaphore,
-    upload_slots: Semaphore,
+    write_memory: Pool,
+    upload_slots: Pool,
 }
 
 /// One connection.
 struct Session {
     shared: Arc<Shared>,
     node: NodeId,
+    write_memory: Share,
+    upload_slots: Share,
     /// The multipart uploads in progress, by the ID of their stream.
     uploads: Mutex<BTreeMap<u64, Arc<OpenUpload>>>,
 }
@@ -91,8 +96,8 @@ impl Server {
             origin,
             catalog,
             cluster,
-            write_memory: Semaphore::new(WRITE_MEMORY_BYTES as usize),
-            upload_slots: Semaphore::new(UPLOADS_AT_ONCE),
+            write_memory: Pool::new(WRITE_MEMORY_BYTES),
+            upload_slots: Pool::new(UPLOADS_AT_ONCE),
         };
         Self {
             shared: Arc::new(shared),
@@ -109,6 +114,8 @@ impl Server {
         let session = Arc::new(Session {
             shared: Arc::clone(&self.shared),
             node,
+            write_memory: self.shared.write_memory.share(),
+            upload_slots: self.shared.upload_slots.share(),
             uploads: Mutex::default(),
         });
 
@@ -190,12 +197,19 @@ impl Session {
                 let bytes = bytes.filter(|bytes| *bytes <= WRITE_MEMORY_BYTES);
                 let bytes =
                     bytes.ok_or_else(|| refused("the object is too large for one write"))?;
-                let _memory = self.shared.write_memory.acquire_many(bytes).await;
+                let _memory = self.write_memory.acquire(bytes).await;
 
                 let body = stream.read_body(Some(class), length).await?;
                 write(origin, &key, body, headers, condition).await?
             }
-            Operation::Upload { key, headers } => self.upload(origin, key, headers, stream).await?,
+            Operation::Upload {
+                key,
+                headers,
+                size_bytes,
+            } => {
+                self.upload(origin, key, headers, size_bytes, stream)
+                    .await?
+            }
             Operation::Part {
                 upload,
                 number,
@@ -270,14 +284,12 @@ impl Session {
         origin: &Origin,
         key: String,
         headers: Headers,
+        size_bytes: u64,
         stream: &mut Stream,
     ) -> Result<Response, Forwarded> {
-        let _slot = self.shared.upload_slots.acquire().await;
+        let _slot = self.upload_slots.acquire(1).await;
         let path = origin.path(&key)?;
-        let options = PutMultipartOptions {
-            attributes: attributes(origin, headers),
-            ..PutMultipartOptions::default()
-        };
+        let options = ObjectBytes::options(size_bytes, attributes(origin, headers));
         let begun = origin.write_request(Change::Write, "start the upload of", &key, || {
             origin.inner.store.put_multipart_opts(&path, options)
         });
@@ -292,7 +304,11 @@ impl Session {
         self.uploads().insert(id, Arc::clone(&open));
         let end = async {
             stream.write(&Response::Begun(id)).await?;
-            stream.read::<End>().await
+            // A large file can take days, so only the time between its parts is limited.
+            tokio::select! {
+                end = stream.read_within::<End>(Duration::MAX) => end,
+                () = stalled(open.next_part.subscribe()) => Err(interrupted("no part has arrived")),
+            }
         };
         let end = end.await;
         self.uploads().remove(&id);
@@ -348,6 +364,11 @@ impl Session {
     fn uploads(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<OpenUpload>>> {
         self.uploads.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Finishes when no part of an upload has arrived within [`TIMEOUT`].
+pub(super) async fn stalled(mut next_part: watch::Receiver<u32>) {
+    while let Ok(Ok(())) = tokio::time::timeout(TIMEOUT, next_part.changed()).await {}
 }
 
 async fn read(

@@ -182,6 +182,74 @@ async fn more_uploads_than_a_connection_has_streams_all_finish() {
     futures::future::try_join_all(uploads).await.unwrap();
 }
 
+#[tokio::test(start_paused = true)]
+async fn an_upload_has_no_time_limit_while_its_parts_arrive() {
+    let (next_part, began) = (
+        tokio::sync::watch::Sender::new(0),
+        tokio::time::Instant::now(),
+    );
+    let send = async {
+        for number in 1..=10 {
+            tokio::time::sleep(transfer::TIMEOUT / 2).await;
+            next_part.send_replace(number);
+        }
+    };
+    let stalled = async {
+        server::stalled(next_part.subscribe()).await;
+        began.elapsed()
+    };
+
+    assert_eq!(tokio::join!(stalled, send).0, transfer::TIMEOUT * 6);
+}
+
+#[tokio::test]
+async fn a_folder_keeps_its_reserve_but_takes_markers_and_deletions() {
+    let cluster = Cluster::with_folder().await;
+    cluster.servers[0]
+        .0
+        .put("old", pattern(5000))
+        .await
+        .unwrap();
+    let [server, _] = cluster
+        .servers
+        .each_ref()
+        .map(|(origin, _)| origin.clone().with_reserve(u64::MAX));
+
+    for origin in [&server, &cluster.client] {
+        for length in [5000, 6 << 20] {
+            let source = futures::stream::iter([Ok(pattern(length))]).boxed();
+            let written = origin.put_from("new", source, length as u64, HEADERS);
+            let error = written.await.unwrap_err();
+            assert!(error.is_full() && error.is_outage(), "{error}");
+            assert!(error.to_string().contains("limits.disk_reserve"), "{error}");
+        }
+        origin.put("nodes/marker", pattern(100)).await.unwrap();
+        origin.delete("nodes/marker").await.unwrap();
+        origin.delete("old").await.unwrap();
+    }
+    assert!(server.list("").await.unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn a_file_that_cannot_fit_is_refused_before_its_first_part() {
+    let cluster = Cluster::with_folder().await;
+    let [server, _] = cluster
+        .servers
+        .each_ref()
+        .map(|(origin, _)| origin.clone().with_reserve(0));
+
+    for origin in [&server, &cluster.client] {
+        let options = super::super::upload::ObjectBytes::options(1 << 60, <_>::default());
+        let first_part = async {
+            let store = &origin.inner.store;
+            let mut upload = store.put_multipart_opts(&"new".into(), options).await?;
+            upload.put_part(pattern(1).into()).await
+        };
+        let error = Error::of("write", "new")(first_part.await.unwrap_err());
+        assert!(error.is_full(), "{error}");
+    }
+}
+
 #[tokio::test]
 async fn a_long_listing_has_every_object() {
     let cluster = Cluster::with_folder().await;

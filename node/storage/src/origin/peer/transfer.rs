@@ -16,7 +16,7 @@ use crate::bandwidth::{Class, Direction, Meter};
 
 /// The longest wait for the other node. It is long, because that node may be queued for a limited
 /// link or syncing a large file. The connection itself notices a dead node within a second.
-const TIMEOUT: Duration = Duration::from_hours(1);
+pub(super) const TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Bodies up to this size need no credit, so that health checks don't queue behind transfers. The
 /// meter charges them afterwards.
@@ -60,7 +60,14 @@ impl Stream {
     }
 
     pub(super) async fn read<T: Decode<()>>(&mut self) -> Result<T, Forwarded> {
-        let read = stream::read_frame(&mut self.receive, BODY_MAX, TIMEOUT);
+        self.read_within(TIMEOUT).await
+    }
+
+    pub(super) async fn read_within<T: Decode<()>>(
+        &mut self,
+        deadline: Duration,
+    ) -> Result<T, Forwarded> {
+        let read = stream::read_frame(&mut self.receive, BODY_MAX, deadline);
         read.await.map_err(interrupted)
     }
 
