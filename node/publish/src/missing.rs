@@ -19,7 +19,7 @@ use protocol::id::GenerationId;
 use protocol::media::manifest::Object;
 use tracing::{info, warn};
 
-use super::origin_move::copy::{self, Source};
+use super::origin_move::copy::{self, OnCopied, Source};
 use super::service::Error;
 use super::{growing_playlists, origin_marker};
 
@@ -78,8 +78,8 @@ async fn check_complete(
     renditions: Option<&Renditions>,
     generation: &Generation,
 ) -> Result<(GenerationId, bool), Error> {
-    let is_whole =
-        is_whole(origin, generation).await? || restore(origin, renditions, generation).await?;
+    let is_whole = is_whole(origin, generation).await?
+        || restore(origin, renditions, generation, &|_| {}).await?;
     Ok((generation.id, is_whole))
 }
 
@@ -92,6 +92,7 @@ pub(super) async fn repair(
     origin: &Origin,
     renditions: Option<&Renditions>,
     generation: &Generation,
+    on_copied: OnCopied<'_>,
 ) -> Result<(), Error> {
     // The publisher finds the lost units of an unfinished generation when it writes the playlists.
     if generation.stage == Stage::Building {
@@ -100,7 +101,7 @@ pub(super) async fn repair(
             |unit| found.contains_key(&origin::key_of(generation, &names::unit_manifest(unit)));
         let mut units = generation.units.keys().copied();
         if units.any(|unit| playlists::is_published(generation, unit) && !has(unit)) {
-            restore(origin, renditions, generation).await?;
+            restore(origin, renditions, generation, on_copied).await?;
         }
         return Ok(());
     }
@@ -108,41 +109,66 @@ pub(super) async fn repair(
         return Ok(());
     }
 
-    // The generation may have been deleted or rendered again since the move listed it.
+    recover(catalog, origin, renditions, generation, on_copied).await?;
+    Ok(())
+}
+
+/// Restores a published generation that lacks files, or else reports it as lost. Returns whether it
+/// was reported. Without an original, its jobs then fail or wait, and run when that has returned.
+pub(super) async fn recover(
+    catalog: &Handle,
+    origin: &Origin,
+    renditions: Option<&Renditions>,
+    generation: &Generation,
+    on_copied: OnCopied<'_>,
+) -> Result<bool, Error> {
+    // The generation may have been deleted or rendered again since it was listed.
     let (video, id) = (generation.video, generation.id);
-    let (is_unchanged, is_trashed) = catalog.read(|catalog| {
-        let is_unchanged = catalog.generation(id).is_some_and(|it| **it == *generation);
-        (is_unchanged, catalog.is_in_trash(video, id))
-    });
-    if !(is_unchanged || is_trashed) || restore(origin, renditions, generation).await? {
-        return Ok(());
+    let is_unchanged =
+        || catalog.read(|all| all.generation(id).is_some_and(|it| **it == *generation));
+    let is_needed = is_unchanged() || catalog.read(|all| all.is_in_trash(video, id));
+    if !is_needed || restore(origin, renditions, generation, on_copied).await? {
+        return Ok(false);
     }
+
+    let is_lost = catalog.read(|all| is_replaceable(all, generation))
+        || is_gone(origin, renditions, generation).await?;
     if !origin_marker::is_mounted(catalog, origin).await? {
         return Err(Error::Unmounted);
     }
-    if !catalog.read(|catalog| is_replaceable(catalog, generation)) {
-        return Ok(());
+    if !is_lost || !is_unchanged() {
+        return Ok(false);
     }
 
-    warn!(%video, generation = %id, "the new origin lacks the files of a video, re-rendering it");
     let lose = Command::Delivery(DeliveryCommand::LoseGeneration { generation: id });
     match catalog.propose(Caller::Node, lose).await {
-        Ok(_) | Err(raft::Error::Rejected(_)) => Ok(()),
+        Ok(_) => {
+            warn!(%video, generation = %id, "the published files of a video are missing, re-rendering it");
+            Ok(true)
+        }
+        Err(raft::Error::Rejected(_)) => Ok(false),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Copies the second copy of `generation` into the origin. Returns false if there is no complete one.
-pub(super) async fn restore(
+/// Copies a node's copy of `generation` into the origin. Returns false if there is no complete one.
+async fn restore(
     origin: &Origin,
     renditions: Option<&Renditions>,
     generation: &Generation,
+    on_copied: OnCopied<'_>,
 ) -> Result<bool, Error> {
-    let Some(renditions) = renditions.filter(|it| it.has_second_copies()) else {
+    let Some(renditions) = renditions else {
         return Ok(false);
     };
 
-    let copied = copy::generation(Source::SecondCopies(renditions), origin, generation);
+    let copied = copy::generation(
+        Source::SecondCopies(renditions),
+        origin,
+        generation,
+        None,
+        on_copied,
+    );
     let is_restored = Box::pin(copied).await?;
     if is_restored {
         info!(video = %generation.video, generation = %generation.id, "restored files from their second copy");
@@ -150,7 +176,27 @@ pub(super) async fn restore(
     Ok(is_restored)
 }
 
-/// Whether `generation` is published and can be rendered again. Without an original, its remaining
+/// Whether nothing usable is left of a generation that lacks files. Nodes delete their copies of a
+/// lost one, so an offline node must be asked first. Nodes also have the text of a transcript.
+async fn is_gone(
+    origin: &Origin,
+    renditions: Option<&Renditions>,
+    generation: &Generation,
+) -> Result<bool, origin::Error> {
+    let is_exempt = generation.is_on_demand() || generation.is_of_speech();
+    if is_exempt || renditions.is_some_and(|it| !it.can_ask_all_nodes()) {
+        return Ok(false);
+    }
+    if generation.is_file() {
+        return Ok(true);
+    }
+
+    let found = origin.list(&origin::folder_of(generation)).await?;
+    let is_segment = |key: &String| names::Kind::of(key) == Some(names::Kind::Segment);
+    Ok(!found.contains_key(&origin::last_written(generation)) || !found.keys().any(is_segment))
+}
+
+/// Whether `generation` is published and can be rendered again now. Without an original, its remaining
 /// files are all that is left of the video. On-demand renders are checked when they are requested.
 pub(super) fn is_replaceable(catalog: &Catalog, generation: &Generation) -> bool {
     let is_readable = |video: &Video| {

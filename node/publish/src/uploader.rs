@@ -8,9 +8,10 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
 use node_base::file_hash::hash_file;
@@ -19,12 +20,16 @@ use node_storage::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Object};
+use tokio_util::io::ReaderStream;
 
 use super::plan;
 
 /// Number of objects of one unit written in parallel. Each is held in memory unless it is larger
 /// than one part of a multipart upload.
 const CONCURRENCY: usize = 4;
+
+/// Bytes that are read from a large file at once.
+const READ_BYTES: usize = 1 << 20;
 
 /// Callback that receives the key and bytes of each content-addressed file after it is written. It
 /// fills this node's cache, so that its viewers need not fetch the file from the origin.
@@ -211,19 +216,63 @@ async fn put_large(
     path: PathBuf,
     object: &Object,
 ) -> Result<(), Error> {
-    let read = path.clone();
-    let hashed = try_blocking(move || hash_file(&read));
-    match hashed.await.expect("hashing a file does not panic") {
-        Ok(hash) if hash == object.blake3 => {}
-        Ok(_) => return Err(Error::Lost(format!("{} is damaged", object.name))),
-        Err(error) => return Err(unread(path, error)),
-    }
     let key = format!("{base}/{}", object.name);
-    let written = match origin.adopt(&key, &path).await? {
-        Some(written) => written,
-        None => origin.put_file(&key, &path, headers(&object.name)).await?,
-    };
+    let damaged = || Error::Lost(format!("{} is damaged", object.name));
+
+    if origin.can_adopt(&path).await {
+        let read = path.clone();
+        let hashed = blocking(move || hash_file(&read)).await;
+        if hashed.map_err(|error| unread(path.clone(), error))? != object.blake3 {
+            return Err(damaged());
+        }
+        if let Some(written) = origin.adopt(&key, &path).await? {
+            return verify_put(origin, key, object.size_bytes, object.blake3, &written).await;
+        }
+    }
+
+    // The file is hashed while it is sent, so an attempt that is refused doesn't read it.
+    let file = tokio::fs::File::open(&path).await;
+    let body = ReaderStream::with_capacity(file.map_err(|error| unread(path, error))?, READ_BYTES);
+    let written = put_if_intact(origin, &key, object, body.boxed()).await?;
+    let written = written.ok_or_else(damaged)?;
     verify_put(origin, key, object.size_bytes, object.blake3, &written).await
+}
+
+/// Writes `body`, and verifies its hash before the origin commits it. Returns `None` if it is damaged.
+///
+/// # Errors
+/// `body` or the store fails.
+pub(super) async fn put_if_intact(
+    origin: &Origin,
+    key: &str,
+    object: &Object,
+    mut body: BoxStream<'_, io::Result<Bytes>>,
+) -> Result<Option<PutReceipt>, origin::Error> {
+    let is_damaged = &AtomicBool::new(false);
+    let verified = async_stream::try_stream! {
+        let mut hasher = Box::new(blake3::Hasher::new());
+        while let Some(chunk) = body.try_next().await? {
+            if hasher.update(&chunk).count() > object.size_bytes {
+                break;
+            }
+            yield chunk;
+        }
+        if BlobHash::from(hasher.finalize()) != object.blake3 {
+            is_damaged.store(true, Ordering::Relaxed);
+            Err(io::Error::other("it is damaged"))?;
+        }
+    };
+
+    let written = origin.put_from(
+        key,
+        verified.boxed(),
+        object.size_bytes,
+        headers(&object.name),
+    );
+    match written.await {
+        Err(_) if is_damaged.load(Ordering::Relaxed) => Ok(None),
+        written => written.map(Some),
+    }
 }
 
 /// Verifies a put by comparing the stored object's size and entity tag.

@@ -3,6 +3,7 @@
 //! A move names folders and URLs that nodes will access, so only the local machine can start one.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use api_types::cluster::origin::{MoveOrigin, OriginLocation, OriginMove, OriginStatus};
 use api_types::problem::Problem;
@@ -14,6 +15,7 @@ use catalog::cluster::node::Role;
 use catalog::cluster::origin::{Move, OriginCommand, Plan, Step};
 use catalog::{Catalog, Command};
 use node_base::config;
+use node_publish::origin_marker;
 use protocol::cluster::origin::Location;
 use protocol::id::NodeId;
 
@@ -21,6 +23,9 @@ use crate::error::Error;
 use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
+
+/// An origin that is said to be lost counts as unreadable if it doesn't respond within this time.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Get the origin's location, and the progress of a move
 #[utoipa::path(get, path = "/api/v1/origin", tag = "nodes",
@@ -62,7 +67,15 @@ pub(crate) async fn move_origin(
         is_lost: request.lost,
         to,
     };
-    if let Some(plan) = decide(&api, plan, state.moving.as_ref())? {
+    // The periodic checks need some time to notice an outage, also after this node has started.
+    let check = tokio::time::timeout(
+        CHECK_TIMEOUT,
+        origin_marker::is_mounted(&api.catalog, &origin),
+    );
+    let is_unreadable = origin.read_problem().is_some()
+        || (request.lost && !matches!(Box::pin(check).await, Ok(Ok(true))));
+
+    if let Some(plan) = decide(&api, plan, state.moving.as_ref(), is_unreadable)? {
         propose(&api, caller, OriginCommand::Move(Box::new(plan))).await?;
     }
     Ok((StatusCode::ACCEPTED, Json(status(&api))))
@@ -151,7 +164,12 @@ fn choose_mover(api: &Api, from: &Location, to: &Location) -> Result<NodeId, Err
 }
 
 /// The move to begin; `None` if the cluster is doing, or has done, what `plan` asks for.
-fn decide(api: &Api, plan: Plan, moving: Option<&Move>) -> Result<Option<Plan>, Error> {
+fn decide(
+    api: &Api,
+    plan: Plan,
+    moving: Option<&Move>,
+    is_unreadable: bool,
+) -> Result<Option<Plan>, Error> {
     let resumed = moving.filter(|moving| moving.plan.to.is_same_storage(&plan.to));
 
     if let Some(Move {
@@ -169,7 +187,6 @@ fn decide(api: &Api, plan: Plan, moving: Option<&Move>) -> Result<Option<Plan>, 
 
     let from = &plan.from;
     let is_there = plan.to.is_same_storage(from);
-    let is_unreadable = api.edge.origin().read_problem().is_some();
     let refusal = if plan.is_lost {
         if is_unreadable && !has_publisher(api, from) {
             return Ok(Some(plan));
@@ -177,7 +194,15 @@ fn decide(api: &Api, plan: Plan, moving: Option<&Move>) -> Result<Option<Plan>, 
         if is_there {
             return Ok(None);
         }
-        format!("The origin at {from} can be read, so it is not lost. Move it without `--lost`.")
+        if is_unreadable {
+            format!(
+                "Another node still reports that it can use the origin at {from}. If the origin has only just failed, try again in a minute."
+            )
+        } else {
+            format!(
+                "The origin at {from} can be read, so it is not lost. Move it without `--lost`."
+            )
+        }
     } else if is_unreadable {
         format!(
             "The origin at {from} can't be read, so its files can't be copied. Start its node or mount it. If it is permanently lost, use `--lost`."

@@ -5,23 +5,21 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use catalog::render::generation::{Generation, Stage};
+use catalog::render::generation::{Generation, Stage, UnitState};
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::hls::{manifest, names};
 use node_storage::origin::{self, Origin, folder_of, key_of};
-use node_storage::playlists::is_published;
 use node_storage::renditions::Renditions;
-use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::media::manifest::Object;
 
 use crate::service::{self, Error};
 use crate::uploader;
 
-/// Number of files of one unit that are copied concurrently.
+/// Number of units of one generation, and of files of one unit, that are copied concurrently.
+const UNITS_AT_ONCE: usize = 4;
 const FILES_AT_ONCE: usize = 4;
 
 /// The largest playlist, index or file of the audit log's archive.
@@ -34,10 +32,15 @@ pub(crate) enum Source<'a> {
     SecondCopies(&'a Renditions),
 }
 
+/// Gets the number of bytes that have just been copied.
+pub(crate) type OnCopied<'a> = &'a (dyn Fn(u64) + Sync);
+
 type Body = BoxStream<'static, io::Result<Bytes>>;
 
 /// Copies the published units of `generation`, and the playlists if it is published. Returns false
 /// if the source lacks a file or has a damaged one; the playlists are then not written.
+///
+/// `copied` is an earlier state of the generation that the target has completely.
 ///
 /// # Errors
 /// The source or the target fails.
@@ -45,24 +48,45 @@ pub(crate) async fn generation(
     source: Source<'_>,
     target: &Origin,
     generation: &Generation,
+    copied: Option<&Generation>,
+    on_copied: OnCopied<'_>,
 ) -> Result<bool, Error> {
+    // For a few new units, a listing of a long video would take longer than their copy.
+    let is_begun = copied.is_some_and(|it| new_units(it, None).next().is_some());
+    let present = if is_begun {
+        BTreeMap::new()
+    } else {
+        target.list(&folder_of(generation)).await?
+    };
     let copy = Copy {
-        present: target.list(&folder_of(generation)).await?,
         source,
         target,
         generation,
+        present,
+        on_copied,
     };
 
-    let mut is_complete = true;
-    for &unit in generation.units.keys() {
-        if is_published(generation, unit) {
-            is_complete &= Box::pin(copy.unit(unit)).await?;
-        }
-    }
+    let units = new_units(generation, copied).map(|(unit, _)| Box::pin(copy.unit(unit)));
+    let units = stream::iter(units.collect::<Vec<_>>()).buffer_unordered(UNITS_AT_ONCE);
+    let is_complete = !units.try_collect::<Vec<bool>>().await?.contains(&false);
     if is_complete && generation.stage == Stage::Published && generation.has_playlists() {
         Box::pin(copy.playlists()).await?;
     }
     Ok(is_complete)
+}
+
+/// The published units of `generation` that its earlier state `copied` lacks, with their sizes.
+pub(super) fn new_units<'a>(
+    generation: &'a Generation,
+    copied: Option<&'a Generation>,
+) -> impl Iterator<Item = (Unit, u64)> + 'a {
+    generation.units.iter().filter_map(move |(unit, state)| {
+        let UnitState::Published { totals } = state else {
+            return None;
+        };
+        let is_new = copied.is_none_or(|it| it.units.get(unit) != Some(state));
+        is_new.then_some((*unit, totals.size_bytes))
+    })
 }
 
 /// Copies the files of the audit log's archive that `target` lacks.
@@ -70,8 +94,9 @@ pub(crate) async fn generation(
 /// # Errors
 /// The source or the target fails.
 pub(super) async fn audit_archive(source: &Origin, target: &Origin) -> Result<(), Error> {
-    let present = target.list(origin::AUDIT_FOLDER).await?;
-    for (key, size_bytes) in source.list(origin::AUDIT_FOLDER).await? {
+    let folder = origin::AUDIT_FOLDER;
+    let (found, present) = tokio::try_join!(source.list(folder), target.list(folder))?;
+    for (key, size_bytes) in found {
         if present.get(&key) != Some(&size_bytes) {
             let bytes = source.get(&key, FILE_MAX_BYTES).await?;
             target.put(&key, bytes).await?;
@@ -84,8 +109,9 @@ struct Copy<'a> {
     source: Source<'a>,
     target: &'a Origin,
     generation: &'a Generation,
-    /// The keys and sizes of the generation's files in the target, before the copy.
+    /// The keys and sizes of the files that the target is known to have.
     present: BTreeMap<String, u64>,
+    on_copied: OnCopied<'a>,
 }
 
 impl Copy<'_> {
@@ -121,32 +147,22 @@ impl Copy<'_> {
             return Ok(true);
         }
         let found = self.open(&key).await?;
-        let Some((_, mut body)) = found.filter(|(size, _)| *size == object.size_bytes) else {
+        let Some((_, body)) = found.filter(|(size, _)| *size == object.size_bytes) else {
             return Ok(false);
         };
 
-        let is_damaged = &AtomicBool::new(false);
-        let verified = async_stream::try_stream! {
-            let mut hasher = Box::new(blake3::Hasher::new());
-            while let Some(chunk) = body.try_next().await? {
-                hasher.update(&chunk);
-                yield chunk;
+        // A small file is read before the target can refuse it, so it counts only afterwards.
+        let is_large = object.size_bytes > self.target.part_bytes();
+        let body = body.inspect_ok(|chunk| {
+            if is_large {
+                (self.on_copied)(chunk.len() as u64);
             }
-            if BlobHash::from(hasher.finalize()) != object.blake3 {
-                is_damaged.store(true, Ordering::Relaxed);
-                Err(io::Error::other("it is damaged"))?;
-            }
-        };
-        let (size_bytes, headers) = (object.size_bytes, uploader::headers(&object.name));
-        let written = self
-            .target
-            .put_from(&key, verified.boxed(), size_bytes, headers);
-
-        match written.await {
-            Ok(()) => Ok(true),
-            Err(_) if is_damaged.load(Ordering::Relaxed) => Ok(false),
-            Err(error) => Err(error.into()),
+        });
+        let written = uploader::put_if_intact(self.target, &key, object, body.boxed()).await?;
+        if !is_large {
+            (self.on_copied)(object.size_bytes);
         }
+        Ok(written.is_some())
     }
 
     /// Copies the playlists, indexes and joined waveforms from an origin, or else writes them anew.

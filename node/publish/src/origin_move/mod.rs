@@ -9,8 +9,10 @@ pub mod supervisor;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -25,11 +27,12 @@ use node_base::runtime::{blocking, now};
 use node_cluster::node_status::{Table, is_online};
 use node_storage::bandwidth::Class;
 use node_storage::origin::{self, Origin};
-use node_storage::renditions::{Renditions, size_bytes};
+use node_storage::renditions::Renditions;
 use protocol::cluster::origin::{Location, MoveReport};
 use protocol::id::{ClusterId, GenerationId, NodeId};
+use protocol::time::Backoff;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -47,8 +50,14 @@ const GENERATIONS_AT_ONCE: usize = 4;
 
 /// Publishing is paused once a pass has taken less than this, or after this many passes on a cluster
 /// that publishes faster than the files are copied.
-const SHORT_PASS: Duration = Duration::from_secs(10);
+const SHORT_PASS: Duration = Duration::from_secs(3);
 const PASSES_MAX: u32 = 8;
+
+/// The longest pause of publishing. If the last changes take longer, the mover tries again later.
+const PAUSE_MAX: Duration = Duration::from_secs(7);
+
+/// The time for which nodes can publish after a pause that was too short.
+const BETWEEN_PAUSES: Backoff = Backoff::new(Duration::from_secs(6), Duration::from_mins(1));
 
 /// The time that nodes get to notice that publishing is paused, and to report their last units.
 const SETTLE: Duration = Duration::from_secs(2);
@@ -58,6 +67,8 @@ const PROBLEM_CHARS_MAX: usize = 400;
 
 /// Opens the destination of a move. Blocks.
 pub type Open = Arc<dyn Fn(&Location) -> Result<Origin, origin::Error> + Send + Sync>;
+
+type Generations = BTreeMap<GenerationId, Arc<Generation>>;
 
 /// The service. It runs on every node with a replica.
 pub struct Service {
@@ -76,8 +87,63 @@ pub struct Service {
 struct Progress {
     /// The new origin, once it has the cluster's marker.
     target: Option<Origin>,
-    /// The generations as they were when they were copied.
-    copied: BTreeMap<GenerationId, Arc<Generation>>,
+    copied: BTreeMap<GenerationId, Copied>,
+    /// The time that has followed the last pause, if that was too short.
+    rest: Option<Duration>,
+    /// The generations that have been checked after the switch.
+    filled: BTreeSet<GenerationId>,
+}
+
+/// A generation as it was when it was copied.
+struct Copied {
+    generation: Arc<Generation>,
+    /// False if the old origin lacked some of its files.
+    is_complete: bool,
+}
+
+impl Progress {
+    /// The generations among `all` with published files that haven't been copied, each with its
+    /// earlier state that the new origin has. Units that are only rendered are no change.
+    fn changes(&self, all: &Generations) -> Vec<(Arc<Generation>, Option<Arc<Generation>>)> {
+        let changes = all.values().filter_map(|generation| {
+            let copied = self.copied.get(&generation.id);
+            // Lost units are rendered again under the same names, so the earlier copy doesn't count.
+            let copied =
+                copied.filter(|it| published_bytes(&it.generation, Some(generation)).is_none());
+            let is_copied = copied.is_some_and(|Copied { generation: it, .. }| {
+                it.stage == generation.stage && published_bytes(generation, Some(it)).is_none()
+            });
+
+            let base = copied
+                .filter(|it| it.is_complete)
+                .map(|it| Arc::clone(&it.generation));
+            (!is_copied).then(|| (Arc::clone(generation), base))
+        });
+        changes.collect()
+    }
+}
+
+/// Adds the bytes of one generation to a mover's report.
+struct Meter<'a> {
+    service: &'a Service,
+    left_bytes: AtomicU64,
+}
+
+impl Meter<'_> {
+    /// Also clears the last problem, because the move is progressing again.
+    fn add(&self, size_bytes: u64) {
+        let size_bytes = size_bytes.min(self.left_bytes.load(Ordering::Relaxed));
+        self.left_bytes.fetch_sub(size_bytes, Ordering::Relaxed);
+        self.service.update(|report| {
+            report.done_bytes += size_bytes;
+            report.problem = None;
+        });
+    }
+
+    /// Adds the files that didn't have to be copied.
+    fn finish(&self) {
+        self.add(u64::MAX);
+    }
 }
 
 impl std::fmt::Debug for Service {
@@ -134,11 +200,8 @@ impl Service {
 
             if let Err(error) = &result {
                 warn!("cannot continue the move of the origin: {error:#}");
-                let problem = format!("{error:#}")
-                    .chars()
-                    .take(PROBLEM_CHARS_MAX)
-                    .collect();
-                self.update(|report| (report.is_ready, report.problem) = (false, Some(problem)));
+                self.update(|report| report.is_ready = false);
+                self.set_problem(&format!("{error:#}"));
             }
             sleep(if result.is_ok() {
                 POLL_EVERY
@@ -195,7 +258,10 @@ impl Service {
         {
             None => Ok(()),
             Some(Step::Copying) => {
-                let switched = Box::pin(self.copy_and_switch(moving, progress)).await;
+                let switched = tokio::select! {
+                    switched = Box::pin(self.copy_and_switch(moving, progress)) => switched,
+                    never = self.report_outage(), if !moving.plan.is_lost => match never {},
+                };
                 if switched.is_err() {
                     // Publishing must not stay paused until the failure is fixed.
                     self.propose(OriginCommand::Reopen { number }).await?;
@@ -205,10 +271,20 @@ impl Service {
             // After a restart, the first pass is long again.
             Some(Step::Closing) => self.propose(OriginCommand::Reopen { number }).await,
             Some(Step::Filling) => {
-                Box::pin(self.fill(number)).await?;
+                Box::pin(self.fill(number, progress)).await?;
                 self.advance(number, Step::Filling).await?;
                 info!(to = %moving.plan.to, "the move of the origin has finished");
                 Ok(())
+            }
+        }
+    }
+
+    /// Reports an old origin that can't be read, because a request to it can hang for minutes.
+    async fn report_outage(&self) -> Infallible {
+        loop {
+            sleep(RETRY_AFTER).await;
+            if let Some(problem) = self.origin.current().read_problem() {
+                self.set_problem(&problem);
             }
         }
     }
@@ -221,7 +297,7 @@ impl Service {
             None => self.claim(&plan.to, source.as_ref()).await?,
         };
         progress.target = Some(target.clone());
-        self.update(|report| (report.is_ready, report.problem) = (true, None));
+        self.update(|report| report.is_ready = true);
 
         let mut passes = 0;
         while let Some(source) = &source {
@@ -232,18 +308,61 @@ impl Service {
                 break;
             }
         }
+        self.update(|report| report.problem = None);
+
         // Waiting would make the last pass long, so the next attempt catches up first.
         if !self.are_nodes_ready(moving) {
             sleep(SETTLE).await;
             return Ok(());
         }
 
+        let deadline = Instant::now() + PAUSE_MAX;
         self.advance(*number, Step::Copying).await?;
         if let Some(source) = &source {
-            sleep(SETTLE).await;
-            while self.copy_changes(source, &target, progress).await? > 0 {}
+            let last = Box::pin(self.copy_last_changes(source, &target, progress));
+            let Ok(copied) = timeout_at(deadline, last).await else {
+                return self.postpone_switch(*number, progress).await;
+            };
+            copied?;
         }
         self.advance(*number, Step::Closing).await
+    }
+
+    /// Copies until the new origin has everything that was published before the pause.
+    async fn copy_last_changes(
+        &self,
+        source: &Origin,
+        target: &Origin,
+        progress: &mut Progress,
+    ) -> anyhow::Result<()> {
+        let settled_at = Instant::now() + SETTLE;
+        loop {
+            self.copy_changes(source, target, progress).await?;
+            sleep_until(settled_at).await;
+
+            self.catalog.linearize().await?;
+            if progress
+                .changes(&self.catalog.read(stored_generations))
+                .is_empty()
+            {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Resumes publishing for a while, after a pause that was too short for the last changes.
+    async fn postpone_switch(&self, number: u32, progress: &mut Progress) -> anyhow::Result<()> {
+        self.propose(OriginCommand::Reopen { number }).await?;
+        self.set_problem(
+            "new files are published faster than the last ones can be copied, so the move will finish when less is rendering",
+        );
+
+        let rest = progress
+            .rest
+            .map_or(BETWEEN_PAUSES.first, |rest| BETWEEN_PAUSES.after(rest));
+        progress.rest = Some(rest);
+        sleep(rest).await;
+        Ok(())
     }
 
     /// Opens the new origin, and writes the cluster's marker into it.
@@ -266,6 +385,8 @@ impl Service {
         }
 
         target.write_mark(self.cluster).await?;
+        // Only the mover writes to it, and may have been killed during a large file.
+        target.remove_partial_files(now()).await?;
         Ok(target)
     }
 
@@ -280,13 +401,13 @@ impl Service {
         online.all(|it| !is_needed(it.node) || self.is_ready(it.node, moving.number))
     }
 
-    /// Copies the generations that have changed since they were copied, and returns their number.
+    /// Copies the units and playlists that have been published since the last pass.
     async fn copy_changes(
         &self,
         source: &Origin,
         target: &Origin,
         progress: &mut Progress,
-    ) -> anyhow::Result<usize> {
+    ) -> anyhow::Result<()> {
         self.catalog.linearize().await?;
         let all = self.catalog.read(stored_generations);
         self.confirm_mounted(source, target).await?;
@@ -294,33 +415,39 @@ impl Service {
         // A deleted video must not stay playable in a bucket that a CDN reads.
         let gone: Vec<GenerationId> = progress.copied.keys().copied().collect();
         for id in gone.into_iter().filter(|id| !all.contains_key(id)) {
-            retention::sweep(target, &origin::folder_of(&progress.copied[&id])).await?;
+            let folder = origin::folder_of(&progress.copied[&id].generation);
+            retention::sweep(target, &folder).await?;
             progress.copied.remove(&id);
         }
 
-        let total_bytes = all.values().map(|it| size_bytes(it)).sum();
-        let mut changed: Vec<Arc<Generation>> = all.into_values().collect();
-        changed.retain(|it| progress.copied.get(&it.id) != Some(it));
-        let left_bytes: u64 = changed.iter().map(|it| size_bytes(it)).sum();
-        self.set_progress(total_bytes - left_bytes, total_bytes);
+        let changes = progress.changes(&all);
+        let left = changes
+            .iter()
+            .filter_map(|(it, base)| published_bytes(it, base.as_deref()));
+        self.set_progress(&all, left.sum());
 
-        let count = changed.len();
-        let copy = |generation: Arc<Generation>| async move {
-            let is_complete = copy::generation(Source::Origin(source), target, &generation).await?;
+        let copy = |(generation, base): (Arc<Generation>, Option<Arc<Generation>>)| async move {
+            let (from, base) = (Source::Origin(source), base.as_deref());
+            let meter = self.meter(&generation, base);
+            let on_copied = |size_bytes| meter.add(size_bytes);
+
+            let is_complete = copy::generation(from, target, &generation, base, &on_copied).await?;
             if !is_complete || target.is_folder() {
                 self.confirm_mounted(source, target).await?;
             }
-            anyhow::Ok(generation)
+            meter.finish();
+            anyhow::Ok(Copied {
+                generation,
+                is_complete,
+            })
         };
-        let copies: Vec<_> = changed.into_iter().map(copy).collect();
+        let copies: Vec<_> = changes.into_iter().map(copy).collect();
         let mut copies = stream::iter(copies).buffer_unordered(GENERATIONS_AT_ONCE);
-        while let Some(generation) = copies.next().await.transpose()? {
-            self.update(|report| report.done_bytes += size_bytes(&generation));
-            progress.copied.insert(generation.id, generation);
+        while let Some(copied) = copies.next().await.transpose()? {
+            progress.copied.insert(copied.generation.id, copied);
         }
 
-        copy::audit_archive(source, target).await?;
-        Ok(count)
+        Ok(copy::audit_archive(source, target).await?)
     }
 
     /// An unmounted source would seem to lack its files, and an unmounted target would hide them.
@@ -337,22 +464,28 @@ impl Service {
     }
 
     /// Checks every generation in the new origin, and repairs those that aren't complete.
-    async fn fill(&self, number: u32) -> anyhow::Result<()> {
+    async fn fill(&self, number: u32, progress: &mut Progress) -> anyhow::Result<()> {
         let origin = &self.verified_origin(number).await?;
         let all = self.catalog.read(stored_generations);
-        self.set_progress(0, all.values().map(|it| size_bytes(it)).sum());
-        self.update(|report| report.problem = None);
+        let left = || all.values().filter(|it| !progress.filled.contains(&it.id));
+        self.set_progress(
+            &all,
+            left().filter_map(|it| published_bytes(it, None)).sum(),
+        );
 
         let repair = |generation: Arc<Generation>| async move {
-            let renditions = Some(&self.renditions);
-            let repaired = missing::repair(&self.catalog, origin, renditions, &generation);
-            repaired.await.map(|()| size_bytes(&generation))
+            let (renditions, meter) = (Some(&self.renditions), self.meter(&generation, None));
+            let on_copied = |size_bytes| meter.add(size_bytes);
+
+            missing::repair(&self.catalog, origin, renditions, &generation, &on_copied).await?;
+            meter.finish();
+            anyhow::Ok(generation.id)
         };
         // The newest videos are the most likely to be needed.
-        let repairs: Vec<_> = all.into_values().rev().map(repair).collect();
+        let repairs: Vec<_> = left().rev().cloned().map(repair).collect();
         let mut repairs = stream::iter(repairs).buffer_unordered(GENERATIONS_AT_ONCE);
-        while let Some(size_bytes) = repairs.next().await.transpose()? {
-            self.update(|report| report.done_bytes += size_bytes);
+        while let Some(id) = repairs.next().await.transpose()? {
+            progress.filled.insert(id);
         }
         Ok(())
     }
@@ -382,8 +515,25 @@ impl Service {
         Ok(())
     }
 
-    fn set_progress(&self, done_bytes: u64, total_bytes: u64) {
+    fn meter(&self, generation: &Generation, copied: Option<&Generation>) -> Meter<'_> {
+        Meter {
+            service: self,
+            left_bytes: AtomicU64::new(published_bytes(generation, copied).unwrap_or(0)),
+        }
+    }
+
+    fn set_progress(&self, all: &Generations, left_bytes: u64) {
+        let total_bytes: u64 = all
+            .values()
+            .filter_map(|it| published_bytes(it, None))
+            .sum();
+        let done_bytes = total_bytes - left_bytes;
         self.update(|report| (report.done_bytes, report.total_bytes) = (done_bytes, total_bytes));
+    }
+
+    fn set_problem(&self, problem: &str) {
+        let problem = problem.chars().take(PROBLEM_CHARS_MAX).collect();
+        self.update(|report| report.problem = Some(problem));
     }
 
     fn update(&self, change: impl FnOnce(&mut MoveReport)) {
@@ -393,6 +543,12 @@ impl Service {
             }
         });
     }
+}
+
+/// The size of the published units that the earlier state `copied` lacks; `None` if there are none.
+fn published_bytes(generation: &Generation, copied: Option<&Generation>) -> Option<u64> {
+    let sizes = copy::new_units(generation, copied).map(|(_, size_bytes)| size_bytes);
+    sizes.reduce(u64::saturating_add)
 }
 
 /// Whether a new object in `target` appears in `source`, as with a folder and its NFS export. The
@@ -414,7 +570,7 @@ pub fn needs_access(catalog: &Catalog, to: &Location, node: NodeId) -> bool {
 }
 
 /// The generations that have files in the origin and still need them, including those in the trash.
-fn stored_generations(catalog: &Catalog) -> BTreeMap<GenerationId, Arc<Generation>> {
+fn stored_generations(catalog: &Catalog) -> Generations {
     let published = catalog.generations_in(Stage::Published);
     let live = published.chain(catalog.growing_generations()).cloned();
     let trashed = catalog.trash().flat_map(|trashed| {

@@ -8,38 +8,33 @@ use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::origin::{OriginCommand, Step};
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{self, Handle};
-use node_base::runtime::now;
-use node_cluster::node_status::{Table, is_online};
 use node_storage::{origin, renditions};
-use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-const CHECK_EVERY: Duration = Duration::from_secs(1);
+use super::PAUSE_MAX;
+
+const CHECK_EVERY: Duration = Duration::from_millis(500);
 
 /// Outboxes are played for this long after the origin is back. Their units would otherwise leave the
 /// playlists until they are published.
 const PLAYED_AFTER_OUTAGE: Duration = Duration::from_mins(2);
 
-pub async fn run(
-    catalog: Handle,
-    origin: origin::Handle,
-    statuses: watch::Receiver<Table>,
-    shutdown: CancellationToken,
-) {
+pub async fn run(catalog: Handle, origin: origin::Handle, shutdown: CancellationToken) {
     let task = Supervisor {
         origin,
-        statuses,
         failed_at: Instant::now(),
+        paused_at: None,
     };
     leader_task::run(catalog, task, shutdown).await;
 }
 
 struct Supervisor {
     origin: origin::Handle,
-    statuses: watch::Receiver<Table>,
     /// When the origin was last unavailable, or another node was the leader.
     failed_at: Instant,
+    /// When this node noticed that publishing is paused.
+    paused_at: Option<Instant>,
 }
 
 impl LeaderTask for Supervisor {
@@ -60,7 +55,7 @@ impl LeaderTask for Supervisor {
     }
 
     fn reset(&mut self) {
-        self.failed_at = Instant::now();
+        (self.failed_at, self.paused_at) = (Instant::now(), None);
     }
 }
 
@@ -82,16 +77,14 @@ impl Supervisor {
         is_over.then_some(OriginCommand::PlayOutboxes(false))
     }
 
-    /// Resumes publishing if the mover has paused it and then gone offline.
-    fn reopening(&self, catalog: &Handle) -> Option<OriginCommand> {
-        let moving = catalog.read(|catalog| catalog.origin().moving.clone())?;
-        let statuses = self.statuses.borrow();
-        let mover = statuses.get(&moving.plan.mover);
+    /// Resumes publishing if the mover hasn't done so in time, for example because it is offline.
+    fn reopening(&mut self, catalog: &Handle) -> Option<OriginCommand> {
+        let moving = catalog.read(|catalog| catalog.origin().moving.clone());
+        let closing = moving.filter(|moving| moving.step == Step::Closing);
+        let paused_at = self.paused_at.take().unwrap_or_else(Instant::now);
 
-        let is_stuck =
-            moving.step == Step::Closing && !mover.is_some_and(|it| is_online(it, now()));
-        is_stuck.then_some(OriginCommand::Reopen {
-            number: moving.number,
-        })
+        let number = closing?.number;
+        self.paused_at = Some(paused_at);
+        (paused_at.elapsed() > PAUSE_MAX + CHECK_EVERY).then_some(OriginCommand::Reopen { number })
     }
 }

@@ -166,6 +166,23 @@ pub(super) async fn render_missing(context: &Context) -> bool {
     true
 }
 
+/// Removes the partial files that a crash has left in a folder that only this node writes to. They
+/// can be large enough to keep the next attempt from fitting.
+pub(super) async fn remove_partial_files(context: &Context, mut is_ours: watch::Receiver<bool>) {
+    let Context {
+        catalog, origin, ..
+    } = context;
+    // The monitor, which has the sender, never returns.
+    drop(is_ours.wait_for(|is_ours| *is_ours).await);
+
+    let is_alone = catalog.read(|all| all.permanent_members().count() == 1);
+    if (is_alone || origin.location().host().is_some())
+        && let Err(error) = origin.remove_partial_files(context.started_at).await
+    {
+        warn!(%error, "cannot remove partial files from the origin; the sweep removes them");
+    }
+}
+
 /// Removes outbox folders of generations that are deleted, retired or published.
 pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
     let outbox = &context.options.outbox;

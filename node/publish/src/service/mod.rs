@@ -30,6 +30,7 @@ use node_storage::origin::{self, Origin};
 use node_storage::renditions::Renditions;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
+use protocol::time::Timestamp;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -120,6 +121,7 @@ pub(super) struct Context {
     failure: Notify,
     /// The generation whose playlists this node is writing. The cleanup leaves it for a later pass.
     writing: watch::Sender<Option<GenerationId>>,
+    started_at: Timestamp,
 }
 
 /// Result of one pass over the pending work.
@@ -144,6 +146,7 @@ impl Service {
                 edge: None,
                 failure: Notify::new(),
                 writing: watch::Sender::default(),
+                started_at: now(),
             },
             monitor: Monitor::new(),
             writer: Writer::default(),
@@ -190,9 +193,10 @@ impl Service {
             Box::pin(writer.run(context, is_ours.clone())),
             Box::pin(cleanup.run(context, is_ours.clone())),
         );
+        let partial_files = Box::pin(cleanup::remove_partial_files(context, is_ours.clone()));
         let scrub = Box::pin(Scrub::default().run(context, is_ours));
         tokio::select! {
-            _ = futures::future::join(loops, scrub) => {}
+            _ = futures::future::join3(loops, partial_files, scrub) => {}
             () = self.context.origins.replaced(&context.origin) => {}
         }
     }

@@ -10,11 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::access::caller::Caller;
-use catalog::playback::DeliveryCommand;
+use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage};
-use catalog::{Catalog, Command};
-use coordinator::raft;
 use protocol::id::{GenerationId, VideoId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -170,24 +167,15 @@ impl Scrub {
         context: &Context,
         generation: &Generation,
     ) -> Result<(), Error> {
-        let (catalog, id) = (&context.catalog, generation.id);
+        let Context {
+            catalog, origin, ..
+        } = context;
         catalog.linearize().await?;
-        let is_unchanged = catalog.read(|catalog| {
-            let current = catalog.generation(id);
-            current.is_some_and(|it| **it == *generation && is_replaceable(catalog, it))
-        });
+
         let renditions = context.renditions.as_ref();
-        if !is_unchanged || missing::restore(&context.origin, renditions, generation).await? {
-            return Ok(());
-        }
-        let lose = DeliveryCommand::LoseGeneration { generation: id };
-        match catalog.propose(Caller::Node, Command::Delivery(lose)).await {
-            Ok(_) => {
-                warn!(video = %generation.video, generation = %id, "the published files of a video are missing, re-rendering it");
-                self.renders.insert(id, Instant::now());
-            }
-            Err(raft::Error::Rejected(_)) => {}
-            Err(error) => return Err(error.into()),
+        let is_lost = missing::recover(catalog, origin, renditions, generation, &|_| {}).await?;
+        if is_lost && catalog.read(|all| is_replaceable(all, generation)) {
+            self.renders.insert(generation.id, Instant::now());
         }
         Ok(())
     }
@@ -195,7 +183,7 @@ impl Scrub {
 
 fn batch_of(catalog: &Catalog, video: VideoId, is_thorough: bool) -> Batch {
     let generations = catalog.generations_of_video(video);
-    let generations = generations.filter(|it| is_replaceable(catalog, it));
+    let generations = generations.filter(|it| it.stage == Stage::Published && !it.is_on_demand());
     generations
         .map(|it| (Arc::clone(it), is_thorough))
         .collect()
@@ -203,6 +191,8 @@ fn batch_of(catalog: &Catalog, video: VideoId, is_thorough: bool) -> Batch {
 
 #[cfg(test)]
 mod tests {
+    use catalog::Command;
+    use catalog::access::caller::Caller;
     use catalog::library::trash::TrashCommand;
     use node_storage::origin::Origin;
     use protocol::format_level::FormatLevel;

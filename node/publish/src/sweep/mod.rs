@@ -27,6 +27,9 @@ const BATCH: usize = 1000;
 /// Maximum number of objects listed in a report; the others are only counted.
 pub const LISTED_MAX: usize = 10_000;
 
+/// A partial file in a folder is abandoned after this time without a write. Uploads time out sooner.
+const ABANDONED_AFTER: Duration = Duration::from_hours(2);
+
 /// Options of a sweep.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
@@ -279,13 +282,17 @@ impl<'a> Sweep<'a> {
                 return Ok(());
             }
         };
+        let is_running = |sweep: &Self, begun_ms| {
+            let is_idle = sweep.age_ms(begun_ms) >= millis(ABANDONED_AFTER);
+            sweep.is_young(begun_ms) && !(is_idle && sweep.origin.is_folder())
+        };
         for upload in found {
             let ours = ["hls/", "pulls/", "check/"]
                 .iter()
                 .any(|ours| upload.key.starts_with(ours));
             if !ours {
                 self.report.foreign.add(0);
-            } else if upload.begun_ms.is_none_or(|begun| self.is_young(begun)) {
+            } else if upload.begun_ms.is_none_or(|begun| is_running(self, begun)) {
                 self.report.young.add(0);
             } else {
                 if !self.options.dry_run {

@@ -164,6 +164,6 @@ fn start_moves(core: &Core, services: &mut Services) {
 
     let (catalog, origin) = (core.catalog.clone(), core.origin.clone());
     services.add_on_replica("origin supervisor", |stop| {
-        origin_move::supervisor::run(catalog, origin, core.statuses.watch(), stop)
+        origin_move::supervisor::run(catalog, origin, stop)
     });
 }

@@ -152,7 +152,8 @@ async fn wait(
         let is_due =
             |(step, at): &(String, Instant)| *step != moving.step || at.elapsed() >= PROGRESS_EVERY;
         if !shared.json && printed.as_ref().is_none_or(is_due) {
-            report(shared, &status, &progress(moving));
+            let sentences = [&[progress(moving)], &moving.problems[..]].concat();
+            report(shared, &status, &sentences.join(" "));
             printed = Some((moving.step.clone(), Instant::now()));
         }
 
