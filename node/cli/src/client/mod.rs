@@ -12,7 +12,7 @@ pub(crate) mod transfer;
 mod tus;
 pub(crate) mod unknown;
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use api_types::CHECKSUM_HEADER;
@@ -29,6 +29,8 @@ use uuid::Uuid;
 use super::output::{Interrupt, Part};
 use super::{Error, Kind, Shared};
 use crate::access::login;
+use crate::progress::print_notice;
+use crate::table;
 pub(crate) use endpoint::is_loopback;
 use endpoint::{Endpoint, Failure, IfRemoved, Request};
 
@@ -36,6 +38,11 @@ const USER_AGENT: &str = concat!("reelmesh/", env!("CARGO_PKG_VERSION"));
 
 /// Download timeout. It is long because a file may be large and the link slow.
 const DOWNLOAD_MAX: Duration = Duration::from_hours(24);
+
+/// A download waits for an unavailable origin this often and this long, because its node may be
+/// restarting.
+const ORIGIN_RETRIES: u32 = 60;
+const ORIGIN_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Connect timeout.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
@@ -67,6 +74,8 @@ pub struct Client {
     nodes: Vec<Endpoint>,
     /// Index of the node that served the last request.
     current: AtomicUsize,
+    /// Retries since the origin last returned. All files share them, so that they don't wait in turn.
+    origin_retries: AtomicU32,
     /// [`HEALTH_CHECK_MAX`], except in tests.
     health_check_max: Duration,
     token: Option<Secret>,
@@ -125,6 +134,7 @@ impl Client {
         Ok(Self {
             nodes: nodes.collect::<Result<_, Error>>()?,
             current: AtomicUsize::new(0),
+            origin_retries: AtomicU32::new(0),
             health_check_max: HEALTH_CHECK_MAX,
             token: login::token(shared),
             is_json: shared.json,
@@ -149,7 +159,7 @@ impl Client {
             page_url: String,
         }
         match Box::pin(self.readiness::<Readiness>()).await {
-            Some(node) => crate::table::printable(&node.page_url),
+            Some(node) => table::printable(&node.page_url),
             None => self.shown().to_owned(),
         }
     }
@@ -533,10 +543,32 @@ impl Client {
         self.with_failover(request, attempt).await
     }
 
-    /// Sends a request and returns the response as soon as its headers arrive.
+    /// Sends a request and returns the response as soon as its headers arrive. Waits for an origin
+    /// that is unavailable.
     async fn open(&self, request: &Request<'_>) -> Result<Response, Error> {
         let attempt = async |node: &Endpoint| node.send(request, self.token).await;
-        self.with_failover(request, attempt).await
+        let mut has_waited = false;
+        loop {
+            let error = match self.with_failover(request, attempt).await {
+                Err(error) if error.code() == "origin_failed" => error,
+                opened => {
+                    if has_waited {
+                        self.origin_retries.store(0, Ordering::Relaxed);
+                    }
+                    return opened;
+                }
+            };
+
+            match self.origin_retries.fetch_add(1, Ordering::Relaxed) {
+                ORIGIN_RETRIES.. => return Err(error),
+                0 if !self.is_json => {
+                    print_notice(&table::printable(&format!("Retrying: {error}")));
+                }
+                _ => {}
+            }
+            has_waited = true;
+            tokio::time::sleep(ORIGIN_RETRY_AFTER).await;
+        }
     }
 
     /// Runs `attempt` on each node in turn until one serves the request. A change that may already
@@ -675,6 +707,12 @@ mod tests {
 
     impl Node {
         async fn new(answer: &'static str) -> Self {
+            Self::after(Vec::new(), answer).await
+        }
+
+        /// A server that gives the answers `first` before that.
+        async fn after(first: Vec<&'static str>, answer: &'static str) -> Self {
+            let mut first = first.into_iter();
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let url = format!("http://{}", listener.local_addr().unwrap());
             let requests = Arc::new(Mutex::new(Vec::new()));
@@ -687,6 +725,7 @@ mod tests {
                         continue;
                     }
                     seen.lock().unwrap().push(request);
+                    let answer = first.next().unwrap_or(answer);
                     stream.write_all(answer.as_bytes()).await.unwrap();
                 }
             });
@@ -764,6 +803,20 @@ mod tests {
         assert_eq!(both.shown(), fine.url);
         let alone = create(&client(&[&draining])).await;
         assert_eq!(alone.unwrap_err().code(), "refused");
+    }
+
+    #[tokio::test]
+    async fn a_download_waits_for_the_origin_to_return() {
+        const AWAY: &str = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\n\r\n\
+            {\"type\":\"about:blank\",\"title\":\"\",\"status\":503,\"detail\":\"Away.\",\"code\":\"origin_failed\"}";
+        let node = Node::after(vec![AWAY], FINE).await;
+        let (client, dir) = (client(&[&node]), tempfile::tempdir().unwrap());
+        let mut part = Part::private(&dir.path().join("a.mov")).unwrap();
+
+        Box::pin(client.download("/clips/1/download", &mut part))
+            .await
+            .unwrap();
+        assert_eq!(node.requests().len(), 2);
     }
 
     #[tokio::test]
