@@ -82,6 +82,20 @@ pub enum Method {
     Encode(EditCodec) = 3,
 }
 
+/// The bit rate in kbit/s of a subclip in [`Mode::Encode`]: that of its original of `size_bytes`,
+/// including audio, within the useful range of H.264.
+pub fn encoded_kbps(video: &VideoTrack, size_bytes: u64) -> u32 {
+    const MIN_BITS_PER_HUNDRED_PIXELS: u128 = 12;
+
+    let duration_ns = u128::from(video.duration_ns.max(1));
+    let source = u128::from(size_bytes) * 8 * 1_000_000 / duration_ns;
+    let (size, rate) = (video.display, video.frame_rate);
+    let pixels = u128::from(size.width) * u128::from(size.height);
+    let pixels = pixels * u128::from(rate.num()) / u128::from(rate.den());
+    let least = pixels * MIN_BITS_PER_HUNDRED_PIXELS / 100 / 1000;
+    u32::try_from(source.max(least).clamp(300, 60_000)).unwrap_or(u32::MAX)
+}
+
 /// Checks whether frames copied from `video` can share a track with newly encoded frames.
 ///
 /// # Errors

@@ -88,6 +88,11 @@ impl Pipeline {
         format!("encoder{index}")
     }
 
+    /// The queue that feeds encoder `index`, where several encode the frames of one file.
+    pub fn lane(index: usize) -> String {
+        format!("lane{index}")
+    }
+
     /// The last element before encoder `index`; the two are linked at run time.
     pub fn encoder_input(index: usize) -> String {
         format!("joint{index}")
@@ -736,7 +741,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
         return Failure::new(
             FailureClass::Resource,
             FailureCode::OutOfMemory,
-            "The worker ran out of memory. Raise render.worker_memory or the node's memory limit.",
+            "The worker ran out of memory. Give the node more memory, or raise render.worker_memory if it is set.",
             detail,
         );
     }

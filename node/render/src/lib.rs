@@ -1,5 +1,6 @@
 //! The parent side of rendering: reconciles assigned jobs with running workers.
 
+mod allocator;
 pub mod audio_sync;
 pub mod carry_comments;
 pub mod clip_metadata;
@@ -21,5 +22,6 @@ pub mod speech_engine;
 mod speeds;
 pub mod task;
 
+pub use allocator::Allocator;
 pub use preflight::{Preflight, preflight};
 pub use runner::{Capabilities, Error, Handle, Hardware, Options, Service, device_files};

@@ -6,18 +6,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
+use catalog::render::budget::{Budget, Footprint, Share};
 use media::verify;
 use node_base::runtime::blocking;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
-use protocol::worker::{Encoder, Output, Request, Task};
-use tokio::sync::watch;
+use protocol::worker::{Output, Request, Task};
+use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio_util::sync::CancellationToken;
 
+use crate::allocator::{Allocator, Grant};
 use crate::outbox;
-use crate::process::{self, End, Launcher, TimeLimits};
+use crate::process::{self, End, Launcher, Mode, RunLimits};
 use crate::runner::Running;
 use crate::task::Resources;
 
@@ -28,15 +30,33 @@ const DISK_CHECK: Duration = Duration::from_secs(5);
 pub(crate) struct LocalWorkers {
     /// The absolute path of a folder for results. It is emptied at every start.
     pub(crate) folder: PathBuf,
-    pub(crate) resources: Resources,
+    allocator: Allocator,
+    /// The memory for jobs, in MiB. The scheduler divides it among assigned jobs.
+    memory_mib: Semaphore,
     launcher: Launcher,
-    slots: usize,
+    pub(crate) slots: usize,
     disk_reserve_bytes: u64,
     stall: Duration,
     /// Attempts that the catalogue has assigned to this node.
     running: watch::Receiver<Running>,
     rest: watch::Receiver<Option<PauseReason>>,
     hold: watch::Receiver<Option<Hold>>,
+}
+
+/// The budget of one render. Dropping it frees its memory.
+pub(crate) struct Admission<'a> {
+    grant: Grant,
+    _memory: SemaphorePermit<'a>,
+}
+
+impl Admission<'_> {
+    pub(crate) const fn budget(&self) -> Budget {
+        self.grant.budget
+    }
+
+    pub(crate) const fn resources(&self) -> Resources {
+        Resources::with_x264(self.budget())
+    }
 }
 
 /// The file that a worker reads.
@@ -59,17 +79,14 @@ impl LocalWorkers {
             data_dir: options.data_dir.clone(),
             source,
         };
+        let machine = options.allocator.machine();
         let folder = options.data_dir.join(name);
         create_empty(&folder).map_err(failed)?;
         Ok(Self {
             // Workers run in a different working directory.
             folder: folder.canonicalize().map_err(failed)?,
-            resources: Resources {
-                encoder: Some(Encoder::X264),
-                threads: options.threads,
-                whole: options.threads,
-                memory_bytes: options.memory_bytes,
-            },
+            allocator: options.allocator.clone(),
+            memory_mib: Semaphore::new(mib(machine.memory_for_jobs_bytes()) as usize),
             launcher: Launcher::new(options.process.clone())?,
             slots: usize::from(options.slots.max(1)),
             disk_reserve_bytes: options.disk_reserve_bytes,
@@ -98,12 +115,25 @@ impl LocalWorkers {
         self.hold.borrow().is_some()
     }
 
+    /// Waits until there is memory for `footprint`. One that is too large for the machine runs alone.
+    pub(crate) async fn admit(&self, footprint: Footprint, share: Share) -> Admission<'_> {
+        let all_bytes = self.allocator.machine().memory_for_jobs_bytes();
+        let needed_mib = mib(footprint.memory_bytes.min(all_bytes));
+        let memory = self.memory_mib.acquire_many(needed_mib).await;
+        Admission {
+            _memory: memory.expect("the semaphore is never closed"),
+            grant: self.allocator.grant(footprint, share),
+        }
+    }
+
     pub(crate) async fn probe(
         &self,
         input: &Input<'_>,
         keep_location: bool,
     ) -> Result<Probe, Failure> {
-        let Output::Probe(mut probe) = self.run(input, Path::new(""), Task::Probe).await? else {
+        let admission = self.admit(Footprint::small(), Share::one_of(1)).await;
+        let output = self.run(input, Path::new(""), Task::Probe, admission.budget());
+        let Output::Probe(mut probe) = output.await? else {
             return Err(verify::Error::WrongOutput.into());
         };
         if !keep_location {
@@ -119,11 +149,12 @@ impl LocalWorkers {
         input: &Input<'_>,
         folder: &Path,
         task: Task,
+        budget: Budget,
     ) -> Result<Manifest, Failure> {
         let (new, result) = (folder.to_owned(), folder.to_owned());
         let created = blocking(move || create_empty(&new)).await;
         created.map_err(|error| disk_failure(&error))?;
-        self.run(input, folder, task.clone()).await?;
+        self.run(input, folder, task.clone(), budget).await?;
         Ok(blocking(move || verify::unit(&result, &task)).await?)
     }
 
@@ -132,12 +163,10 @@ impl LocalWorkers {
         input: &Input<'_>,
         folder: &Path,
         task: Task,
+        budget: Budget,
     ) -> Result<Output, Failure> {
-        self.check_space()?;
-        let mut clocks = TimeLimits::of(&task);
-        if !matches!(task, Task::Probe) {
-            clocks.stall = self.stall;
-        }
+        self.check_space(budget.disk_bytes)?;
+        let limits = RunLimits::of(&task, budget, self.stall);
         let text = |path: &Path| process::path_text(path).map_err(|error| disk_failure(&error));
         let request = Request {
             input: text(input.path)?,
@@ -148,14 +177,10 @@ impl LocalWorkers {
             gpu: None,
         };
         let stop = CancellationToken::new();
-        let run = self.launcher.run_with(
-            &request,
-            input.parts.map(process::Supplier::Parts),
-            clocks,
-            |_| {},
-            |_| {},
-            &stop,
-        );
+        let mode = Mode::Alone(input.parts.map(process::Supplier::Parts));
+        let run = self
+            .launcher
+            .run_in(&request, mode, limits, |_| {}, |_| {}, &stop);
         let end = tokio::select! {
             end = Box::pin(run) => end,
             failure = self.disk_fills_up() => return Err(failure),
@@ -170,15 +195,16 @@ impl LocalWorkers {
     async fn disk_fills_up(&self) -> Failure {
         loop {
             tokio::time::sleep(DISK_CHECK).await;
-            if let Err(failure) = self.check_space() {
+            if let Err(failure) = self.check_space(0) {
                 return failure;
             }
         }
     }
 
-    fn check_space(&self) -> Result<(), Failure> {
+    fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
         let stat = rustix::fs::statvfs(&self.folder).map_err(|error| disk_failure(&error))?;
-        if stat.f_bavail.saturating_mul(stat.f_frsize) >= self.disk_reserve_bytes {
+        let free_bytes = stat.f_bavail.saturating_mul(stat.f_frsize);
+        if free_bytes >= self.disk_reserve_bytes.saturating_add(needed_bytes) {
             return Ok(());
         }
         let message = "The node does not have enough disk space to render.";
@@ -189,6 +215,10 @@ impl LocalWorkers {
             "",
         ))
     }
+}
+
+fn mib(bytes: u64) -> u32 {
+    u32::try_from(bytes >> 20).unwrap_or(u32::MAX)
 }
 
 pub(crate) fn create_empty(folder: &Path) -> io::Result<()> {

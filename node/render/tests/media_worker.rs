@@ -451,7 +451,7 @@ impl Fixture {
         let mode = Mode::Shared(sharing);
         let run = self
             .launcher
-            .run_in(&request, mode, LONG, on_progress, |_| {}, &stop);
+            .run_in(&request, mode, LONG.into(), on_progress, |_| {}, &stop);
         let end = run.await;
         (
             end,
@@ -683,6 +683,14 @@ async fn clocks() {
     assert_eq!(failure.code.name(), "worker_stalled");
     assert_gone(&fixture.output("pid")).await;
 
+    // The file with its process ID was written a moment ago in real time, which counts as progress.
+    let writing = TimeLimits {
+        wall: Duration::from_secs(90),
+        ..stall
+    };
+    let failure = fixture.failure_in_fast_time("stands still", writing).await;
+    assert_eq!(failure.code.name(), "worker_timed_out");
+
     let wall = TimeLimits {
         wall: Duration::from_mins(1),
         ..LONG
@@ -746,12 +754,9 @@ async fn dies_with_the_node() {
 async fn limits() {
     let fixture = fixture(Limits {
         address_space_bytes: 1 << 30,
-        cpu_s: 1,
         file_bytes: 1 << 20,
         ..Limits::default()
     });
-    let failure = fixture.failure("spins").await;
-    assert_eq!(failure.code.name(), "worker_timed_out", "{failure:?}");
     let failure = fixture.failure("writes 2 MiB").await;
     assert!(failure.message.contains("(SIGXFSZ)"), "{failure:?}");
     let failure = fixture.failure("allocates 2 GiB").await;
@@ -813,13 +818,12 @@ impl Site {
             data_dir: data_dir.clone(),
             process: options(&data_dir, Limits::default()),
             slots: 1,
-            threads: 1,
+            allocator: node_render::Allocator::new(catalog::render::budget::Machine::default()),
             disk_reserve_bytes: 0,
             stall: LONG.stall,
             rest: resting,
             yields,
             hardware: true,
-            memory_bytes: 0,
             gpu_sizing: Sizing {
                 ladder_sessions: 4,
                 slots: None,
@@ -1312,11 +1316,6 @@ fn worker(flag: Option<&str>) -> ExitCode {
             }
         }
         "leaves a child" => say(&Event::Done(Output::Manifest)),
-        "spins" => {
-            for number in 0_u64.. {
-                std::hint::black_box(number);
-            }
-        }
         "writes 2 MiB" => {
             std::fs::write(output.join("big"), vec![0; 2 << 20]).expect("ended before");
         }

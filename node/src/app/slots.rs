@@ -1,7 +1,7 @@
 //! Computes how many renders a machine runs at once, from its CPU cores and its memory; a small
 //! container on a large machine is limited by memory.
 
-use catalog::render::memory::RENDER_BYTES;
+use catalog::render::budget::SLOT_MEMORY_BYTES;
 use node_base::config::Slots;
 use tracing::info;
 
@@ -9,7 +9,7 @@ use tracing::info;
 /// unknown. An explicit number in the configuration is returned unchanged.
 pub(super) fn bounded(requested: Slots, cores: u16, memory_bytes: u64) -> Slots {
     let by_cores = requested.count(cores);
-    let by_memory = u16::try_from(memory_bytes / RENDER_BYTES).unwrap_or(u16::MAX);
+    let by_memory = u16::try_from(memory_bytes / SLOT_MEMORY_BYTES).unwrap_or(u16::MAX);
     if requested != Slots::Auto || memory_bytes == 0 || by_memory >= by_cores {
         return requested;
     }
@@ -27,7 +27,7 @@ pub(super) fn left_for_gpus(cpu_slots: u16, memory_bytes: u64) -> u16 {
     if memory_bytes == 0 {
         return u16::MAX;
     }
-    let by_memory = u16::try_from(memory_bytes / RENDER_BYTES).unwrap_or(u16::MAX);
+    let by_memory = u16::try_from(memory_bytes / SLOT_MEMORY_BYTES).unwrap_or(u16::MAX);
     by_memory.saturating_sub(cpu_slots)
 }
 

@@ -63,9 +63,9 @@ pub(crate) struct Args {
     /// Render only on the CPU, even if a GPU is available.
     #[arg(long)]
     no_gpu: bool,
-    /// Virtual memory limit of each render process.
-    #[arg(long, value_name = "SIZE", default_value = "8GiB")]
-    worker_memory: ByteSize,
+    /// Virtual memory limit of each render process [default: derived from each job].
+    #[arg(long, value_name = "SIZE")]
+    worker_memory: Option<ByteSize>,
     /// Keep the recording location in the metadata of the videos that this worker probes. Set it if
     /// the cluster has `render.keep_location`.
     #[arg(long)]

@@ -327,6 +327,8 @@ rules! {
     replaces_versions = 6,
     /// A watch folder creates a sequence only after comparing its shot with all similar ones.
     opens_compared_shots = 6,
+    /// After a move to some nodes, the origin is at their sites, whatever `has_origin` says.
+    derives_origin_sites = 7,
 }
 
 impl FormatLevel {

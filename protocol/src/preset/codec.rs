@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Record;
 use crate::media::Resolution;
+use crate::media::probe::{Alpha, VideoTrack};
 
 /// Video codec of a preset. `h264_intra` is H.264 in which every frame is a keyframe. `h264` is a
 /// review file: an MP4 for playback, which is not meant for relinking.
@@ -154,12 +155,13 @@ impl EditCodec {
         matches!(self, Self::Prores4444)
     }
 
-    /// An upper limit for the size of an encoded frame, in bits per pixel.
-    pub const fn bits_per_pixel(self) -> u64 {
-        match self {
-            Self::Prores4444 => 24,
-            _ if self.is_master() => 8,
-            _ => 4,
+    /// The master codec that keeps the bit depth, chroma and alpha of `video`.
+    pub fn master_for(video: &VideoTrack) -> Self {
+        let has_full_chroma = matches!(&*video.chroma, "4:4:4" | "rgb");
+        if video.alpha != Alpha::None || has_full_chroma || video.bit_depth > 10 {
+            Self::Prores4444
+        } else {
+            Self::ProresHq
         }
     }
 

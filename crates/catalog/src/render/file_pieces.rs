@@ -164,15 +164,28 @@ impl Catalog {
         holders.any(|node| node.site == *site).then_some(site)
     }
 
+    /// The sites on whose network the origin is. Empty if that is unknown.
+    pub(crate) fn origin_sites(&self) -> Vec<&str> {
+        let direct = &self.origin().moved.location.nodes;
+        if self.level().derives_origin_sites() && !direct.is_empty() {
+            let nodes = self.permanent_members();
+            let nodes = nodes.filter(|node| direct.contains(&node.name));
+            return nodes.map(|node| node.site.as_str()).collect();
+        }
+
+        let sites = self.settings.sites.iter().filter(|site| site.has_origin);
+        sites.map(|site| site.name.as_str()).collect()
+    }
+
     /// Whether `video` is at a site with one rendering node, across a link from the origin. Pieces
     /// would be no faster there, and the file would come back over the link after its join.
     fn is_on_location(&self, video: &Video) -> bool {
         self.home_site(video).is_some_and(|home| {
-            let mut origin_sites = self.settings.sites.iter().filter(|site| site.has_origin);
+            let origin_sites = self.origin_sites();
             let renderers = self.permanent_members().filter(|it| it.slots > 0);
 
-            origin_sites.clone().next().is_some()
-                && origin_sites.all(|site| site.name != home)
+            !origin_sites.is_empty()
+                && !origin_sites.contains(&home)
                 && renderers.filter(|node| node.site == home).count() == 1
                 && self.pools().all(|pool| pool.site != home)
         })

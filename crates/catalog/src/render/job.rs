@@ -176,8 +176,8 @@ impl Class {
     /// The classes that share a node's slots, in order.
     pub const IN_SLOTS: [Self; 4] = [Self::Interactive, Self::Audio, Self::Bulk, Self::Speech];
 
-    /// How many speech jobs a node with `slots` slots runs at once, if it has the
-    /// [memory](super::memory::speech_jobs) for them. Each uses several threads.
+    /// How many speech jobs a node with `slots` slots runs at once, if it has the memory for them.
+    /// Each uses several threads.
     pub fn speech_limit(slots: u32) -> u32 {
         (slots / 2).clamp(1, 4)
     }

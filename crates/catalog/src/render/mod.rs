@@ -2,6 +2,7 @@
 
 pub(crate) mod attempt;
 mod audio_choice;
+pub mod budget;
 pub(crate) mod camera_raw;
 mod duplicate;
 pub mod fallback;
@@ -10,7 +11,6 @@ pub mod finished_jobs;
 pub mod generation;
 pub mod job;
 mod lazy;
-pub mod memory;
 pub mod on_demand;
 pub mod optional;
 pub(crate) mod passthrough;

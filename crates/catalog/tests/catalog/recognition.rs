@@ -411,11 +411,15 @@ fn speech_goes_after_renders_to_nodes_with_the_engine_and_prefers_gpus() {
 
 #[test]
 fn a_node_gets_only_the_speech_jobs_that_fit_into_its_memory() {
-    for (by_memory, expected) in [(1, 1), (3, 3), (20, 4)] {
+    for (memory_gib, expected) in [(0, 1), (3, 3), (20, 4)] {
         let mut node = node_view(1, 9);
         node.speech_engine = Some(SpeechEngine::default());
-        node.speech_jobs_by_memory = by_memory;
-        let jobs = (1..=5).map(|number| waiting(number, 1, Class::Speech));
+        node.memory_for_jobs_bytes = memory_gib << 30;
+        let jobs = (1..=5).map(|number| {
+            let mut job = waiting(number, 1, Class::Speech);
+            job.memory_bytes = 1 << 30;
+            job
+        });
 
         let farm = view(vec![node], jobs.collect());
         assert_eq!(assigned(&farm, at_ms(0)).len(), expected);

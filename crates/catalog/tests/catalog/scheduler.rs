@@ -58,7 +58,7 @@ pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
         megapixels_per_s: 100,
         gpus: Gpus::default(),
         speech_engine: None,
-        speech_jobs_by_memory: u32::MAX,
+        memory_for_jobs_bytes: u64::MAX,
         unmet: Vec::new(),
         throughputs: Vec::new(),
         rest: None,
@@ -83,6 +83,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
             Class::Bulk | Class::Requested | Class::Prefetch => Work::Piece,
         },
         result_bytes: 0,
+        memory_bytes: 0,
         source_bytes: 0,
         original_bytes: 0,
         megapixels: 1000,
@@ -163,6 +164,7 @@ pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp
                     project: job.project,
                     class: job.class,
                     result_bytes: job.result_bytes,
+                    memory_bytes: job.memory_bytes,
                     node: *node,
                     epoch: 1,
                     lease_until: *lease_until,
@@ -242,6 +244,7 @@ fn views() -> impl Strategy<Value = View> {
                 project: Project::Common,
                 class,
                 result_bytes: 0,
+                memory_bytes: 0,
                 node,
                 epoch: 1,
                 lease_until: at_ms(lease * 1000),
@@ -497,6 +500,7 @@ fn an_expired_lease_is_released_one_heartbeat_late_and_frees_its_slot() {
         project: Project::Common,
         class: Class::Bulk,
         result_bytes: 0,
+        memory_bytes: 0,
         node: NodeId(1),
         epoch: 7,
         lease_until: at_ms(1000),
@@ -890,6 +894,29 @@ fn an_urgent_video_is_not_hidden_by_many_others() {
             _ => None,
         });
     assert_eq!(first, Some(last));
+}
+
+#[test]
+fn a_node_runs_only_the_jobs_that_fit_into_its_memory() {
+    let check = |running_gib: u64, queued_gib: &[u64], expected: &[u64]| {
+        let mut node = node_view(1, 16);
+        node.memory_for_jobs_bytes = 10 << 30;
+        node.load.memory_bytes = running_gib << 30;
+        let jobs = (1..).zip(queued_gib).map(|(number, gib)| WaitingJob {
+            memory_bytes: gib << 30,
+            ..waiting(number, number, Class::Bulk)
+        });
+
+        let assigned = assigned(&view(vec![node], jobs.collect()), at_ms(0));
+        let jobs: Vec<u64> = assigned.iter().map(|(job, _)| *job).collect();
+        assert_eq!(jobs, expected);
+    };
+
+    check(0, &[3, 3, 3, 3], &[1, 2, 3]);
+    // A job that is too large runs alone.
+    check(0, &[12, 1], &[1]);
+    // Smaller jobs don't overtake one that waits, unless they hold no frames.
+    check(4, &[8, 1, 0], &[3]);
 }
 
 /// Regression: the scheduler assigned jobs to any node with 512 MiB free. A node with a larger disk

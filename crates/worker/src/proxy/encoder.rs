@@ -33,8 +33,15 @@ pub(super) fn link(running: &Running, lane: u16, lanes: u16) -> Result<(), Failu
     };
     from.link_full(&to, checks)
         .map_err(|error| internal(&format!("the encoder does not accept the frames: {error}")))?;
+    if lanes == 1 {
+        return Ok(());
+    }
+
+    // Behind the queue, the other lanes' frames would fill it while this encoder is busy, and stop
+    // all of them.
+    let queue = pad(&running.element(&Pipeline::lane(index))?, "sink")?;
     let count = AtomicU64::new(0);
-    from.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
+    queue.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
         let number = count.fetch_add(1, Ordering::Relaxed);
         if number % u64::from(lanes) == u64::from(lane) {
             gst::PadProbeReturn::Ok

@@ -37,10 +37,8 @@ use crate::pipeline::Pipeline;
 use crate::video::colour;
 use crate::video::scale::UNPACK;
 
-/// Maximum number of encoders. With more, the single decoder is the bottleneck.
-const LANES_MAX: u16 = 16;
-/// Maximum number of threads of a decoder. Each holds a frame in memory.
-const DECODER_THREADS_MAX: u16 = 16;
+/// Maximum number of threads of a decoder, and of x264. Each holds frames in memory.
+const CODEC_THREADS_MAX: u16 = 16;
 
 /// A task, and the pipelines for it.
 #[derive(Debug, Clone)]
@@ -191,7 +189,7 @@ pub(crate) fn plan(task: &ProxyTask, frames: FrameRange, gpu: Option<&Gpu>) -> R
     let lanes = match preset.codec {
         // One encoder is enough, because x264 uses several threads itself.
         EditCodec::H264Intra | EditCodec::H264 => 1,
-        _ => (*threads).clamp(1, LANES_MAX),
+        _ => (*threads).max(1),
     };
     let recorded = recording.as_ref().map(|recording| &recording.probe);
     let (format, video, audio, recorded) = if preset.codec.is_review() {
@@ -261,7 +259,7 @@ fn video(
     let video = &probe.video;
     // Decoding is most of the work. Its threads wait for each other's reference frames, so one more
     // than there are cores keeps the cores busy.
-    let decoder_threads = threads.saturating_add(1).min(DECODER_THREADS_MAX);
+    let decoder_threads = threads.saturating_add(1).min(CODEC_THREADS_MAX);
     let (decoder, conversion) = if preset.codec.is_master() {
         let decoder = master::decoder(probe, preset.codec, decoder_threads)?;
         (
@@ -299,7 +297,8 @@ fn video(
         };
         let _ = write!(
             text,
-            " lanes. ! {queue} ! {convert}identity name={} silent=true  {encoder} ! appsink name={} sync=false async=false max-buffers=8",
+            " lanes. ! queue name={} max-size-buffers=1 max-size-bytes=0 max-size-time=0 ! {convert}identity name={} silent=true  {encoder} ! appsink name={} sync=false async=false max-buffers=8",
+            Pipeline::lane(lane),
             Pipeline::encoder_input(lane),
             Pipeline::sink(lane),
         );
@@ -384,7 +383,7 @@ fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
 fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error> {
     let video = &task.probe.video;
     source(&task.probe.container)?;
-    let threads = task.threads.saturating_add(1).min(DECODER_THREADS_MAX);
+    let threads = task.threads.saturating_add(1).min(CODEC_THREADS_MAX);
     let scaled = Rendition {
         name: String::new(),
         resolution: task.size,
@@ -499,7 +498,7 @@ fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> St
         // limited.
         EditCodec::H264 => format!(
             "x264enc name={name} pass=qual quantizer=18 vbv-buf-capacity=0 speed-preset=veryfast threads={} key-int-max={} bframes=2 aud=false option-string=\"open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
-            threads.clamp(1, LANES_MAX),
+            threads.clamp(1, CODEC_THREADS_MAX),
             video.frame_rate.frames_in_ms(1000),
         ),
     }
@@ -573,7 +572,7 @@ fn audio(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan,
 /// Decodes encoded frames, one in each buffer.
 pub(super) fn readback(codec: EditCodec, threads: u16) -> Pipeline {
     let family = codec.family();
-    let threads = (threads / 2).clamp(1, DECODER_THREADS_MAX);
+    let threads = (threads / 2).clamp(1, CODEC_THREADS_MAX);
     let text = format!(
         "appsrc name={} format=time block=true max-bytes=8388608 ! avdec_{family} max-threads={threads} ! appsink name={} sync=false async=false max-buffers=8",
         Pipeline::SOURCE,

@@ -10,7 +10,7 @@ use container::seek::{Point, SeekIndex};
 use protocol::media::FrameRange;
 use protocol::media::fallback::RenderPath;
 use protocol::media::format::{Format, Gamut, codec_name};
-use protocol::media::probe::{Alpha, Keyframes, Probe};
+use protocol::media::probe::{Keyframes, Probe};
 use protocol::preset::EditCodec;
 use protocol::subclip::{Method, Mode, check_smart_render, is_newly_copied};
 
@@ -55,7 +55,7 @@ pub fn original(probe: &Probe, frames: FrameRange) -> Method {
     } else if can_smart_render(probe, frames) {
         Method::Smart
     } else {
-        Method::Encode(master_codec(probe))
+        Method::Encode(EditCodec::master_for(&probe.video))
     }
 }
 
@@ -142,17 +142,6 @@ pub(super) fn can_smart_render(probe: &Probe, frames: FrameRange) -> bool {
         && can_copy(probe, frames)
         && check_smart_render(&probe.video).is_ok()
         && !has_only_open_gops(probe)
-}
-
-/// The codec that keeps the bit depth, chroma and alpha of the source.
-pub(super) fn master_codec(probe: &Probe) -> EditCodec {
-    let video = &probe.video;
-    let has_full_chroma = matches!(&*video.chroma, "4:4:4" | "rgb");
-    if video.alpha != Alpha::None || has_full_chroma || video.bit_depth > 10 {
-        EditCodec::Prores4444
-    } else {
-        EditCodec::ProresHq
-    }
 }
 
 fn is_intra(probe: &Probe) -> bool {

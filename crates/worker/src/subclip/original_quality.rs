@@ -4,7 +4,7 @@ use container::mp4::excerpt::Bounds;
 use protocol::failure::Failure;
 use protocol::media::fallback::is_avoidable;
 use protocol::media::manifest::Manifest;
-use protocol::preset::Preset;
+use protocol::preset::{EditCodec, Preset};
 use protocol::subclip::Mode;
 use protocol::worker::{Encoder, SubclipTask};
 
@@ -54,7 +54,7 @@ pub(super) fn run(
 
     let preset = Preset {
         synced_audio: task.recording.is_some(),
-        ..Preset::master(method::master_codec(probe))
+        ..Preset::master(EditCodec::master_for(&probe.video))
     };
     let proxy = proxy::pipeline::task(probe, &preset, None, task.threads)?;
     attempt(&|progress| by_preset(task, proxy.clone(), input, filename, output, progress))

@@ -11,7 +11,7 @@ use protocol::media::VideoCodec;
 use protocol::media::lead_in::LeadIn;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
-use protocol::subclip::Mode;
+use protocol::subclip::{Mode, encoded_kbps};
 use protocol::worker::{LadderTask, SubclipOutput, SubclipTask, Urgency};
 
 use super::{allows_h264, method};
@@ -198,7 +198,7 @@ pub(crate) fn ladder_task(probe: &Probe, task: &SubclipTask) -> LadderTask {
     let renditions = vec![Rendition {
         name: "clip".to_owned(),
         resolution: probe.video.display.even(),
-        video_kbps: bit_rate(probe, task.size_bytes),
+        video_kbps: encoded_kbps(&probe.video, task.size_bytes),
         skipped: 0,
         codec: VideoCodec::H264,
     }];
@@ -277,23 +277,6 @@ fn all_threads(threads: u16) -> String {
 
 /// Keyframe interval. It is short because users step through subclips frame by frame.
 const GOP_MS: u64 = 1000;
-/// Minimum number of bits per hundred pixels, and maximum bit rate.
-const BITS_PER_HUNDRED_PIXELS: u128 = 12;
-const KBPS_MAX: u128 = 60_000;
-
-/// Bit rate of the source in kbit/s, including audio, within the useful range of H.264.
-fn bit_rate(probe: &Probe, size_bytes: u64) -> u32 {
-    let video = &probe.video;
-    let duration_ns = u128::from(video.duration_ns.max(1));
-    let source = u128::from(size_bytes) * 8 * 1_000_000 / duration_ns;
-    let size = video.display;
-    let pixels = u128::from(size.width) * u128::from(size.height);
-    let rate = video.frame_rate;
-    let pixels = pixels * u128::from(rate.num()) / u128::from(rate.den());
-    let least = pixels * BITS_PER_HUNDRED_PIXELS / 100 / 1000;
-    let kbps = source.max(least).clamp(300, KBPS_MAX);
-    u32::try_from(kbps).unwrap_or(u32::MAX)
-}
 
 #[cfg(test)]
 mod tests {
@@ -314,7 +297,7 @@ mod tests {
             probe.video.display = Resolution { width, height };
             probe.video.frame_rate = FrameRate::new(25, 1).unwrap();
             probe.video.duration_ns = 10_000_000_000;
-            assert_eq!(bit_rate(&probe, size_bytes), kbps);
+            assert_eq!(encoded_kbps(&probe.video, size_bytes), kbps);
         };
         check(25_000_000, (1920, 1080), 20_000);
         check(1000, (1920, 1080), 6220);

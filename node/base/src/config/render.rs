@@ -52,8 +52,9 @@ pub struct Render {
     pub retry_backoff: Span,
     /// A worker that produces no frame for this long is killed.
     pub stall_timeout: Span,
-    /// Limit of one worker's address space.
-    pub worker_memory: ByteSize,
+    /// Limit of one worker's address space. `None` derives it from each job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub worker_memory: Option<ByteSize>,
     pub sandbox: Sandbox,
     /// Whether to use GPUs that pass a test.
     pub hardware: Hardware,
@@ -125,7 +126,7 @@ impl Default for Render {
             lease: Span::from_millis(15_000),
             retry_backoff: Span::from_millis(5000),
             stall_timeout: Span::from_millis(60_000),
-            worker_memory: ByteSize::from_bytes(8 << 30),
+            worker_memory: None,
             sandbox: Sandbox::Strict,
             hardware: Hardware::Auto,
             gpu_slots: Slots::Auto,
@@ -266,11 +267,13 @@ impl Render {
             5000,
             3_600_000,
         )?;
-        within(
-            "render.worker_memory (bytes)",
-            self.worker_memory.as_bytes(),
-            1 << 30,
-            1 << 40,
-        )
+        self.worker_memory.map_or(Ok(()), |limit| {
+            within(
+                "render.worker_memory (bytes)",
+                limit.as_bytes(),
+                1 << 30,
+                1 << 40,
+            )
+        })
     }
 }

@@ -6,16 +6,12 @@
     clippy::iter_over_hash_type
 )]
 
+use catalog::render::budget::Footprint;
 use media::hls::manifest;
 use protocol::cluster::result::Offer;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Manifest;
 use protocol::worker::Task;
-
-use crate::task::AttemptTask;
-
-/// Allowance for the files that the estimate doesn't cover, such as sprite sheets and waveforms.
-const EXTRA_BYTES: u64 = 64 << 20;
 
 /// Limits that no correct result exceeds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,42 +21,25 @@ pub(super) struct Limits {
 }
 
 impl Limits {
-    /// The limits for `attempt`, whose original has `original_bytes`.
-    pub(super) fn of(attempt: &AttemptTask, original_bytes: u64) -> Self {
+    pub(super) fn of(task: &Task, footprint: Footprint) -> Self {
         // A track has at most one segment per frame, an init segment and a waveform.
         let tracks = |count: usize, frames: u64| (count as u64).saturating_mul(frames + 2);
-        let (files, copies_source) = match &attempt.task {
+        let files = match task {
             // The samples and their index. Pool workers don't render the audio of a file.
-            task if task.is_file_piece() => (2, false),
+            task if task.is_file_piece() => 2,
             // Sprite sheets count as another track.
-            Task::Ladder(task) => (
-                tracks(task.all().count() + 1, task.frames.len()),
-                task.kept.is_some(),
-            ),
+            Task::Ladder(task) => tracks(task.all().count() + 1, task.frames.len()),
             Task::Audio(task) => {
                 let frames = task.frames.end.saturating_sub(task.frames.start);
-                (tracks(task.outputs.len(), frames), false)
+                tracks(task.outputs.len(), frames)
             }
-            Task::Subtitles(task) => {
-                let probe = &task.probe;
-                (tracks(probe.subtitles.len(), probe.video.frames), false)
-            }
-            Task::Stills(task) => (task.widths.len() as u64 * 2 + 1, false),
+            Task::Subtitles(task) => tracks(task.probe.subtitles.len(), task.probe.video.frames),
+            Task::Stills(task) => task.widths.len() as u64 * 2 + 1,
             // The poster and the PCM count as another track.
-            Task::StringoutPiece(task) => (
-                tracks(task.renditions.len() + 1, task.frames().len()),
-                false,
-            ),
-            Task::Subclip(_) => (1, true),
-            _ => (1, false),
+            Task::StringoutPiece(task) => tracks(task.renditions.len() + 1, task.frames().len()),
+            _ => 1,
         };
-        // The estimate uses the average bit rate, but a copied range can hold most of the original.
-        let copied_bytes = if copies_source { original_bytes } else { 0 };
-        let bytes = attempt
-            .needed_bytes
-            .saturating_mul(4)
-            .saturating_add(copied_bytes)
-            .saturating_add(EXTRA_BYTES);
+        let bytes = footprint.result_max_bytes;
         Self { files, bytes }
     }
 

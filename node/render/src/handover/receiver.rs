@@ -12,6 +12,7 @@ use std::{fmt, io};
 use catalog::access::caller::Caller;
 use catalog::cluster::pool::{AcceptResult, PoolCommand};
 use catalog::command::{FailJob, UnitTotals};
+use catalog::render::budget::{Budget, Footprint};
 use catalog::render::job::State;
 use catalog::{Catalog, Command};
 use coordinator::raft;
@@ -27,7 +28,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::{LogLine, Unit};
 use protocol::media::manifest::{Manifest, Object};
-use protocol::worker::{Encoder, Task};
+use protocol::worker::Task;
 use quinn::{Connection, ReadExactError, RecvStream, SendStream};
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::Semaphore;
@@ -50,12 +51,7 @@ const TRANSFERS_MAX: usize = 32;
 const QUEUE_MAX: Duration = Duration::from_secs(2);
 
 /// Verification doesn't depend on the encoder or the threads, so this node needs neither.
-const ANY_RESOURCES: Resources = Resources {
-    encoder: Some(Encoder::X264),
-    threads: 1,
-    whole: 1,
-    memory_bytes: 0,
-};
+const ANY_RESOURCES: Resources = Resources::with_x264(Budget::SMALLEST);
 
 /// The parts of the job runner that a receiver shares.
 #[derive(Debug, Clone)]
@@ -416,12 +412,10 @@ fn expected(catalog: &Catalog, worker: NodeId, offer: Offer) -> Result<Expected,
     let job = catalog.job(offer.job).expect("it has a lease");
     let attempt = AttemptTask::new(catalog, job, &ANY_RESOURCES)?;
     let (generation, unit) = attempt.unit.ok_or(verify::Error::WrongOutput)?;
-    let video = catalog.video(job.video);
-    let original_bytes = video.map_or(0, |video| catalog.size_of_sources(video));
     Ok(Expected {
         generation,
         unit,
-        limits: Limits::of(&attempt, original_bytes),
+        limits: Limits::of(&attempt.task, Footprint::of_job(catalog, job)),
         durability: attempt.durability(),
         task: attempt.task,
     })

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::render::budget::Share;
 use catalog::upload::offline::{File, Item};
 use coordinator::raft;
 use node_base::config::YieldPolicy;
@@ -29,7 +30,7 @@ use tracing::{debug, warn};
 
 pub use self::adoption::Adoption;
 use self::queue::{Queue, Step};
-use self::step::Context;
+use self::step::{Context, Turn};
 use crate::local_workers::{LocalWorkers, create_empty};
 use crate::runner::Running;
 
@@ -139,10 +140,14 @@ impl Service {
         let proxies = items.iter().filter_map(|item| item.as_proxy());
         let proxies: Vec<_> = proxies.filter(|proxy| proxy.is_due()).collect();
         for (video, step) in self.queue.start(&files, &proxies, free, now()) {
+            let turn = Turn {
+                share: Share::one_of(self.queue.running_like(step)),
+                has_failed: self.queue.has_failed(video, step),
+            };
             let context = Arc::clone(&self.context);
             let task = self
                 .tasks
-                .spawn(async move { Box::pin(context.run(video, step)).await });
+                .spawn(async move { Box::pin(context.run(video, step, turn)).await });
             self.running.insert(task.id(), (video, step));
         }
     }

@@ -1,6 +1,7 @@
 //! Plans and renders the proxies that rules ask for, while this node is disconnected.
 
 use catalog::Catalog;
+use catalog::render::budget::Footprint;
 use catalog::upload::offline::{Item, ItemId, PendingProxy};
 use coordinator::offline::Error;
 use node_base::runtime::now;
@@ -10,7 +11,7 @@ use protocol::job::Unit;
 use tracing::info;
 use uuid::Uuid;
 
-use super::step::Context;
+use super::step::{Context, Turn};
 use crate::local_workers::{Input, disk_failure, original_missing};
 use crate::task;
 
@@ -44,13 +45,22 @@ impl Context {
     ///
     /// # Errors
     /// Another attempt may succeed.
-    pub(super) async fn run_proxy(&self, mut proxy: PendingProxy) -> Result<(), Failure> {
+    pub(super) async fn run_proxy(
+        &self,
+        mut proxy: PendingProxy,
+        turn: Turn,
+    ) -> Result<(), Failure> {
         let (video, generation) = (proxy.video, proxy.generation);
         let scratch = self.workers.folder.join(format!("{generation}-proxy"));
         let render = async {
+            let footprint = self
+                .catalog
+                .read(|view| Footprint::of_proxy(view, generation));
+            let footprint = footprint.unwrap_or_else(Footprint::small);
+            let admission = self.admit(footprint, turn).await;
             let (filename, task) = self.catalog.read(|view| {
                 let video = view.video(video).ok_or_else(original_missing)?;
-                let task = task::of_proxy(view, video, generation, &self.workers.resources)?;
+                let task = task::of_proxy(view, video, generation, &admission.resources())?;
                 Ok::<_, Failure>((video.filename.clone(), task))
             })?;
 
@@ -59,7 +69,9 @@ impl Context {
                 filename,
                 parts: None,
             };
-            self.workers.render(&input, &scratch, task).await
+            self.workers
+                .render(&input, &scratch, task, admission.budget())
+                .await
         };
 
         let rendered = Box::pin(render).await;

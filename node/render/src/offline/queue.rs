@@ -87,6 +87,20 @@ impl Queue {
         started
     }
 
+    /// The running steps that share the cores with `step`, including itself. Units are short, so a
+    /// proxy doesn't count them.
+    pub(super) fn running_like(&self, step: Step) -> usize {
+        let is_proxy = |step: Step| matches!(step, Step::Proxy(_));
+        let steps = self.running.iter();
+        steps
+            .filter(|(_, other)| is_proxy(*other) || !is_proxy(step))
+            .count()
+    }
+
+    pub(super) fn has_failed(&self, video: VideoId, step: Step) -> bool {
+        self.failed.contains_key(&(video, step))
+    }
+
     fn can_start(&self, video: VideoId, step: Step, now: Timestamp) -> bool {
         let backoff = self.failed.get(&(video, step));
         !self.running.contains(&(video, step)) && backoff.is_none_or(|(_, until)| *until <= now)

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use catalog::Catalog;
 use catalog::command::UnitTotals;
+use catalog::render::budget::{Footprint, Share};
 use catalog::render::optional::is_optional;
 use catalog::upload::offline::{File, Item, ItemId, Render};
 use coordinator::raft;
@@ -19,7 +20,9 @@ use protocol::worker::Urgency;
 use tracing::{debug, info};
 
 use super::queue::Step;
-use crate::local_workers::{Input, LocalWorkers, create_empty, disk_failure, original_missing};
+use crate::local_workers::{
+    Admission, Input, LocalWorkers, create_empty, disk_failure, original_missing,
+};
 use crate::preview::uploading;
 use crate::{outbox, task};
 
@@ -35,27 +38,34 @@ pub(super) struct Context {
     pub keep_location: bool,
 }
 
+/// What decides the budget of a step, besides its footprint.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Turn {
+    pub share: Share,
+    pub has_failed: bool,
+}
+
 impl Context {
     /// Runs `step` of `video`, unless its item is gone.
     ///
     /// # Errors
     /// Another attempt may succeed.
-    pub(super) async fn run(&self, video: VideoId, step: Step) -> Result<(), Failure> {
+    pub(super) async fn run(&self, video: VideoId, step: Step, turn: Turn) -> Result<(), Failure> {
         let id = match step {
             Step::Proxy(proxy) => ItemId::Proxy(proxy),
             Step::Probe | Step::Unit(_) | Step::Playlists => ItemId::File(video),
         };
         match self.catalog.pending().get(id).as_deref() {
-            Some(Item::Proxy(proxy)) => self.run_proxy((**proxy).clone()).await,
-            Some(Item::File(file)) => self.run_file(file, step).await,
+            Some(Item::Proxy(proxy)) => self.run_proxy((**proxy).clone(), turn).await,
+            Some(Item::File(file)) => self.run_file(file, step, turn).await,
             _ => Ok(()),
         }
     }
 
     /// A file that can't be rendered is marked as failed.
-    async fn run_file(&self, file: &File, step: Step) -> Result<(), Failure> {
+    async fn run_file(&self, file: &File, step: Step, turn: Turn) -> Result<(), Failure> {
         let result = match (step, &file.render) {
-            (Step::Unit(unit), Some(render)) => self.unit(file, render, unit).await,
+            (Step::Unit(unit), Some(render)) => self.unit(file, render, unit, turn).await,
             (Step::Playlists, Some(render)) => self.playlists(file, render).await,
             _ => self.probe(file).await,
         };
@@ -98,12 +108,18 @@ impl Context {
         .await
     }
 
-    async fn unit(&self, file: &File, render: &Render, unit: Unit) -> Result<(), Failure> {
+    async fn unit(
+        &self,
+        file: &File,
+        render: &Render,
+        unit: Unit,
+        turn: Turn,
+    ) -> Result<(), Failure> {
         let scratch = self
             .workers
             .folder
             .join(format!("{}-{unit}", render.generation));
-        let manifest = self.render(file, render, unit, &scratch).await;
+        let manifest = self.render(file, render, unit, turn, &scratch).await;
         let kept = self.keep((file.video, render.generation, unit), scratch, manifest);
         let totals = kept.await?;
         self.update(file, |file| {
@@ -142,16 +158,25 @@ impl Context {
         file: &File,
         render: &Render,
         unit: Unit,
+        turn: Turn,
         scratch: &Path,
     ) -> Result<Manifest, Failure> {
-        let (generation, resources) = (render.generation(), &self.workers.resources);
+        let generation = render.generation();
+        let footprint = Footprint::of_unit(&generation, unit, &render.probe, file.size_bytes);
+        let admission = self.admit(footprint, turn).await;
         // As for an assigned job, so that segments can be cut from the piece after the sync.
         let first = if render.probe.video.random_access {
             Urgency::Prefetch
         } else {
             Urgency::Opening
         };
-        let task = task::of_unit(&render.probe, &generation, unit, first, resources)?;
+        let task = task::of_unit(
+            &render.probe,
+            &generation,
+            unit,
+            first,
+            &admission.resources(),
+        )?;
         let (new, taken) = (scratch.to_owned(), scratch.to_owned());
         let created = blocking(move || create_empty(&new)).await;
         created.map_err(|error| disk_failure(&error))?;
@@ -160,7 +185,15 @@ impl Context {
         }
         let path = self.original(file.blob).await?;
         let input = input(file, &path);
-        self.workers.render(&input, scratch, task).await
+        self.workers
+            .render(&input, scratch, task, admission.budget())
+            .await
+    }
+
+    /// A step that has failed gets fewer threads, in case it ran out of memory.
+    pub(super) async fn admit(&self, footprint: Footprint, turn: Turn) -> Admission<'_> {
+        let footprint = footprint.after_crashes(turn.has_failed.into());
+        self.workers.admit(footprint, turn.share).await
     }
 
     async fn playlists(&self, file: &File, render: &Render) -> Result<(), Failure> {

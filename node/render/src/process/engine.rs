@@ -25,8 +25,6 @@ pub(super) fn policy(mut policy: Policy, task: &EngineTask) -> Policy {
     // faster-whisper holds the model as it is stored, and as it is converted for the device.
     let more_bytes = task.model_bytes.saturating_mul(3);
     limits.address_space_bytes = limits.address_space_bytes.saturating_add(more_bytes);
-    // A large model on many threads can exceed the CPU time of a render. The time limits remain.
-    limits.cpu_s = u64::MAX;
     policy
 }
 

@@ -54,9 +54,10 @@ impl Exit {
                 detail,
             );
         }
-        let code = match self.signal {
-            Some(libc::SIGXCPU) => FailureCode::WorkerTimedOut,
-            _ => FailureCode::WorkerCrashed,
+        let code = if worker::is_out_of_memory(&detail) {
+            FailureCode::OutOfMemory
+        } else {
+            FailureCode::WorkerCrashed
         };
         let advice = self.advice(&detail);
         let message = format!("The worker exited without a result: {self}.{advice}");
@@ -69,7 +70,7 @@ impl Exit {
         match self.signal {
             Some(libc::SIGKILL) => " Give the node more memory or fewer slots.",
             _ if worker::is_out_of_memory(stderr) => {
-                " It ran out of memory. Raise render.worker_memory or the node's memory limit."
+                " It ran out of memory. Give the node more memory, or raise render.worker_memory if it is set."
             }
             None
             | Some(
@@ -138,7 +139,7 @@ mod tests {
                 "the sandbox denied a system call",
                 FailureCode::WorkerCrashed,
             ),
-            (libc::SIGXCPU, "CPU time limit", FailureCode::WorkerTimedOut),
+            (libc::SIGXCPU, "CPU time limit", FailureCode::WorkerCrashed),
             (libc::SIGKILL, "memory ran out", FailureCode::WorkerCrashed),
             (62, "signal 62", FailureCode::WorkerCrashed),
         ] {

@@ -31,6 +31,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use ::worker::cpu_wait::SAMPLE_EVERY;
+use catalog::render::budget::Budget;
 use node_base::runtime::blocking;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::VideoId;
@@ -56,7 +57,7 @@ use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 pub use self::parts::{Frames, Parts, Supplier};
 pub use self::reuse::Sharing;
 pub(crate) use self::starvation::is_cpu_busy;
-pub use self::task_profile::TimeLimits;
+pub use self::task_profile::{RunLimits, TimeLimits};
 
 /// The hidden subcommand that a worker is started with.
 pub const SUBCOMMAND: &str = "__worker";
@@ -278,7 +279,7 @@ impl Launcher {
         stop: &CancellationToken,
     ) -> End {
         let mode = Mode::Alone(supplier);
-        self.run_in(request, mode, clocks, on_progress, on_stderr, stop)
+        self.run_in(request, mode, clocks.into(), on_progress, on_stderr, stop)
             .await
     }
 
@@ -287,7 +288,7 @@ impl Launcher {
         &self,
         request: &Request,
         mut mode: Mode<'_>,
-        clocks: TimeLimits,
+        limits: RunLimits,
         mut on_progress: impl FnMut(Progress),
         mut on_stderr: impl FnMut(&str) + Clone + Send + 'static,
         stop: &CancellationToken,
@@ -298,7 +299,7 @@ impl Launcher {
 
         let error = loop {
             let log = on_stderr.clone();
-            let run = self.try_run(request, mode, clocks, &mut on_progress, log, stop);
+            let run = self.try_run(request, mode, limits, &mut on_progress, log, stop);
             match Box::pin(run).await {
                 Ok(Run::Ended(end)) => return end,
                 Ok(Run::Restart(reason)) => on_stderr(&reason),
@@ -386,12 +387,12 @@ impl Launcher {
         &self,
         request: &Request,
         mode: Mode<'_>,
-        clocks: TimeLimits,
+        RunLimits { clocks, budget }: RunLimits,
         mut on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
     ) -> Result<Run, Error> {
-        let policy = self.policy_for(request, mode);
+        let policy = self.policy_for(request, mode, budget);
         let urgency = task_profile::urgency(&request.task);
         let mut contender = Contender::new(&self.contention, urgency);
         let (mut process, input) = self.start(&policy, request, mode, on_stderr).await?;
@@ -427,6 +428,7 @@ impl Launcher {
         tokio::pin!(stall);
         let mut waiting = parts::InputWait::new();
         let mut done_most = 0;
+        let mut last_write = None;
         let mut monitor = Monitor::new(group.process_id(), policy.limits.nice);
         let mut sample_at = Instant::now() + SAMPLE_EVERY;
 
@@ -454,7 +456,18 @@ impl Launcher {
                     continue;
                 }
                 () = &mut wall, if is_timed => break ExitReason::TimedOut,
-                () = &mut stall, if is_timed => break ExitReason::Stalled,
+                () = &mut stall, if is_timed => {
+                    // Some steps report nothing until they are done, such as an audio track of hours.
+                    let output = PathBuf::from(&request.output);
+                    let written = blocking(move || output_folder::last_write(&output)).await;
+                    let is_new = std::mem::replace(&mut last_write, written) != written;
+                    let Some(at) = written.filter(|_| is_new) else {
+                        break ExitReason::Stalled;
+                    };
+                    let left = clocks.stall.saturating_sub(at.elapsed().unwrap_or_default());
+                    stall.as_mut().reset(Instant::now() + left);
+                    continue;
+                }
                 // A chunk or a frame could not be fetched.
                 () = &mut send => break ExitReason::Stopped,
                 () = arrived.notified() => {
@@ -574,8 +587,12 @@ impl Launcher {
     }
 
     /// The sandbox policy for the worker that runs `request`.
-    fn policy_for(&self, request: &Request, mode: Mode<'_>) -> Policy {
+    fn policy_for(&self, request: &Request, mode: Mode<'_>, budget: Option<Budget>) -> Policy {
         let mut policy = self.policy();
+        if let Some(budget) = budget {
+            policy.limits.address_space_bytes = budget.address_space_limit_bytes;
+            policy.limits.file_bytes = budget.file_limit_bytes;
+        }
         let is_short = matches!(mode, Mode::Shared(sharing) if sharing.is_short);
         let nice = policy.limits.nice + task_profile::niceness(&request.task, is_short);
         policy.limits.nice = starvation::niceness(nice);

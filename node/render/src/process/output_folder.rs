@@ -1,6 +1,7 @@
-//! Removes a worker's files from its output folder.
+//! Inspects and clears a worker's output folder.
 
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 use std::{fs, io};
 
 /// The entries of `folder`. A request without an output folder has an empty path.
@@ -11,6 +12,20 @@ pub(super) fn list(folder: &Path) -> io::Result<Vec<PathBuf>> {
     fs::read_dir(folder)?
         .map(|entry| Ok(entry?.path()))
         .collect()
+}
+
+/// When a file in `folder` or below it was last written. `None` if there is no file.
+pub(super) fn last_write(folder: &Path) -> Option<SystemTime> {
+    let (mut paths, mut newest) = (list(folder).ok()?, None);
+    while let Some(path) = paths.pop() {
+        // The worker can rename or remove an entry at any time.
+        match fs::symlink_metadata(&path) {
+            Ok(entry) if entry.is_dir() => paths.extend(list(&path).unwrap_or_default()),
+            Ok(entry) => newest = newest.max(entry.modified().ok()),
+            Err(_) => {}
+        }
+    }
+    newest
 }
 
 /// Removes all entries of `folder` except those in `keep`, without following symbolic links.

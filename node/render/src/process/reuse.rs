@@ -16,7 +16,7 @@ use rustix::fs::{CWD, RenameFlags};
 use tempfile::TempDir;
 use tokio::time::Instant;
 use tracing::debug;
-use worker::cpu_wait::{CORES, Meter};
+use worker::cpu_wait::CORES;
 
 use super::{Worker, output_folder};
 use crate::sandbox::Policy;
@@ -87,7 +87,7 @@ impl IdleWorkers {
             return Some(worker);
         };
         let usage = Usage::of(&mut worker);
-        if !usage.is_some_and(|usage| usage.allows_reuse(sharing.is_short, policy.limits.cpu_s)) {
+        if !usage.is_some_and(|usage| usage.allows_reuse(sharing.is_short)) {
             return Some(worker);
         }
 
@@ -163,7 +163,6 @@ impl Key {
 /// The resources that a worker's finished jobs have used.
 #[derive(Debug, Clone, Copy)]
 struct Usage {
-    cpu: Duration,
     resident_bytes: u64,
     first_resident_bytes: u64,
 }
@@ -177,21 +176,19 @@ impl Usage {
         let resident_bytes = rest.split_whitespace().next()?.parse::<u64>().ok()? << 10;
 
         Some(Self {
-            cpu: Meter::new(process).take_used(),
             resident_bytes,
             first_resident_bytes: *worker.first_resident_bytes.get_or_insert(resident_bytes),
         })
     }
 
     /// The kernel's limits apply to the process, so earlier jobs must leave nearly all of them.
-    fn allows_reuse(self, is_short: bool, cpu_limit_s: u64) -> bool {
+    fn allows_reuse(self, is_short: bool) -> bool {
         let resident_max_bytes = if is_short {
             SHORT_RESIDENT_MAX_BYTES
         } else {
             self.first_resident_bytes / 4 * 5
         };
-        self.cpu < Duration::from_secs(cpu_limit_s) / 100
-            && self.resident_bytes <= resident_max_bytes
+        self.resident_bytes <= resident_max_bytes
     }
 }
 
@@ -246,19 +243,17 @@ mod tests {
 
     #[test]
     fn earlier_jobs_do_not_use_up_the_limits() {
-        for (is_short, cpu_s, resident_mib, expected) in [
-            (false, 9, 500_u64, true),
-            (false, 10, 400, false),
-            (false, 0, 501, false),
-            (true, 0, 256, true),
-            (true, 0, 257, false),
+        for (is_short, resident_mib, expected) in [
+            (false, 500_u64, true),
+            (false, 501, false),
+            (true, 256, true),
+            (true, 257, false),
         ] {
             let usage = Usage {
-                cpu: Duration::from_secs(cpu_s),
                 resident_bytes: resident_mib << 20,
                 first_resident_bytes: 400 << 20,
             };
-            assert_eq!(usage.allows_reuse(is_short, 1000), expected, "{usage:?}");
+            assert_eq!(usage.allows_reuse(is_short), expected, "{usage:?}");
         }
     }
 

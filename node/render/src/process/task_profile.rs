@@ -8,8 +8,41 @@
 
 use std::time::Duration;
 
+use catalog::render::budget::Budget;
 use protocol::gpu::Api;
 use protocol::worker::{Request, Task, Urgency};
+
+/// The pixels in a second of 1080p30.
+const HD_PIXELS_PER_S: u64 = 1920 * 1080 * 30;
+
+/// The limits of an attempt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RunLimits {
+    pub clocks: TimeLimits,
+    /// `None` leaves the sandbox with the launcher's own limits.
+    pub budget: Option<Budget>,
+}
+
+impl RunLimits {
+    /// The limits for a job, which can run for `stall` without progress.
+    pub(crate) fn of(task: &Task, budget: Budget, stall: Duration) -> Self {
+        let mut clocks = TimeLimits::of(task);
+        if !matches!(task, Task::Probe) {
+            clocks.stall = stall;
+        }
+        Self {
+            clocks,
+            budget: Some(budget),
+        }
+    }
+}
+
+impl From<TimeLimits> for RunLimits {
+    fn from(clocks: TimeLimits) -> Self {
+        let budget = None;
+        Self { clocks, budget }
+    }
+}
 
 /// Time limits of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,8 +54,8 @@ pub struct TimeLimits {
 }
 
 impl TimeLimits {
-    /// Returns the time limits of `task`. Most tasks get twenty times the source's duration, and at
-    /// least two minutes. For an image sequence, they start again with each frame that is supplied.
+    /// Returns the time limits of `task`. Most tasks get twenty times the source's duration, more
+    /// if it has more pixels per second than 1080p30, and at least two minutes. For an image sequence, they start again with each frame that is supplied.
     pub fn of(task: &Task) -> Self {
         let source_ns = match task {
             Task::Ladder(task) => task.probe.video.frame_rate.frame_to_ns(task.frames.len()),
@@ -82,7 +115,12 @@ impl TimeLimits {
                 };
             }
         };
-        let wall = Duration::from_nanos(source_ns.saturating_mul(20));
+        let pixels_per_s = task.probe().map_or(0, |probe| {
+            let (size, rate) = (probe.video.coded, probe.video.frame_rate);
+            (u64::from(size.width) * u64::from(size.height)).saturating_mul(rate.frames_in_ms(1000))
+        });
+        let factor = 20 * pixels_per_s.div_ceil(HD_PIXELS_PER_S).max(1);
+        let wall = Duration::from_nanos(source_ns.saturating_mul(factor));
         Self {
             wall: wall.max(Duration::from_mins(2)),
             stall: Duration::from_mins(1),
@@ -174,6 +212,16 @@ mod tests {
     #[test]
     fn clocks_follow_the_length_of_the_work() {
         assert_eq!(TimeLimits::of(&Task::Probe).wall, Duration::from_secs(30));
+
+        let wall_s = |width, height| {
+            let probe = ProbeBuilder::new(width, height, 1800).build();
+            let task = Task::Subtitles(protocol::worker::SubtitlesTask { probe });
+            TimeLimits::of(&task).wall.as_secs()
+        };
+        assert_eq!(
+            [wall_s(1920, 1080), wall_s(7680, 4320)],
+            [20 * 72, 14 * 20 * 72]
+        );
     }
 
     #[test]

@@ -37,7 +37,7 @@ use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, End, Launcher, Mode, Supplier, TimeLimits};
+use crate::process::{self, End, Launcher, Mode, RunLimits, Supplier};
 use crate::speech_engine;
 use crate::speeds::Speeds;
 use crate::task::AttemptTask;
@@ -286,7 +286,7 @@ impl AttemptContext {
             Some(_) => "Fetching the required parts of the original while rendering.",
         };
         self.log_line(attempt.job, here);
-        self.check_space(attempt.needed_bytes)?;
+        self.check_space(attempt.budget.disk_bytes)?;
         let began = Instant::now();
         let produced = self.produce(attempt, parts.as_ref(), folder, on_progress, stop);
         let result = produced.await?;
@@ -516,9 +516,11 @@ impl AttemptContext {
         }
         let order = self.shared_decodes.take_order(attempt.job);
         let order = order.filter(|_| attempt.gpu.is_none());
+        let mut budget = attempt.budget;
         if let (Task::Ladder(task), Some(order)) = (&mut task, &order) {
             self.log_line(attempt.job, "Also encoding these frames for a proxy.");
             order.add_to(task);
+            budget = budget.with_companion(order.budget);
         }
         let on_progress = |progress| {
             if let Some(order) = &order {
@@ -546,10 +548,7 @@ impl AttemptContext {
             task,
             gpu: attempt.gpu.clone(),
         };
-        let mut clocks = TimeLimits::of(&attempt.task);
-        if !matches!(attempt.task, Task::Probe) {
-            clocks.stall = self.stall;
-        }
+        let limits = RunLimits::of(&attempt.task, budget, self.stall);
         let stop_worker = stop.child_token();
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
@@ -564,7 +563,7 @@ impl AttemptContext {
         };
         let run =
             self.launcher
-                .run_in(&request, mode, clocks, on_progress, on_stderr, &stop_worker);
+                .run_in(&request, mode, limits, on_progress, on_stderr, &stop_worker);
         tokio::pin!(run);
         let end = tokio::select! {
             end = &mut run => end,

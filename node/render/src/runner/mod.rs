@@ -35,6 +35,7 @@ use std::time::Duration;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::RenewLease;
+use catalog::render::budget::{Footprint, Share};
 use coordinator::raft;
 use node_base::config::YieldPolicy;
 use node_base::runtime::Reading;
@@ -65,6 +66,7 @@ use super::job_log::Logs;
 use super::outbox::Outbox;
 use super::process::{self, Launcher};
 use super::task::{AttemptTask, Resources};
+use crate::allocator::{Allocator, Grant};
 use crate::preview::rendering;
 use crate::preview::uploading;
 use crate::{Preflight, handover, speech_engine};
@@ -75,10 +77,7 @@ pub struct Options {
     pub process: process::Options,
     /// Concurrent renders, at least one.
     pub slots: u16,
-    /// Threads per render.
-    pub threads: u16,
-    /// The memory that the node can use; 0 if it is unknown.
-    pub memory_bytes: u64,
+    pub allocator: Allocator,
     /// Disk space that renders leave free.
     pub disk_reserve_bytes: u64,
     /// A worker without progress for this long is killed.
@@ -180,7 +179,8 @@ pub struct Service {
 
     /// Replaces the tests at startup.
     preflight: Option<Preflight>,
-    resources: Resources,
+    /// The software encoder, if it has passed its trial.
+    encoder: Option<Encoder>,
     /// The software encoders that passed their trial.
     software: Vec<Encoder>,
     sandbox: String,
@@ -208,6 +208,7 @@ struct Entry {
     /// disappears, the catalogue has accepted the report.
     has_ended: Arc<AtomicBool>,
     task: tokio::task::Id,
+    _grant: Grant,
 }
 
 #[derive(Debug)]
@@ -272,12 +273,6 @@ impl Service {
         let (idle, idle_seen) = watch::channel(false);
         let (progress, progress_seen) = watch::channel(Running::default());
         let (abilities, abilities_seen) = watch::channel(None);
-        let resources = Resources {
-            encoder: None,
-            threads: options.threads,
-            whole: options.threads.saturating_mul(options.slots.max(1)),
-            memory_bytes: options.memory_bytes,
-        };
         let service = Self {
             options,
             catalogue,
@@ -286,7 +281,7 @@ impl Service {
             abilities,
             idle,
             preflight: None,
-            resources,
+            encoder: None,
             software: Vec::new(),
             sandbox: String::new(),
             device_files: BTreeSet::new(),
@@ -375,7 +370,7 @@ impl Service {
             trials_left = trials_left.saturating_sub(1);
             match self.detect().await {
                 Ok(()) => {
-                    let has_encoder = self.resources.encoder.is_some();
+                    let has_encoder = self.encoder.is_some();
                     if !has_encoder && trials_left > 0 {
                         // Retry, because a busy machine may have exceeded the time limit of the
                         // encoder test.
@@ -441,7 +436,7 @@ impl Service {
             .status
             .missing_elements
             .send_replace(missing_elements);
-        self.resources.encoder = software.contains(&Encoder::X264).then_some(Encoder::X264);
+        self.encoder = software.contains(&Encoder::X264).then_some(Encoder::X264);
         self.software = software;
         self.context
             .gpus
@@ -505,14 +500,21 @@ impl Service {
         let found = self.catalogue.read(|catalog| {
             let record = catalog.job(job).filter(|record| record.epoch == epoch)?;
             let processor = record.processor_on(node);
-            let task = AttemptTask::new(catalog, record, &self.resources);
+            let allocator = &self.options.allocator;
+            let share = Share::of_job(catalog, record, node, allocator.machine());
+            let grant = allocator.grant(Footprint::of_job(catalog, record), share);
+            let resources = Resources {
+                encoder: self.encoder,
+                budget: grant.budget,
+            };
+            let task = AttemptTask::new(catalog, record, &resources);
             let task = task.map(|task| AttemptTask { processor, ..task });
             let on_gpu = processor == Some(Processor::Gpu);
             let piece = catalog.piece_shared_with(record).map(|piece| piece.id);
-            Some((record.kind, record.class(), on_gpu, piece, task))
+            Some((record.kind, record.class(), on_gpu, piece, task, grant))
         });
         // The job has changed in the meantime, and that change wakes the loop again.
-        let Some((kind, class, on_gpu, piece, task)) = found else {
+        let Some((kind, class, on_gpu, piece, task, grant)) = found else {
             return;
         };
         let has_started =
@@ -520,7 +522,7 @@ impl Service {
         if let (Some(piece), Ok(task)) = (piece.filter(|it| !has_started(it)), &task) {
             self.context.shared_decodes.connect(piece, task);
         }
-        info!(%job, epoch, "attempt started");
+        info!(%job, epoch, threads = grant.budget.threads, disk_bytes = grant.budget.disk_bytes, "attempt started");
         let stop = CancellationToken::new();
         let has_ended = Arc::new(AtomicBool::new(false));
         let assignment = Assignment {
@@ -551,6 +553,7 @@ impl Service {
                 stop,
                 has_ended,
                 task,
+                _grant: grant,
             },
         );
     }
@@ -640,7 +643,7 @@ impl Service {
 
     /// Keeps the fork server running, once the node knows that it can render.
     fn stand_by(&self) {
-        if self.trials.is_empty() && self.resources.encoder.is_some() {
+        if self.trials.is_empty() && self.encoder.is_some() {
             self.context.launcher.stand_by();
         }
     }

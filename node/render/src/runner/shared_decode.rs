@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
 use std::{fs, io};
 
+use catalog::render::budget::Budget;
 use protocol::id::JobId;
 use protocol::job::Progress;
 use protocol::worker::{LadderTask, ProxyTask, Task};
@@ -31,6 +32,7 @@ struct Ends {
 #[derive(Debug)]
 pub(super) struct Order {
     task: ProxyTask,
+    pub(super) budget: Budget,
     result: mpsc::Sender<TempDir>,
     progress: watch::Sender<Progress>,
 }
@@ -53,6 +55,7 @@ impl SharedDecodes {
         let (result, progress) = (mpsc::channel(1), watch::channel(Progress::default()));
         let order = Order {
             task: (**task).clone(),
+            budget: companion.budget,
             result: result.0,
             progress: progress.0,
         };
@@ -93,7 +96,7 @@ impl SharedDecodes {
 }
 
 impl Order {
-    /// Adds the proxy to `ladder`, with the threads of the ladder's slot.
+    /// Adds the proxy to `ladder`, with the ladder's threads.
     pub(super) fn add_to(&self, ladder: &mut LadderTask) {
         ladder.proxy = Some(Box::new(ProxyTask {
             threads: ladder.threads,

@@ -1,8 +1,10 @@
 //! Sets a worker's resource limits, capabilities, priority and parent-death signal.
 //!
 //! `RLIMIT_NPROC` is not used: it counts all processes of the user, so workers would fail on a busy
-//! machine. The seccomp filter forbids new processes instead.
+//! machine. The seccomp filter forbids new processes instead. Neither is `RLIMIT_CPU`, because the
+//! node ends a worker that stalls or exceeds its time limit.
 
+use catalog::render::budget::Budget;
 use rustix::process::{DumpableBehavior, Pid, Resource, Rlimit, Signal};
 use rustix::thread::{CapabilitySet, CapabilitySets};
 use serde::{Deserialize, Serialize};
@@ -16,8 +18,6 @@ pub struct Limits {
     /// Virtual address space. This is far more than the memory in use, because every thread
     /// reserves some.
     pub address_space_bytes: u64,
-    /// Total CPU time of all threads.
-    pub cpu_s: u64,
     /// Maximum size of a written file.
     pub file_bytes: u64,
     pub open_files: u64,
@@ -30,67 +30,43 @@ pub struct Limits {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            address_space_bytes: 8 << 30,
-            cpu_s: 6 * 3600,
-            file_bytes: 4 << 30,
-            open_files: 256,
+            address_space_bytes: Budget::SMALLEST.address_space_limit_bytes,
+            file_bytes: Budget::SMALLEST.file_limit_bytes,
+            // A spanned recording can have 256 files, and each audio track has one more.
+            open_files: 1024,
             nice: 10,
         }
     }
 }
 
-/// Seconds between SIGXCPU and SIGKILL. SIGXCPU shows that the CPU limit was the cause; SIGKILL
-/// stops a worker that catches it.
-const CPU_GRACE_S: u64 = 5;
-
 /// The highest niceness.
 const NICEST: i32 = 19;
 
 pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
-    set("the core dump limit", Resource::Core, 0, 0)?;
+    set("the core dump limit", Resource::Core, 0)?;
     let Limits {
         address_space_bytes,
-        cpu_s,
         file_bytes,
         open_files,
         nice,
     } = *limits;
-    let space = "the address space limit";
-    set(
-        space,
-        Resource::As,
-        address_space_bytes,
-        address_space_bytes,
-    )?;
-    let cpu_max = cpu_s.saturating_add(CPU_GRACE_S);
-    set("the CPU time limit", Resource::Cpu, cpu_s, cpu_max)?;
-    set(
-        "the file size limit",
-        Resource::Fsize,
-        file_bytes,
-        file_bytes,
-    )?;
-    set(
-        "the open file limit",
-        Resource::Nofile,
-        open_files,
-        open_files,
-    )?;
+    set("the address space limit", Resource::As, address_space_bytes)?;
+    set("the file size limit", Resource::Fsize, file_bytes)?;
+    set("the open file limit", Resource::Nofile, open_files)?;
     if nice >= NICEST {
         CpuPolicy::Idle.apply();
     }
     system("the process priority", rustix::process::nice(nice.max(0))).map(drop)
 }
 
-fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Result<(), Error> {
+fn set(what: &'static str, resource: Resource, limit: u64) -> Result<(), Error> {
     // Keep an existing hard limit that is lower than ours: only a privileged process could raise
     // it.
     let standing = rustix::process::getrlimit(resource).maximum;
-    let below =
-        |requested: u64| Some(standing.map_or(requested, |standing| standing.min(requested)));
+    let limit = Some(standing.map_or(limit, |standing| standing.min(limit)));
     let limit = Rlimit {
-        current: below(current),
-        maximum: below(maximum),
+        current: limit,
+        maximum: limit,
     };
     system(what, rustix::process::setrlimit(resource, limit))
 }

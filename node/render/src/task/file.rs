@@ -66,7 +66,7 @@ pub(super) fn subclip(
         mode,
         output,
         encoder,
-        threads: resources.whole,
+        threads: resources.budget.threads,
     }))
 }
 
@@ -114,7 +114,6 @@ pub(super) fn piece(
     } else {
         subclip(catalog, video, file, resources)?
     };
-    let threads = resources.threads;
     let Some(encoding) = whole.encoding() else {
         let Task::Subclip(task) = whole else {
             return Err(missing("its subclip"));
@@ -123,7 +122,6 @@ pub(super) fn piece(
             recording: None,
             frames,
             output: SubclipOutput::Piece,
-            threads,
             ..task
         }));
     };
@@ -135,7 +133,6 @@ pub(super) fn piece(
     Ok(Task::Proxy(Box::new(ProxyTask {
         step,
         recording: recording.map(Box::new),
-        threads,
         ..encoding.clone()
     })))
 }
@@ -167,7 +164,8 @@ fn with_preset(
     };
     preset.lut = lut.map(Lut::hash);
 
-    let mut task = worker::proxy::pipeline::task(probe_of(video)?, &preset, lut, resources.whole)?;
+    let mut task =
+        worker::proxy::pipeline::task(probe_of(video)?, &preset, lut, resources.budget.threads)?;
     task.grade = video.grade_before_lut();
     if is_join {
         (task.step, task.encodes_repeats) = (FileStep::Join, true);

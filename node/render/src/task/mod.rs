@@ -16,6 +16,7 @@ use catalog::Catalog;
 use catalog::cluster::pool::cache::LARGE_ORIGINAL_BYTES;
 use catalog::editing::stringout::render::{AudioInput, Content};
 use catalog::library::video::Video;
+use catalog::render::budget::Budget;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind};
 use catalog::render::on_demand::{self, OnDemand, Stream};
@@ -42,17 +43,22 @@ use super::outbox::Durability;
 /// Widths of the posters in pixels.
 pub const STILL_WIDTHS: [u32; 3] = [320, 640, 1280];
 
-/// The encoder and threads that a node gives to a worker.
+/// The encoder and the budget that a node gives to a worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Resources {
     /// The software encoder.
     pub encoder: Option<Encoder>,
-    /// Threads per ladder.
-    pub threads: u16,
-    /// All of the node's threads, for jobs that a user requested and is waiting for.
-    pub whole: u16,
-    /// All of the node's memory; 0 if it is unknown.
-    pub memory_bytes: u64,
+    pub budget: Budget,
+}
+
+impl Resources {
+    /// For a node that is known to have x264, or a task that won't run.
+    pub(crate) const fn with_x264(budget: Budget) -> Self {
+        Self {
+            encoder: Some(Encoder::X264),
+            budget,
+        }
+    }
 }
 
 /// What the worker needs for an image sequence, besides its frames.
@@ -107,8 +113,7 @@ pub struct AttemptTask {
     /// Set if a transcript is burned in. Its cues are added to the task once they are read.
     pub subtitles: Option<SubtitleBurnIn>,
     pub task: Task,
-    /// Disk space that the result may need.
-    pub needed_bytes: u64,
+    pub budget: Budget,
     /// Where the scheduler placed it; `None` leaves the choice to this node.
     pub processor: Option<Processor>,
     /// The GPU that the worker can use, once one is leased.
@@ -194,7 +199,7 @@ impl AttemptTask {
                 .filter(|proxy| proxy.has_subtitles())
                 .and_then(|proxy| proxy.preset.subtitles().cloned()),
             task,
-            needed_bytes: estimate::result_bytes(catalog, job),
+            budget: resources.budget,
             processor: job.processor(),
             gpu: None,
             // An on-demand render is too short to measure, and has only one rendition.
@@ -377,11 +382,7 @@ fn on_demand_task(
         keys: on_demand::keyframes(parent, probe, frames),
         gop_frames: parent.gop_frames,
         segment_frames: parent.segment_frames,
-        threads: if urgency == Urgency::Requested {
-            resources.whole
-        } else {
-            resources.threads
-        },
+        threads: resources.budget.threads,
         cells: None,
         by_index: true,
         urgency,
@@ -445,7 +446,7 @@ pub(super) fn ladder(
         keys,
         gop_frames: generation.gop_frames,
         segment_frames: generation.segment_frames,
-        threads: piece_threads(generation, resources),
+        threads: resources.budget.threads,
         cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
         by_index: !whole || generation.keeps_top(),
         urgency: if number == 0 {
@@ -455,19 +456,6 @@ pub(super) fn ladder(
         },
         proxy: None,
     })
-}
-
-/// An update of an image sequence often has a single piece, and users are waiting for it. Its frames
-/// decode independently, so its pieces share all of the node's threads.
-fn piece_threads(generation: &Generation, resources: &Resources) -> u16 {
-    let Some(update) = generation.update.as_deref() else {
-        return resources.threads;
-    };
-    let inherited = update.inherited.iter();
-    let inherited = inherited.filter(|unit| matches!(unit, Unit::Piece(_)));
-    let pieces = generation.pieces.len().saturating_sub(inherited.count());
-    let share = resources.whole / u16::try_from(pieces).unwrap_or(u16::MAX).max(1);
-    share.max(resources.threads)
 }
 
 /// Builds the task that renders one piece of the audio. `first` is the urgency of the first piece.

@@ -45,7 +45,7 @@ pub(super) fn task(
         renditions: generation.renditions.clone(),
         gop_frames: generation.gop_frames,
         segment_frames: generation.segment_frames,
-        threads: resources.threads,
+        threads: resources.budget.threads,
     };
     if piece.item.is_some() {
         let probe = video.probe.as_deref().cloned();

@@ -4,8 +4,8 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::AssignJob;
 use catalog::playback::DeliveryCommand;
+use catalog::render::budget::{Footprint, Machine, Share};
 use catalog::render::on_demand::{RequestSegment, Viewer};
-use catalog::sequence::update::Update;
 use catalog::transcript::recognition::RecognitionCommand;
 use coordinator::raft::Handle;
 use node_storage::blob::fixture;
@@ -18,11 +18,10 @@ use testkit::probe::{ProbeBuilder, stereo_track};
 use super::*;
 
 const NODE: NodeId = NodeId(1);
-const RESOURCES: Resources = Resources {
-    encoder: Some(Encoder::X264),
-    threads: 2,
-    whole: 8,
+const MACHINE: Machine = Machine {
+    cores: 8,
     memory_bytes: 0,
+    worker_memory_bytes: None,
 };
 
 /// Ten minutes of 1080p30 with audio.
@@ -70,7 +69,9 @@ impl Library {
 
     fn attempt(&self, generation: GenerationId, unit: Unit) -> AttemptTask {
         self.catalog.read(|c| {
-            AttemptTask::new(c, c.job_of_unit(generation, unit).unwrap(), &RESOURCES).unwrap()
+            let job = c.job_of_unit(generation, unit).unwrap();
+            let budget = Footprint::of_job(c, job).budget(MACHINE, Share::one_of(1), u64::MAX);
+            AttemptTask::new(c, job, &Resources::with_x264(budget)).unwrap()
         })
     }
 
@@ -176,7 +177,7 @@ async fn a_requested_segment_gets_one_rendition_and_all_threads() {
         let starts: Vec<u64> = (task.frames.start..task.frames.end).step_by(60).collect();
         assert_eq!(task.cuts, starts);
         assert_eq!(task.first_segment * 60, task.frames.start);
-        assert_eq!((task.urgency, task.threads), (Urgency::Prefetch, 2));
+        assert_eq!((task.urgency, task.threads), (Urgency::Prefetch, 1));
     }
 }
 
@@ -228,26 +229,5 @@ async fn a_speech_piece_reads_only_its_own_audio_and_margins() {
     };
     assert_eq!(task.piece_ms, 300_000..600_000);
     assert_eq!(task.decoded_ms(), 290_000..600_000);
-    assert_eq!((task.language.as_deref(), task.threads), (Some("de"), 4));
-}
-
-#[tokio::test]
-async fn the_pieces_of_an_update_share_all_threads() {
-    let library = Library::new(source(), Lazy::Never).await;
-    let read =
-        |catalog: &Catalog| Generation::clone(catalog.generation(library.generation).unwrap());
-    let mut generation = library.catalog.read(read);
-    assert_eq!(piece_threads(&generation, &RESOURCES), 2);
-    generation.pieces.truncate(10);
-    for (inherited, threads) in [(9, 8), (8, 4), (0, 2)] {
-        let pieces = (0..inherited).map(Unit::Piece);
-        generation.update = Some(Box::new(Update {
-            probe: source(),
-            changed: Vec::new(),
-            base: None,
-            inherited: pieces.chain([Unit::Stills]).collect(),
-            is_forced: false,
-        }));
-        assert_eq!(piece_threads(&generation, &RESOURCES), threads);
-    }
+    assert_eq!((task.language.as_deref(), task.threads), (Some("de"), 8));
 }

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use catalog::render::budget::Machine;
 use coordinator::raft::leader_task;
-use node_base::config::{self, Config};
+use node_base::config::{self, ByteSize, Config};
 use node_cluster::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
@@ -121,10 +122,15 @@ pub(crate) fn options(
     rest: watch::Receiver<Option<PauseReason>>,
 ) -> node_render::Options {
     let slots = node.slots.count(share.cores).max(1);
-    let mut limits = node_render::sandbox::Limits {
-        address_space_bytes: config.render.worker_memory.as_bytes(),
-        ..node_render::sandbox::Limits::default()
+    let machine = Machine {
+        cores: share.cores,
+        memory_bytes: share.total_memory_bytes(),
+        worker_memory_bytes: config.render.worker_memory.map(ByteSize::as_bytes),
     };
+    let mut limits = node_render::sandbox::Limits::default();
+    if let Some(bytes) = machine.worker_memory_bytes {
+        limits.address_space_bytes = bytes;
+    }
     if node_base::test_overrides::shares_machine() {
         // Outweighs the niceness that any task adds.
         limits.nice = -20;
@@ -141,8 +147,7 @@ pub(crate) fn options(
             limits,
         },
         slots,
-        threads: (share.cores / slots).max(1),
-        memory_bytes: share.total_memory_bytes(),
+        allocator: node_render::Allocator::new(machine),
         disk_reserve_bytes: config.limits.disk_reserve.as_bytes(),
         stall: config.render.stall_timeout.into(),
         rest,
@@ -154,7 +159,7 @@ pub(crate) fn options(
                 config::Slots::Auto => None,
                 config::Slots::Count(count) => Some(count),
             },
-            slots_by_memory: slots::left_for_gpus(slots, share.total_memory_bytes()),
+            slots_by_memory: slots::left_for_gpus(slots, machine.memory_bytes),
         },
         status: node_status::Rendering::default(),
         keep_location: config.render.keep_location,

@@ -8,7 +8,7 @@ set -euo pipefail
 
 # Prints the sandbox status or the error. Usage: enter ENFORCEMENT [STRACE_OPTION...]
 enter() (
-  limits='{"address_space_bytes":8589934592,"cpu_s":60,"file_bytes":1048576,"open_files":256,"nice":0}'
+  limits='{"address_space_bytes":8589934592,"file_bytes":1048576,"open_files":256,"nice":0}'
   # strace replaces this subshell, and is the worker's parent.
   export REELMESH_WORKER_POLICY='{"purpose":"check","enforcement":"'$1'","parent":'$BASHPID',
     "read":["/usr"],"devices":[],"cuda":false,"limits":'$limits'}'

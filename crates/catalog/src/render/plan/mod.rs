@@ -235,7 +235,7 @@ impl Catalog {
 }
 
 impl Catalog {
-    fn permanent_renderers(&self) -> impl Iterator<Item = &Node> {
+    pub(crate) fn permanent_renderers(&self) -> impl Iterator<Item = &Node> {
         self.permanent_members().filter(|node| node.renders())
     }
 

@@ -258,7 +258,8 @@ fn dry_run(rules: Rules<'_>) -> Planned {
     // The slot of an expired job is free: its node has stopped the job or is gone.
     for job in lease::expired_leases(view, now).filter(|job| view.takes_slot(job)) {
         let load = loads.entry(job.node).or_default();
-        load.remove(job.class, job.processor(), job.result_bytes);
+        load.remove(job.class, job.processor());
+        load.release(job.result_bytes, job.memory_bytes);
     }
     placement::assign(rules, loads)
 }

@@ -246,7 +246,8 @@ impl<'a> Chooser<'a> {
         let (node, processor) = (slot.node, slot.processor);
         let load = loads.entry(node.id).or_default();
         let before = *load;
-        load.add(job.class, processor, job.result_bytes);
+        load.add(job.class, processor);
+        load.reserve(job.result_bytes, job.memory_bytes);
         for open in self.open.values_mut() {
             open.update(node, self.indexes[&node.id], before, *load);
         }

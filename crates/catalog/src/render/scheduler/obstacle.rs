@@ -41,6 +41,8 @@ pub(super) enum Obstacle {
     /// The job failed there, and another node may succeed.
     FailedThere,
     Held(Hold),
+    /// Its running jobs leave too little memory.
+    MemoryInUse,
     /// The job needs this GStreamer element.
     MissingElement(&'static str),
     /// The original is on external storage that the node does not mount.
@@ -186,6 +188,7 @@ impl<'a> Rules<'a> {
             })
             .or_else(|| disk_obstacle(node, load.result_bytes, job))
             .or_else(|| busy_obstacle(node, load, job.class, processor))
+            .or_else(|| memory_obstacle(node, load, job))
     }
 
     /// Returns a reason why `node` could not take `job` even after finishing its current jobs.
@@ -366,6 +369,14 @@ pub(super) fn disk_obstacle(
     })
 }
 
+/// A job that is larger than the node's memory runs there alone, because estimates are generous. An
+/// on-demand render doesn't wait either: it is short, and a viewer needs it.
+pub(super) fn memory_obstacle(node: &NodeView, load: Load, job: &WaitingJob) -> Option<Obstacle> {
+    let competes = load.memory_bytes > 0 && job.memory_bytes > 0 && !job.class.is_on_demand();
+    let needed_bytes = load.memory_bytes.saturating_add(job.memory_bytes);
+    (competes && needed_bytes > node.memory_for_jobs_bytes).then_some(Obstacle::MemoryInUse)
+}
+
 pub(super) fn busy_obstacle(
     node: &NodeView,
     load: Load,
@@ -391,7 +402,7 @@ pub(super) fn busy_obstacle(
         (load.bulk, slots, class >= Class::Bulk),
         (
             load.speech,
-            Class::speech_limit(slots).min(node.speech_jobs_by_memory),
+            Class::speech_limit(slots),
             class == Class::Speech,
         ),
         (load.audio, slots.div_ceil(2), class == Class::Audio),

@@ -16,6 +16,8 @@
 //!
 //! A piece that starts on a CPU takes its [companion](View::companions) along, which needs no slot.
 //!
+//! A job that waits for memory holds one node, so that smaller jobs can't overtake it forever.
+//!
 //! Speech recognition goes last. It takes a free render slot, up to [`Class::speech_limit`].
 //!
 //! After a failure that its file may have caused, a video goes to the back of the queue for a
@@ -32,7 +34,9 @@ use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 
 use super::node_choice::{Candidate, Choice, Chooser, Wait};
-use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
+use super::obstacle::{
+    Obstacle, Rules, busy_obstacle, disk_obstacle, load_of, memory_obstacle, standing_obstacle,
+};
 use super::view::{Load, NodeView, Project, View, WaitingJob};
 use super::{on_demand, short_videos};
 use crate::render::job::{Class, Placement, Work};
@@ -153,6 +157,7 @@ impl<'a> Round<'a> {
             .collect();
         let mut started = BTreeSet::new();
         let mut is_cpu_free = true;
+        let mut holds_node = false;
         // The number of assignments when the free slots were last checked.
         let mut checked_at = None;
         while let Some(next) = queue.pop() {
@@ -173,7 +178,11 @@ impl<'a> Round<'a> {
             {
                 continue;
             }
-            match self.choose(job) {
+            let choice = self.choose(job);
+            if choice.is_none() && !holds_node {
+                holds_node = self.hold_memory_for(job);
+            }
+            match choice {
                 Some(Choice::Start { slot, runner_up }) => {
                     if slot.mixes_encoders && self.running.handicap(job.video) {
                         queue.push(next);
@@ -204,6 +213,25 @@ impl<'a> Round<'a> {
             }
         }
         started
+    }
+
+    /// Takes the remaining memory of the largest node that lacks nothing else for `job`. Returns
+    /// whether there is one.
+    fn hold_memory_for(&mut self, job: &WaitingJob) -> bool {
+        let (rules, loads) = (self.rules, &mut self.planned.loads);
+        let lacks_only_memory = |node: &&NodeView| {
+            let load = load_of(loads, node);
+            memory_obstacle(node, load, job).is_some()
+                && rules.obstacle(node, load, job, Processor::Cpu) == Some(Obstacle::MemoryInUse)
+        };
+
+        let nodes = rules.view.nodes.values().filter(lacks_only_memory);
+        let Some(node) = nodes.max_by_key(|node| node.memory_for_jobs_bytes) else {
+            return false;
+        };
+        let load = loads.entry(node.id).or_insert(node.load);
+        load.reserve(0, node.memory_for_jobs_bytes);
+        true
     }
 
     fn locality(&self, job: &WaitingJob) -> Locality {
@@ -242,10 +270,11 @@ impl<'a> Round<'a> {
             && companion.due <= now
             && !node.barred.contains_key(&companion.work)
             && self.rules.lasting_obstacle(node, companion).is_none()
-            && disk_obstacle(node, load.result_bytes, companion).is_none();
+            && disk_obstacle(node, load.result_bytes, companion).is_none()
+            && memory_obstacle(node, load, companion).is_none();
         if can_start && self.started.insert(companion.id) {
             let load = self.planned.loads.entry(node.id).or_insert(load);
-            load.reserve(companion.result_bytes);
+            load.reserve(companion.result_bytes, companion.memory_bytes);
             self.planned.companions.insert(piece.id, companion.id);
             self.planned.waits.remove(&companion.id);
         }
@@ -338,6 +367,7 @@ impl<'a> Round<'a> {
                 && self.rules.lasting_obstacle(node, job).is_none()
                 && disk_obstacle(node, load.result_bytes, job).is_none()
                 && busy_obstacle(node, load, job.class, Processor::Cpu).is_none()
+                && memory_obstacle(node, load, job).is_none()
         })?;
         self.tried.insert((node.id, job.work));
         Some(node)

@@ -248,7 +248,7 @@ fn worker_state(obstacle: &Obstacle) -> String {
         Obstacle::MissingElement(element) => {
             return format!("without the GStreamer element {element}");
         }
-        Obstacle::SlotsBusy { .. } => "busy",
+        Obstacle::SlotsBusy { .. } | Obstacle::MemoryInUse => "busy",
         Obstacle::Paused(_) | Obstacle::Held(Hold::Paused) => "paused",
         Obstacle::Draining | Obstacle::Held(Hold::ShuttingDown) => "shutting down",
         Obstacle::Offline { seen_at: None } | Obstacle::Starting => "starting",
@@ -435,6 +435,9 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             format!(
                 "Node {name} can't burn in subtitles, because it has no replica of the catalogue."
             )
+        }
+        Obstacle::MemoryInUse => {
+            format!("Waiting for the jobs on node {name} to free up memory.")
         }
         Obstacle::NoSlots => format!("Node {name} has no render slots."),
         Obstacle::NoSpeechEngine => {

@@ -23,9 +23,9 @@ use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
 use crate::library::video::Video;
+use crate::render::budget::{Footprint, Machine};
 use crate::render::generation::Generation;
 use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};
-use crate::render::memory;
 
 /// Maximum number of queued jobs of each class in one view, split between the projects. Jobs are
 /// taken by priority and then due time, and the rest appear in later views.
@@ -99,8 +99,9 @@ pub struct WaitingJob {
     pub created_at: Timestamp,
     pub class: Class,
     pub work: Work,
-    /// Estimated size of the result.
+    /// The disk space and the memory of its [`Footprint`].
     pub result_bytes: u64,
+    pub memory_bytes: u64,
     /// Bytes of the original that a node without a copy must fetch.
     pub source_bytes: u64,
     /// Whether it is one of several pieces of a ladder or a file.
@@ -118,7 +119,7 @@ pub struct WaitingJob {
     /// Whether a job of the video has just failed, and its file may be the cause.
     pub suspect: bool,
     /// Nodes that store the original or can read it from external storage. For a join, these are the
-    /// nodes at the origin's site, if the settings name one.
+    /// nodes at the origin's site, if that is known.
     pub copies: Vec<NodeId>,
     /// The site that has received the video, if that still has the original and this is a render.
     pub home_site: Option<String>,
@@ -184,6 +185,7 @@ pub struct RunningJob {
     pub project: Project,
     pub class: Class,
     pub result_bytes: u64,
+    pub memory_bytes: u64,
     pub node: NodeId,
     pub epoch: u32,
     pub lease_until: Timestamp,
@@ -245,8 +247,8 @@ pub struct NodeView {
     pub megapixels_per_s: u64,
     pub gpus: Gpus,
     pub speech_engine: Option<SpeechEngine>,
-    /// The number of speech jobs with the cluster's model that fit into its memory.
-    pub speech_jobs_by_memory: u32,
+    /// See [`Machine::memory_for_jobs_bytes`].
+    pub memory_for_jobs_bytes: u64,
     pub throughputs: Vec<Throughput>,
     /// Why the node accepts no work now.
     pub rest: Option<PauseReason>,
@@ -304,7 +306,7 @@ impl Gpus {
     }
 }
 
-/// Running jobs of a node by class, and the disk space reserved for their results.
+/// Running jobs of a node by class, and the disk space and memory that are reserved for them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Load {
     pub interactive: u32,
@@ -319,6 +321,7 @@ pub struct Load {
     pub requested: u32,
     pub prefetch: u32,
     pub result_bytes: u64,
+    pub memory_bytes: u64,
 }
 
 /// A unit in the outbox of its node.
@@ -351,24 +354,28 @@ impl Load {
         }
     }
 
-    pub(super) fn add(&mut self, class: Class, processor: Processor, result_bytes: u64) {
+    /// Takes a slot.
+    pub(super) fn add(&mut self, class: Class, processor: Processor) {
         *self.of(class, processor) += 1;
         self.speech += u32::from(class == Class::Speech);
-        self.reserve(result_bytes);
     }
 
-    /// Reserves disk space for a result.
-    pub(super) const fn reserve(&mut self, result_bytes: u64) {
+    pub(super) const fn reserve(&mut self, result_bytes: u64, memory_bytes: u64) {
         self.result_bytes = self.result_bytes.saturating_add(result_bytes);
+        self.memory_bytes = self.memory_bytes.saturating_add(memory_bytes);
     }
 
-    pub(super) fn remove(&mut self, class: Class, processor: Processor, result_bytes: u64) {
+    pub(super) fn remove(&mut self, class: Class, processor: Processor) {
         let count = self.of(class, processor);
         *count = count.saturating_sub(1);
         self.speech = self
             .speech
             .saturating_sub(u32::from(class == Class::Speech));
+    }
+
+    pub(super) const fn release(&mut self, result_bytes: u64, memory_bytes: u64) {
         self.result_bytes = self.result_bytes.saturating_sub(result_bytes);
+        self.memory_bytes = self.memory_bytes.saturating_sub(memory_bytes);
     }
 
     fn of(&mut self, class: Class, processor: Processor) -> &mut u32 {
@@ -404,6 +411,10 @@ impl NodeView {
         let software = (cores * CORE_MEGAPIXELS_PER_S / u64::from(node.slots.max(1))).max(1);
         let in_hardware = gpus.is_empty() && node.encoders.iter().any(|name| is_hardware(name));
         let link = report.map_or(0, |report| report.link_bytes_per_s);
+        let machine = Machine {
+            memory_bytes: report.map_or(0, |report| report.memory_total_bytes),
+            ..Machine::default()
+        };
         Self {
             id: node.id,
             name: node.name.clone(),
@@ -442,11 +453,7 @@ impl NodeView {
             },
             gpus: Gpus::of(gpus),
             speech_engine: report.and_then(|report| report.speech_engine),
-            speech_jobs_by_memory: memory::speech_jobs(
-                report.map_or(0, |report| report.memory_total_bytes),
-                node.slots.into(),
-                catalog.speech_model().map_or(0, |model| model.size_bytes),
-            ),
+            memory_for_jobs_bytes: machine.memory_for_jobs_bytes(),
             throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.clone()),
             rest: report.and_then(|report| report.rest),
             hold: report.and_then(|report| report.hold),
@@ -696,10 +703,9 @@ impl View {
             let Some(node) = view.nodes.get_mut(&job.node) else {
                 continue;
             };
-            if view.running_companions.contains(&job.id) {
-                node.load.reserve(job.result_bytes);
-            } else {
-                node.load.add(job.class, job.processor(), job.result_bytes);
+            node.load.reserve(job.result_bytes, job.memory_bytes);
+            if !view.running_companions.contains(&job.id) {
+                node.load.add(job.class, job.processor());
             }
         }
         view.remote_reads = view
@@ -732,8 +738,10 @@ impl View {
             let pool = worker.and_then(|worker| catalog.pool(&worker.pool));
             pool.is_some_and(|pool| !catalog.pool_can_run(pool, job))
         };
+        let footprint = Footprint::of_job(catalog, job);
         let first = RunningJob {
-            result_bytes: estimate::result_bytes(catalog, job),
+            result_bytes: footprint.disk_bytes,
+            memory_bytes: footprint.memory_bytes,
             id: job.id,
             video: job.video,
             project: Project::of(catalog, job.video),
@@ -816,6 +824,7 @@ impl WaitingJob {
         // The job is placed near its first file. Site rules put the parts at the same sites.
         let video = video.map(|video| catalog.footage(video));
         let original_bytes = catalog.inputs_of(job).map(Video::media_bytes).sum();
+        let footprint = Footprint::of_job(catalog, job);
         Self {
             id: job.id,
             video: job.video,
@@ -823,7 +832,8 @@ impl WaitingJob {
             created_at: job.created_at,
             class: job.class(),
             work: job.kind.work(),
-            result_bytes: estimate::result_bytes(catalog, job),
+            result_bytes: footprint.disk_bytes,
+            memory_bytes: footprint.memory_bytes,
             source_bytes: video.map_or(0, |_| estimate::source_bytes(catalog, job, original_bytes)),
             is_one_of_several: is_one_of_several(catalog, job),
             original_bytes,
@@ -873,7 +883,8 @@ impl WaitingJob {
 /// would cross the link twice more.
 fn nodes_near_pieces(catalog: &Catalog, job: &Job) -> Option<Vec<NodeId>> {
     job.join?;
-    let is_near = |node: &&Node| catalog.site(&node.site).is_some_and(|site| site.has_origin);
+    let sites = catalog.origin_sites();
+    let is_near = |node: &&Node| sites.contains(&node.site.as_str());
     let near = catalog.permanent_members().filter(is_near);
     let near: Vec<NodeId> = near.map(|node| node.id).collect();
     (!near.is_empty()).then_some(near)

@@ -1,18 +1,24 @@
 //! A long proxy or subclip is rendered in pieces, and keeps the finished ones after a failure.
 
+use std::collections::BTreeMap;
+
 use std::sync::Arc;
 
+use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::origin::{OriginCommand, Plan, Step};
 use catalog::command::{AssignJob, CreateSubclip, LoseUnit};
 use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::trash::TrashCommand;
 use catalog::playback::DeliveryCommand;
+use catalog::render::budget::{Footprint, Machine, Share};
 use catalog::render::file_pieces::LosePieces;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Class, Job, Kind, State};
 use catalog::render::priority::{PriorityCommand, SetPriority};
-use catalog::render::scheduler::estimate;
+use catalog::render::scheduler::View;
 use catalog::{Command, Reply};
 use proptest::prelude::*;
+use protocol::cluster::origin::Location;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
@@ -121,8 +127,72 @@ fn a_join_needs_disk_space_for_its_real_pieces_and_not_for_the_largest_possible_
     let pieces = farm.pieces();
     farm.render(&pieces);
 
-    let needed_bytes = estimate::result_bytes(&farm.0.catalog, &farm.join());
-    assert_eq!(needed_bytes, 2 * 1000 * pieces.len() as u64 + (64 << 20));
+    let needed_bytes = Footprint::of_job(&farm.0.catalog, &farm.join()).disk_bytes;
+    let index_bytes = 3001 * 32 + (1 << 20);
+    assert_eq!(needed_bytes, 2 * 1000 * pieces.len() as u64 + index_bytes);
+}
+
+#[test]
+fn a_job_shares_the_cores_with_the_queue_and_gets_fewer_after_a_crash() {
+    let machine = Machine {
+        cores: 16,
+        ..Machine::default()
+    };
+    let threads = |farm: &Farm| {
+        let (catalog, job) = (&farm.0.catalog, farm.join());
+        let share = Share::of_job(catalog, &job, NODE, machine);
+        let footprint = Footprint::of_job(catalog, &job);
+        footprint.budget(machine, share, u64::MAX).threads
+    };
+    let mut farm = Farm::of(FormatLevel::NEWEST, 1, 100);
+    let mut large = node(1);
+    large.slots = 9;
+    farm.apply(commands::announce(large));
+    let jobs = farm
+        .0
+        .catalog
+        .jobs()
+        .filter(|job| job.state == State::Waiting);
+    let jobs = jobs.filter(|job| job.id != farm.join().id);
+    let ladder: Vec<Job> = jobs.map(|job| (**job).clone()).collect();
+    assert!((2..16).contains(&threads(&farm)));
+
+    farm.render(&ladder);
+    assert_eq!(threads(&farm), 16);
+
+    let job = farm.join();
+    farm.start(&job);
+    let failure = Failure::new(FailureClass::Crashed, FailureCode::OutOfMemory, "No.", "");
+    farm.apply(commands::fail_job(job.id, job.epoch + 1, NODE, failure));
+    assert_eq!(threads(&farm), 4);
+}
+
+#[test]
+fn a_join_follows_the_origin_to_its_new_site() {
+    let mut farm = Farm::new();
+    let mut far = node(3);
+    far.site = "far".to_owned();
+    let on = |name: &str| Location {
+        url: "file://./origin".to_owned(),
+        nodes: vec![name.to_owned()],
+        ..Location::default()
+    };
+    let plan = Plan {
+        from: on(&node(1).name),
+        to: on(&far.name),
+        mover: NodeId(3),
+        is_lost: false,
+    };
+    farm.apply(commands::announce(far));
+    farm.render(&farm.pieces());
+
+    let change = |command| Command::Cluster(ClusterCommand::Origin(command));
+    farm.apply(change(OriginCommand::Move(Box::new(plan))));
+    for from in [Step::Copying, Step::Closing] {
+        farm.apply(change(OriginCommand::Advance { number: 1, from }));
+    }
+    let view = View::of(&farm.0.catalog, &BTreeMap::new(), at_ms(0));
+    assert_eq!(view.waiting[&farm.join().id].copies, [NodeId(3)]);
 }
 
 #[test]

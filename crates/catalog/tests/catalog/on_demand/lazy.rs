@@ -2,10 +2,10 @@
 
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
+use catalog::render::budget::Footprint;
 use catalog::render::generation::Stage;
 use catalog::render::job::Kind;
 use catalog::render::on_demand::Stream;
-use catalog::render::scheduler::estimate;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
 use protocol::failure::FailureClass;
@@ -27,9 +27,9 @@ fn only_the_smallest_rendition_is_planned_in_longer_pieces() {
     assert!(lazy.parent().pieces.len() < full.parent().pieces.len() * 2 / 3);
     let bytes = |farm: &Farm| {
         let first_piece = &farm.queued_jobs(farm.parent)[1];
-        estimate::result_bytes(farm.catalog(), first_piece)
+        Footprint::of_job(farm.catalog(), first_piece).disk_bytes
     };
-    assert_eq!((bytes(&lazy), bytes(&full)), (400_000, 4_300_000));
+    assert_eq!((bytes(&lazy), bytes(&full)), (1_250_176, 3_200_176));
     let uploaded = Farm::with(1, Lazy::InPlace, ten_minutes());
     assert!(!uploaded.parent().is_lazy);
 }

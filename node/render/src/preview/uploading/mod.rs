@@ -17,6 +17,7 @@ use anyhow::{Context as _, bail};
 use catalog::Catalog;
 use catalog::library::video;
 use catalog::limits::fit_into_command;
+use catalog::render::budget::{Footprint, Share};
 use catalog::render::generation::Generation;
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
@@ -37,7 +38,7 @@ pub use self::arriving::{State, Upload};
 pub use self::table::{EarlyRender, Table};
 use self::table::{Found, Piece, link_files};
 use super::rendering;
-use crate::local_workers::{Input, LocalWorkers};
+use crate::local_workers::{Admission, Input, LocalWorkers};
 use crate::runner::Running;
 use crate::task;
 
@@ -200,7 +201,7 @@ impl Context {
             upload,
             received,
         };
-        match self.render(&file, &folder).await {
+        match Box::pin(self.render(&file, &folder)).await {
             Ok(()) => self.wait_until_unused(&file).await,
             Err(error) => {
                 debug!(%video, error = %format!("{error:#}"), "skipped rendering during upload");
@@ -327,18 +328,14 @@ impl Context {
                 break;
             }
             let (probe, generation) = (&early.probe, &early.generation);
-            let task = task::ladder(
-                probe,
-                generation,
-                number,
-                Urgency::Opening,
-                &self.workers.resources,
-            )
-            .map_err(described)?;
+            let admission = self.admit(early, Unit::Piece(number)).await;
+            let resources = admission.resources();
+            let task = task::ladder(probe, generation, number, Urgency::Opening, &resources)
+                .map_err(described)?;
             let next = Arc::new(task.clone());
             self.update_early(file, |early| early.next = Some(next));
             let folder = early.folder.join(Unit::Piece(number).to_string());
-            let piece = self.piece(file, task, folder).await;
+            let piece = self.piece(file, task, folder, admission).await;
             let piece = piece.map(Arc::new);
             if let Ok(piece) = &piece {
                 self.wait_for_audio(file, early, piece.task.frames.end)
@@ -356,14 +353,26 @@ impl Context {
         Ok(())
     }
 
+    /// The node's assigned jobs can be using its cores, so a preview takes only those of one slot.
+    async fn admit(&self, early: &EarlyRender, unit: Unit) -> Admission<'_> {
+        let footprint = Footprint::of_unit(&early.generation, unit, &early.probe, 0);
+        self.workers
+            .admit(footprint, Share::one_of(self.workers.slots))
+            .await
+    }
+
     async fn piece(
         &self,
         file: &PartialUpload,
         task: LadderTask,
         folder: PathBuf,
+        admission: Admission<'_>,
     ) -> anyhow::Result<Piece> {
         let request = Task::Ladder(task.clone());
-        let manifest = self.workers.render(&input(file), &folder, request).await;
+        let manifest = self
+            .workers
+            .render(&input(file), &folder, request, admission.budget())
+            .await;
         let manifest = manifest.map_err(described)?;
         Ok(Piece {
             task,
@@ -399,9 +408,10 @@ impl Context {
         let folder = early.audio();
         let new = folder.clone();
         blocking(move || fs::create_dir(new)).await?;
+        let admission = self.admit(early, Unit::Audio(0)).await;
         let output = self
             .workers
-            .run(&input(file), &folder, Task::Audio(task))
+            .run(&input(file), &folder, Task::Audio(task), admission.budget())
             .await;
         output.map(drop).map_err(described)
     }

@@ -162,10 +162,11 @@ pub(super) fn link_files(from: &Path, to: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use catalog::render::budget::Budget;
     use protocol::id::GenerationId;
     use protocol::media::probe::SourceTimecode;
     use protocol::time::Timestamp;
-    use protocol::worker::{Encoder, Urgency};
+    use protocol::worker::Urgency;
     use testkit::probe::ProbeBuilder;
 
     use super::*;
@@ -184,12 +185,10 @@ mod tests {
         let (id, video) = (GenerationId::derived(at, 1, 0), VideoId::derived(at, 1, 0));
         let plan = |probe: &Probe| Catalog::default().plan(id, video, at, probe).unwrap();
         let piece = |probe: &Probe, number, threads| {
-            let resources = Resources {
-                encoder: Some(Encoder::X264),
+            let resources = Resources::with_x264(Budget {
                 threads,
-                whole: threads,
-                memory_bytes: 0,
-            };
+                ..Budget::SMALLEST
+            });
             // The urgency differs between the upload and the job, as the threads do.
             let first = if threads == 1 {
                 Urgency::Opening

@@ -121,7 +121,7 @@ impl<'a> Simulation<'a> {
     fn start(&mut self, position: usize, slot: Slot, duration_ms: u64) {
         let task = &self.backlog.tasks[position];
         let load = self.loads.entry(slot.0).or_default();
-        load.add(task.group.class, slot.1, 0);
+        load.add(task.group.class, slot.1);
         *self.running_of_video.entry(task.turn.video).or_default() += 1;
         *self.running_of_share.entry(task.group.share).or_default() += 1;
 
@@ -142,7 +142,7 @@ impl<'a> Simulation<'a> {
         let backlog = self.backlog;
         let task = &backlog.tasks[position];
         let load = self.loads.entry(slot.0).or_default();
-        load.remove(task.group.class, slot.1, 0);
+        load.remove(task.group.class, slot.1);
         if is_light(task.group.class) && load.bulk > 0 {
             let lost_ms = self.lost_ms.entry(slot.0).or_default();
             *lost_ms = lost_ms.saturating_add(self.now_ms - self.starts_ms[position]);
