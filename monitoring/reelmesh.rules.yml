@@ -42,6 +42,16 @@ groups:
           summary: "Node {{ $labels.instance }} is running but not ready to serve requests."
           description: "Open /readyz on this node to see why."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshNotReady"
+      - alert: ReelmeshClockWrong
+        expr: |-
+          reelmesh_alert{name="ReelmeshClockWrong"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of node {{ $labels.instance }} is not synchronised."
+          description: "Synchronise the clocks of all machines, preferably with NTP. The cluster uses the time on which most voters agree."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshClockWrong"
       - alert: ReelmeshReplicationLag
         expr: |-
           reelmesh_alert{name="ReelmeshReplicationLag"} > 0
@@ -112,6 +122,36 @@ groups:
           summary: "Node {{ $labels.instance }} has finished renders but is not publishing them."
           description: "Check this node's log and its write access to the origin. New videos stay incomplete until publishing resumes."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshPublishingStalled"
+      - alert: ReelmeshPublishingFails
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshPublishingFails"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.subject }} cannot publish some of its finished renders."
+          description: "The node keeps them and tries again. If the origin is full, add space, or move it to a larger disk or a bucket with reelmesh origin move. Run reelmesh jobs ls to see which renders are waiting."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshPublishingFails"
+      - alert: ReelmeshNoEncoder
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshNoEncoder"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.subject }} has no working encoder, so it cannot render."
+          description: "Run reelmesh doctor on its machine to see what to install, and then restart the node. If it is not meant to render, set slots = 0 for it in cluster.toml."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshNoEncoder"
+      - alert: ReelmeshJobsBlocked
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshJobsBlocked"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queued jobs that no node can run: {{ $value }}."
+          description: "The jobs start automatically when a node can run them. Start the offline nodes, end a drain, or install what the nodes lack. Run reelmesh jobs ls to see what each job needs."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshJobsBlocked"
       - alert: ReelmeshJobsWaiting
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshJobsWaiting"}) > 0

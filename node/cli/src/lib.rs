@@ -19,6 +19,7 @@ pub mod prompt;
 mod render;
 mod review;
 pub mod secret;
+mod stall;
 mod storage;
 pub mod table;
 mod transcripts;

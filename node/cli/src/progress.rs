@@ -1,4 +1,5 @@
 //! Progress of long commands: a bar on a terminal, JSON lines with `--json`, otherwise nothing.
+//! The reason for a stalled wait goes to standard error in all three cases.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -10,6 +11,8 @@ use protocol::id::VideoId;
 use serde_json::{Value, json};
 
 use super::Shared;
+use crate::stall::Stall;
+use crate::table;
 use crate::upload::events::{ExpectedVideo, UploadEvents};
 
 /// Shortest time between two JSON lines of the same kind.
@@ -24,18 +27,20 @@ const STATUS: &str = "{wide_msg}";
 
 /// The progress bars of files that are sent in parallel.
 #[derive(Debug, Clone)]
-pub(crate) struct Bars {
+pub struct Bars {
     group: MultiProgress,
     /// Counts finished files if there are several.
     whole: ProgressBar,
     is_json: bool,
     is_watched: bool,
+    began: Instant,
+    stall: Arc<Mutex<Stall>>,
 }
 
 impl Bars {
     /// Draws bars on standard error if it is a terminal; prints lines to standard output with
     /// `--json`.
-    pub(crate) fn new(shared: &Shared) -> Self {
+    pub fn new(shared: &Shared) -> Self {
         let is_watched = !shared.json && std::io::stderr().is_terminal();
         let target = if is_watched {
             ProgressDrawTarget::stderr()
@@ -47,6 +52,8 @@ impl Bars {
             whole: ProgressBar::hidden(),
             is_json: shared.json,
             is_watched,
+            began: Instant::now(),
+            stall: Arc::default(),
         }
     }
 
@@ -77,6 +84,24 @@ impl Bars {
     pub(crate) fn say(&self, text: &str) {
         if !self.is_json {
             self.suspend(|| print_notice(text));
+        }
+    }
+
+    /// Call this after each poll of `subject`. It prints the node's `reasons` once `progress` hasn't
+    /// changed for ten seconds, and again when they change.
+    pub fn waiting(&self, subject: &str, progress: impl Into<u64>, reasons: &[String]) {
+        let mut stall = self.stall.lock().expect("no holder panics");
+        let line = stall.observe(subject, progress.into(), reasons, self.began.elapsed());
+
+        if let Some(line) = line {
+            self.suspend(|| print_notice(&table::printable(&line)));
+        }
+    }
+
+    /// Like [`Self::waiting`], for a command whose text output already has each reason.
+    pub(crate) fn waiting_with_json(&self, subject: &str, progress: u64, reasons: &[String]) {
+        if self.is_json {
+            self.waiting(subject, progress, reasons);
         }
     }
 
@@ -207,7 +232,7 @@ impl Progress {
             message = format!(", to {}", state.node);
         }
         if state.resumed_bytes > 0 {
-            let bytes = super::table::bytes(state.resumed_bytes);
+            let bytes = table::bytes(state.resumed_bytes);
             message = format!("{message}, resumed at {bytes}");
         }
         self.bar.set_message(message);
@@ -246,6 +271,13 @@ impl Progress {
         self.bar.set_style(style(WORK));
         self.bar.set_position(permille.into());
         self.bar.set_message(what.to_owned());
+    }
+
+    /// Shows the progress of work on the cluster; see [`Self::work`] and [`Bars::waiting`].
+    pub(crate) fn waiting(&self, what: &str, permille: u16, reasons: &[String]) {
+        self.work(what, permille);
+        self.bars
+            .waiting(&self.path.to_string_lossy(), permille, reasons);
     }
 
     /// Prints a line of text above the bar, or by itself without one, unless the output is JSON.
@@ -310,7 +342,7 @@ pub(crate) fn print_notice(text: &str) {
 
 /// Confirms a change on a terminal, for commands that print nothing in scripts.
 pub(crate) fn confirm(shared: &Shared, text: &str) {
-    if !shared.json && super::table::is_terminal() {
+    if !shared.json && table::is_terminal() {
         print_notice(text);
     }
 }

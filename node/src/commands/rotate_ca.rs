@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use api_types::cluster::ca::CaStatus;
 use node_cli::client::Client;
+use node_cli::progress::Bars;
 use node_cli::{Error, Kind, Shared};
 use tokio::time::Instant;
 
 const POLL_EVERY: Duration = Duration::from_millis(250);
-/// The command names the nodes that it is waiting for if nothing changes for this long.
-const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 /// The command gives up if nothing changes for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -39,7 +38,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let waits = !args.status && !args.no_wait;
     let (mut shown, mut changed) = (String::new(), Instant::now());
-    let mut explained: Vec<String> = Vec::new();
+    let bars = Bars::new(shared);
+    let mut changes = 0_u64;
     while waits && ca.stage != "idle" {
         if !shared.json && ca.stage != shown {
             println!("{}", describe_stage(&ca.stage));
@@ -52,16 +52,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 "the rotation continues in the background; follow it with `reelmesh cluster rotate-ca --status`",
             ));
         }
-        if !shared.json && changed.elapsed() > EXPLAIN_AFTER && explained != ca.waiting_for_nodes {
-            explained.clone_from(&ca.waiting_for_nodes);
-            for obstacle in obstacles(&ca) {
-                println!("  {obstacle}");
-            }
-        }
+        bars.waiting("CA rotation", changes, &obstacles(&ca));
         tokio::time::sleep(POLL_EVERY).await;
         let now: CaStatus = client.fetch("/cluster/ca", &[]).await?;
         if now != ca {
             (ca, changed) = (now, Instant::now());
+            changes += 1;
         }
     }
     if shared.json {

@@ -17,15 +17,15 @@ export function AlertBox({
     <div className={`alert alert-${tone}`}>
       <Icon name="alert" />
       <div>
-        <p className="alert-text">{text}</p>
-        <p className="hint">
-          {splitCommands(advice).map((part, index) =>
-            index % 2 === 1 ? <code key={part}>{part}</code> : part,
-          )}
-        </p>
+        <p className="alert-text">{withCommands(text)}</p>
+        <p className="hint">{withCommands(advice)}</p>
         {name && <ManualLink page="docs/reference/monitoring.md" anchor={name} />}
         {children}
       </div>
     </div>
   );
+}
+
+function withCommands(text: string): ReactNode[] {
+  return splitCommands(text).map((part, index) => (index % 2 === 1 ? <code key={part}>{part}</code> : part));
 }

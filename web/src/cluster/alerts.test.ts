@@ -101,7 +101,7 @@ it("prefers the alerts of the node to its own checks of availability", () => {
     advice: "",
     since: "",
   };
-  const nodes = [node("a", { draining: true }), node("b"), node("c", { state: "away" })];
+  const nodes = [node("a", { draining: true }), node("b", { encoders: [] }), node("c", { state: "away" })];
   expect(alertsFor(nodes, null, NOW, [down]).map(({ key }) => key)).toEqual([
     "ReelmeshNodeDown-c",
     "draining-a",

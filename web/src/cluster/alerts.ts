@@ -85,9 +85,9 @@ export function alertsFor(
         add("bad", `damaged-${name}-${video}`, ALERTS.damaged(name, video), ALERTS.damagedAdvice);
       }
       if (node.lag >= LAG_ENTRIES) add("warn", `lag-${name}`, ALERTS.lag(name, node.lag), ALERTS.lagAdvice);
-    }
-    if (node.encoders.length === 0 && node.slots > 0) {
-      add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);
+      if (node.encoders.length === 0 && node.slots > 0) {
+        add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);
+      }
     }
     for (const gpu of node.gpus.filter(({ state }) => state === "disabled")) {
       add("warn", `gpu-${name}-${gpu.id}`, ALERTS.gpuDisabled(name, gpu.name), ALERTS.gpuDisabledAdvice);

@@ -90,6 +90,9 @@ pub struct Proxy {
     pub status: ProxyStatus,
     /// Progress of rendering, 0 to 1000.
     pub progress_permille: u16,
+    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
+    #[serde(default)]
+    pub waiting_because: Vec<String>,
     /// The file name that NLEs expect: the original's name with the extension `.mov`, or `.mp4`
     /// for a review file.
     pub filename: String,

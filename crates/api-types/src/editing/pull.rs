@@ -43,7 +43,7 @@ pub struct NewPull {
     pub taken_paths: Vec<String>,
     /// Only plan the pull, and queue nothing.
     pub dry_run: bool,
-    /// The `finished_files` of the previous response. The node then waits for up to 20 seconds
+    /// The `finished_files` of the previous response. The node then waits for up to 10 seconds
     /// until more files have finished. Leave it out in the first request, which also retries the
     /// files that failed earlier.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,6 +122,9 @@ pub struct Pull {
     /// When all files will be rendered; `null` in a dry run, and if none is queued or being rendered.
     #[serde(default)]
     pub estimate: Option<Estimate>,
+    /// Why the unfinished files are not progressing, in full sentences.
+    #[serde(default)]
+    pub waiting_because: Vec<String>,
     /// The size of the files that the client doesn't have; an estimate until they have finished.
     pub size_bytes: u64,
     /// The pull list as CSV, with a row for each event; `null` until all files have finished.

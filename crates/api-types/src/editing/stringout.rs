@@ -59,6 +59,9 @@ pub struct Stringout {
     pub format: Option<OutputFormat>,
     /// Progress of rendering the file, 0 to 1000.
     pub progress_permille: u16,
+    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
+    #[serde(default)]
+    pub waiting_because: Vec<String>,
     /// Why rendering failed; `null` if it did not fail.
     pub error: Option<VideoError>,
     /// The lost or damaged frames that its items contain, in full sentences.

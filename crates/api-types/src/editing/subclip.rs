@@ -51,6 +51,9 @@ pub struct Subclip {
     pub status: SubclipStatus,
     /// Progress of rendering the file, 0 to 1000.
     pub progress_permille: u16,
+    /// Why rendering is not progressing, in full sentences. It is always empty in lists and events.
+    #[serde(default)]
+    pub waiting_because: Vec<String>,
     /// First frame, counted from 0 at the start of the source.
     pub in_frame: u64,
     /// First frame after the subclip.

@@ -94,7 +94,7 @@ impl Node {
     }
 
     /// Whether it has yet to announce the result of its encoder test.
-    pub(crate) fn is_starting(&self) -> bool {
+    pub fn is_starting(&self) -> bool {
         self.encoders.is_empty()
             && (self.sandbox.is_empty() || self.sandbox == Self::SANDBOX_UNTESTED)
     }

@@ -16,7 +16,7 @@ use catalog::render::scheduler::avoidance::Bar;
 use catalog::render::scheduler::view::{
     EncoderFamily, Gpus, Load, NodeView, Project, RenderedUnit, RunningJob, UploadView, WaitingJob,
 };
-use catalog::render::scheduler::{Decision, Forecast, View, plan};
+use catalog::render::scheduler::{Blocked, Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
 use proptest::prelude::*;
 use protocol::cluster::node_status::PauseReason;
@@ -582,7 +582,7 @@ fn a_node_that_has_not_reported_its_encoders_is_starting() {
     for (sandbox, expected) in [
         ("", starting),
         ("not known yet", starting),
-        ("full", "No node has a working encoder."),
+        ("full", "says what to install."),
     ] {
         let mut world = World::at_level(FormatLevel::NEWEST);
         let now = at_ms(0);
@@ -616,7 +616,10 @@ fn a_waiting_job_says_what_it_waits_for() {
     );
     let mut blind = node_view(1, 1);
     blind.can_encode = false;
-    assert_eq!(say(vec![blind], &job), "No node has a working encoder.");
+    assert_eq!(
+        say(vec![blind], &job),
+        "No node has a working encoder; `reelmesh doctor` on the node's machine says what to install."
+    );
     let mut silent = node_view(1, 1);
     silent.seen_at = Some(at_ms(-60_000));
     let mut full = node_view(2, 1);
@@ -627,7 +630,7 @@ fn a_waiting_job_says_what_it_waits_for() {
         say(vec![silent, full, draining], &job),
         "Node n1 is offline; it was last seen at 19:59:00 UTC. \
          Node n2 has only 100 MiB of free disk space and needs 1024 MiB. \
-         Node n3 is draining and is not accepting new jobs."
+         Node n3 is draining; run `reelmesh nodes drain n3 --undo` to let it accept jobs."
     );
     assert_eq!(
         say(vec![node_view(1, 1)], &job),
@@ -638,6 +641,35 @@ fn a_waiting_job_says_what_it_waits_for() {
     assert_eq!(
         say(vec![node_view(1, 1)], &job),
         "Will retry at 20:14:05 UTC. Last error: It did not work."
+    );
+}
+
+#[test]
+fn only_jobs_that_need_an_administrator_are_blocked() {
+    let check = |change: fn(&mut NodeView, &mut WaitingJob), expected: Option<&str>| {
+        let (mut node, mut job) = (node_view(1, 1), waiting(1, 1, Class::Bulk));
+        change(&mut node, &mut job);
+
+        let blocked = Blocked::of(&view(vec![node], vec![job]), at_ms(0));
+        assert_eq!(blocked.jobs, u64::from(expected.is_some()), "{blocked:?}");
+        let reason = blocked.reason.unwrap_or_default();
+        assert!(reason.contains(expected.unwrap_or_default()), "{reason}");
+    };
+
+    check(|node, _| node.load.bulk = 1, None);
+    check(|node, _| node.is_starting = true, None);
+    check(|node, _| node.rest = Some(PauseReason::OffHours), None);
+    check(|_, job| job.parked_because = Some(String::new()), None);
+    // A full disk has an alert of its own.
+    check(|node, _| node.disk_free_bytes = Some(0), None);
+
+    check(|node, _| node.draining = true, Some("--undo"));
+    check(|node, _| node.can_encode = false, Some("reelmesh doctor"));
+    check(|node, _| node.slots = 0, Some("render slots"));
+    check(|_, job| job.work = Work::Speech, Some("speech engine"));
+    check(
+        |_, job| job.copies = vec![NodeId(2)],
+        Some("has the original"),
     );
 }
 

@@ -20,6 +20,7 @@ use protocol::legacy::readiness::REJECTED;
 use protocol::time::Span;
 use serde::Serialize;
 
+use super::alerts::lacks_encoder;
 use super::connection;
 use super::node_urls::url_for_links;
 use crate::server::extract::Json;
@@ -102,7 +103,7 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
         reasons.push(no_leader(api));
     }
     // If all nodes are affected, they stay ready, because uploads and cached playback still work.
-    if let Some(problem) = api.edge.origin().read_problem()
+    if let Some(problem) = api.edge.read_problem()
         && can_another_node_serve(api)
     {
         reasons.push(format!("This node cannot serve playback: {problem}."));
@@ -223,6 +224,15 @@ fn no_leader(api: &Api) -> String {
     )
 }
 
+/// Such a node stays ready, because it can still serve playback and accept uploads.
+fn missing_encoder(api: &Api) -> Option<String> {
+    let me = api.catalog.node();
+    let warning = "This node has no working encoder, so it can't render. Run `reelmesh doctor` on its machine to see what to install, and then restart the node.";
+
+    api.catalog
+        .read(|catalog| lacks_encoder(catalog, me).then(|| warning.to_owned()))
+}
+
 fn disabled_gpus(api: &Api) -> Vec<String> {
     let report = api.live.vitals.borrow().get(&api.catalog.node()).cloned();
     let gpus = report.into_iter().flat_map(|report| report.gpus);
@@ -270,6 +280,7 @@ fn warnings(api: &Api) -> Vec<String> {
             "The folder `offline` in this node's data folder has damaged records ({damaged}), so uploads from an outage may be missing. Upload them again, move the `.damaged` files away and restart the node. Until then, it deletes no unused originals."
         ));
     }
+    warnings.extend(missing_encoder(api));
     warnings.extend(disabled_gpus(api));
     let file = api.file.borrow().clone();
     warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));

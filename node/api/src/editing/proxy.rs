@@ -25,6 +25,7 @@ use crate::access::permissions::Access;
 use crate::access::permissions::check_synced;
 use crate::error::Error;
 use crate::library::original;
+use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
 use crate::server::immutable;
@@ -238,11 +239,15 @@ pub(crate) async fn report(
 
 fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
     let figures = api.live.snapshot();
-    api.catalog.read(|catalog| {
-        let proxy = catalog
-            .proxy(id)
-            .ok_or_else(|| Error::proxy_not_found(id))?;
-        Ok(view::proxy(catalog, &figures, proxy))
+    let found = api.catalog.read(|catalog| {
+        let proxy = catalog.proxy(id)?;
+        Some((view::proxy(catalog, &figures, proxy), proxy.rendering))
+    });
+    let (proxy, rendering) = found.ok_or_else(|| Error::proxy_not_found(id))?;
+
+    Ok(Proxy {
+        waiting_because: stalled::explain_files(api, rendering.as_slice()),
+        ..proxy
     })
 }
 

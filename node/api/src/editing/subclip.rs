@@ -26,6 +26,7 @@ pub(crate) use super::source::{Point, Source};
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::original;
+use crate::render::stalled;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
@@ -289,11 +290,15 @@ pub(crate) async fn send(
 
 pub(crate) fn shown(api: &Api, id: SubclipId) -> Result<Subclip, Error> {
     let figures = api.live.snapshot();
-    api.catalog.read(|catalog| {
-        let subclip = catalog
-            .subclip(id)
-            .ok_or_else(|| Error::subclip_not_found(id))?;
-        Ok(view::subclip(catalog, &figures, subclip))
+    let found = api.catalog.read(|catalog| {
+        let subclip = catalog.subclip(id)?;
+        Some((view::subclip(catalog, &figures, subclip), subclip.rendering))
+    });
+    let (subclip, rendering) = found.ok_or_else(|| Error::subclip_not_found(id))?;
+
+    Ok(Subclip {
+        waiting_because: stalled::explain_files(api, rendering.as_slice()),
+        ..subclip
     })
 }
 

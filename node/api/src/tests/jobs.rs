@@ -1,12 +1,15 @@
 //! Tests of jobs.
 
 use api_types::Page;
+use api_types::editing::subclip::Subclip;
 use api_types::job::{Job, JobState, RenderedAgain};
 use api_types::library::video::Video;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{FoundFile, FoundFiles, InPlaceCommand};
-use protocol::cluster::node_status::StatusReport;
+use catalog::render::scheduler::PUBLISHING_TASK;
+use protocol::cluster::alert::Alert;
+use protocol::cluster::node_status::{NodeProblem, ProblemKind, StatusReport};
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
 use protocol::upload::FileState;
@@ -192,6 +195,77 @@ async fn a_video_and_its_jobs_say_that_they_wait_for_the_origin() {
             .is_empty()
     );
     assert_eq!(node.get(unpublished).await.json::<Page<Job>>().total, 0);
+}
+
+#[tokio::test]
+async fn a_subclip_says_why_it_is_queued_and_why_it_is_not_published() {
+    let mut node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let new = r#"{"name": "a", "in_frame": 0, "out_frame": 10, "mode": "encode"}"#;
+    let created = node
+        .json(Method::POST, &format!("/api/v1/videos/{video}/clips"), new)
+        .await;
+    let path = format!("/api/v1/clips/{}", created.json::<Subclip>().id);
+    node.json(Method::POST, &format!("{path}/render"), "").await;
+
+    let subclip: Subclip = node.get(&path).await.json();
+    assert!(
+        subclip.waiting_because.concat().contains("alpha"),
+        "{subclip:?}"
+    );
+
+    fixture::render(&node.catalog, video, &node.outbox()).await;
+    let me = node.catalog.node();
+    let report = StatusReport {
+        problems: vec![NodeProblem {
+            kind: ProblemKind::Task,
+            name: PUBLISHING_TASK.to_owned(),
+            text: "the store is full".to_owned(),
+        }],
+        ..StatusReport::empty(me, node_base::runtime::now())
+    };
+    node.api.live.vitals = watch::channel(Arc::new([(me, report)].into())).1;
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+
+    let expected = ["Node alpha can't publish, because the store is full."];
+    let subclip: Subclip = node.get(&path).await.json();
+    assert_eq!(subclip.waiting_because, expected);
+    let jobs: Page<Job> = node.get("/api/v1/jobs?unpublished=true").await.json();
+    assert_eq!(jobs.items[0].waiting_because, expected);
+
+    let alerts: Page<Alert> = node.get("/api/v1/alerts").await.json();
+    let mut about_node = alerts
+        .items
+        .iter()
+        .filter(|it| it.summary.contains("the store is full"));
+    assert_eq!(about_node.next().unwrap().name, "ReelmeshPublishingFails");
+    assert_eq!(about_node.next(), None);
+}
+
+#[tokio::test]
+async fn a_node_without_an_encoder_stays_ready_with_a_warning_and_alerts() {
+    let node = Node::new().await;
+    fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let me = node.catalog.node();
+    let mut record = node.catalog.read(|it| (**it.node(me).unwrap()).clone());
+    (record.encoders, record.sandbox) = (Vec::new(), "full".to_owned());
+    let announce = commands::announce(record);
+    node.catalog.propose(Caller::Node, announce).await.unwrap();
+
+    let readiness: serde_json::Value = node.get("/readyz").await.json();
+    assert_eq!(readiness["ready"], true);
+    assert!(
+        readiness["warnings"]
+            .to_string()
+            .contains("no working encoder")
+    );
+
+    let alerts: Page<Alert> = node.get("/api/v1/alerts").await.json();
+    let has = |name| alerts.items.iter().any(|alert| alert.name == name);
+    assert!(
+        has("ReelmeshNoEncoder") && has("ReelmeshJobsBlocked"),
+        "{alerts:?}"
+    );
 }
 
 #[tokio::test]

@@ -150,6 +150,19 @@ pub(crate) fn unpublished_on(catalog: &Catalog, job: &Job) -> Option<NodeId> {
     }
 }
 
+/// Why the result of `job` isn't published, if its node's attempts keep failing.
+pub(crate) fn publishing_failure(
+    catalog: &Catalog,
+    figures: &LiveStats,
+    job: &Job,
+) -> Option<String> {
+    let holder = unpublished_on(catalog, job)?;
+    let failure = scheduler::publishing_failure(figures.vitals.get(&holder)?)?;
+
+    let name = node_name(catalog, holder);
+    Some(format!("Node {name} can't publish, because {failure}."))
+}
+
 /// Explains why jobs are queued or unpublished. The data is collected in one read of the catalogue.
 /// The explanation is computed later, because it takes a dry run of the scheduler.
 #[derive(Debug)]
@@ -157,8 +170,8 @@ pub(crate) struct WaitReasons {
     now: Timestamp,
     /// `None` if no job is queued or unpublished.
     view: Option<View>,
-    /// The holder of each unpublished result.
-    holders: BTreeMap<JobId, NodeId>,
+    /// The holder of each unpublished result, and its [`publishing_failure`].
+    holders: BTreeMap<JobId, (NodeId, Option<String>)>,
     /// For each join that is waiting for its pieces, how many are finished, and their number.
     joins: BTreeMap<JobId, (usize, usize)>,
     forecast: OnceLock<Forecast>,
@@ -189,7 +202,9 @@ impl WaitReasons {
             } else if job.state == State::Waiting {
                 view = Some(view.unwrap_or_else(new_view).with_job(catalog, job));
             }
-            holders.extend(unpublished_on(catalog, job).map(|holder| (job.id, holder)));
+            if let Some(holder) = unpublished_on(catalog, job) {
+                holders.insert(job.id, (holder, publishing_failure(catalog, figures, job)));
+            }
         }
         Self {
             now: due_now,
@@ -216,8 +231,9 @@ impl WaitReasons {
         let Some(view) = &self.view else {
             return Vec::new();
         };
-        if let Some(holder) = self.holders.get(&job) {
-            return vec![scheduler::unpublished_because(view, *holder, self.now)];
+        if let Some((holder, failure)) = self.holders.get(&job) {
+            let delay = || scheduler::unpublished_because(view, *holder, self.now);
+            return vec![failure.clone().unwrap_or_else(delay)];
         }
         let forecast = self.forecast.get_or_init(|| Forecast::of(view, self.now));
         scheduler::waiting_because(view, forecast, job, self.now)

@@ -53,6 +53,7 @@ pub(crate) fn proxy(
             // Cap the progress at 999 until the file can be downloaded.
             _ => job.map_or(0, |job| file_permille(catalog, figures, job).min(999)),
         },
+        waiting_because: Vec::new(),
         filename: video.map_or_else(String::new, |video| proxy_file_name(video, proxy)),
         slate: preset.slate_frames() > 0,
         outdated: catalog.is_proxy_outdated(proxy),

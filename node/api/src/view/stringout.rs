@@ -71,6 +71,7 @@ pub(crate) fn summary(
         status,
         format: None,
         progress_permille,
+        waiting_because: Vec::new(),
         error,
         warnings,
         created_at: stringout.created_at,

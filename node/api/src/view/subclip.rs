@@ -61,6 +61,7 @@ pub(crate) fn subclip(
             // Cap the progress at 999 until the file can be downloaded.
             _ => job.map_or(0, |job| file_permille(catalog, figures, job).min(999)),
         },
+        waiting_because: Vec::new(),
         in_frame: subclip.frames.start,
         out_frame: subclip.frames.end,
         in_frame_number: frame_number(video, subclip.frames.start),

@@ -11,12 +11,14 @@ use tokio::time::Instant;
 
 use super::endpoint::Request;
 use super::{Client, DOWNLOAD_MAX};
-use crate::{Error, Kind};
+use crate::progress::print_notice;
+use crate::stall::EXPLAIN_AFTER;
+use crate::{Error, Kind, table};
 
 /// How long to retry while no node can serve a request. A node restarts in less time.
 const RETRY_FOR: Duration = Duration::from_mins(2);
 const RETRY_EVERY: Duration = Duration::from_secs(1);
-/// Timeout of a long poll, which a node answers within 20 seconds.
+/// Timeout of a long poll, which a node answers within 10 seconds.
 const LONG_POLL_MAX: Duration = Duration::from_mins(1);
 
 impl Client {
@@ -47,13 +49,18 @@ impl Client {
     }
 
     async fn exchange_with_retry(&self, request: &Request<'_>) -> Result<Vec<u8>, Error> {
-        let deadline = Instant::now() + RETRY_FOR;
+        let began = Instant::now();
+        let mut is_explained = false;
         loop {
             match Box::pin(self.exchange(request)).await {
                 Err(error)
                     if matches!(error.kind(), Kind::Unreachable | Kind::Failed)
-                        && Instant::now() < deadline =>
+                        && began.elapsed() < RETRY_FOR =>
                 {
+                    if !is_explained && began.elapsed() >= EXPLAIN_AFTER {
+                        is_explained = true;
+                        print_notice(&table::printable(&format!("Waiting for the node: {error}")));
+                    }
                     tokio::time::sleep(RETRY_EVERY).await;
                 }
                 body => return body,

@@ -127,7 +127,7 @@ fn of_alert(alert: &Alert, nodes: &[Node]) -> Option<Finding> {
     let check = match alert.name.strip_prefix("Reelmesh").unwrap_or_default() {
         "NoLeader" => return None,
         "NotReady" | "Disconnected" | "OriginDown" | "OriginalDamaged" | "CertificateExpires"
-        | "BackupFailed"
+        | "BackupFailed" | "NoEncoder" | "ClockWrong"
             if is_own =>
         {
             return None;

@@ -18,6 +18,7 @@ use super::pools;
 use super::status::Readiness;
 use crate::client::Client;
 use crate::library::originals;
+use crate::progress::Bars;
 use crate::{Error, Kind, Shared, examples, prompt, table};
 
 #[derive(Debug, clap::Args)]
@@ -125,9 +126,11 @@ async fn drain(
         say(&node, &format!("Node {name} is accepting jobs again."));
         return Ok(());
     }
+    let bars = Bars::new(shared);
     let mut said = String::new();
     loop {
         let (is_done, text) = drain_progress(&node);
+        bars.waiting_with_json(name, node.slots_busy.into(), std::slice::from_ref(&text));
         if text != said {
             say(&node, &text);
             said = text;

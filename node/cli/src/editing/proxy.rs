@@ -445,6 +445,11 @@ impl Client {
                 ProxyStatus::Queued | ProxyStatus::Rendering => {}
             }
 
+            bars.waiting(
+                &proxy.filename,
+                proxy.progress_permille,
+                &proxy.waiting_because,
+            );
             if bars.is_watched() && Instant::now() >= next_estimate_at {
                 let left = estimate_of(self, &proxy).await;
                 let text = format!("{}: {}", table::printable(&proxy.filename), status(&proxy));

@@ -110,6 +110,7 @@ async fn wait(
                 ProxyStatus::Queued | ProxyStatus::Rendering => {}
             }
 
+            bars.waiting(filename, proxy.progress_permille, &proxy.waiting_because);
             if bars.is_watched() {
                 status.set(Box::pin(summary(client, card, ready, proxies)).await);
             }

@@ -16,7 +16,7 @@ use crate::client::{Client, filename_in};
 use crate::library::ls;
 use crate::library::trash_items::report_deleted;
 use crate::output::{self, Interrupt, Part, interruptible};
-use crate::progress::print_notice;
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, examples, position, table};
 
 /// Time between two polls while a subclip renders.
@@ -302,7 +302,7 @@ async fn follow_render(
         print_warnings(&subclip.name, &printed);
     }
 
-    let subclip = client.wait_for_subclip(subclip).await?;
+    let subclip = client.wait_for_subclip(&Bars::new(shared), subclip).await?;
     format::print(shared, subclip.format.as_ref());
     let mut added = warnings(&subclip);
     added.retain(|warning| !printed.contains(warning));
@@ -441,13 +441,13 @@ impl Client {
     }
 
     /// Waits until the subclip is rendered, and prints its warnings.
-    pub(crate) async fn rendered(&self, subclip: Subclip) -> Result<Subclip, Error> {
-        let subclip = self.wait_for_subclip(subclip).await?;
+    pub(crate) async fn rendered(&self, bars: &Bars, subclip: Subclip) -> Result<Subclip, Error> {
+        let subclip = self.wait_for_subclip(bars, subclip).await?;
         print_warnings(&subclip.name, &warnings(&subclip));
         Ok(subclip)
     }
 
-    async fn wait_for_subclip(&self, mut subclip: Subclip) -> Result<Subclip, Error> {
+    async fn wait_for_subclip(&self, bars: &Bars, mut subclip: Subclip) -> Result<Subclip, Error> {
         loop {
             match subclip.status {
                 SubclipStatus::Ready => return Ok(subclip),
@@ -458,6 +458,11 @@ impl Client {
                 }
                 SubclipStatus::Queued | SubclipStatus::Rendering => {}
             }
+            bars.waiting(
+                &subclip.name,
+                subclip.progress_permille,
+                &subclip.waiting_because,
+            );
             tokio::time::sleep(POLL).await;
             subclip = self
                 .fetch_with_retry(&format!("/clips/{}", subclip.id), &[])
@@ -499,6 +504,7 @@ mod tests {
             format: None,
             status: SubclipStatus::Virtual,
             progress_permille: 0,
+            waiting_because: Vec::new(),
             in_frame: 10,
             out_frame: 40,
             in_frame_number: None,

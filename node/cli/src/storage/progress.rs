@@ -208,6 +208,9 @@ async fn follow(
         // A copied file counts as queued again until the rest of its batch is verified.
         permille = progress.permille().max(permille);
         bar.work(&format!("{} left", total(pending)), permille);
+        let waits = status.waiting_because.iter().map(reason);
+        let reasons: Vec<String> = waits.chain(status.problems.clone()).collect();
+        bars.waiting("Originals", left, &reasons);
         tokio::time::sleep((began.elapsed() / 50).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
         shown = std::mem::replace(&mut status, poll(client, query, bars).await?);
     }

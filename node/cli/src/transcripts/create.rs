@@ -83,7 +83,7 @@ async fn start(
     Ok((video, client.post_json(&path, request).await?))
 }
 
-/// Polls until recognition has ended, and prints each reason for a delay once.
+/// Polls until recognition has ended.
 async fn wait(
     client: &Client,
     video: &Video,
@@ -94,15 +94,8 @@ async fn wait(
         let message = format!("{} was not transcribed: {reason}", video.filename);
         Error::new(Kind::Failed, message)
     };
-    let mut reasons = Vec::new();
     while let Some(permille) = transcript.progress_permille {
-        progress.work("transcribing", permille);
-        for reason in std::mem::take(&mut transcript.waiting_because) {
-            if !reasons.contains(&reason) {
-                progress.notice(&table::printable(&reason));
-                reasons.push(reason);
-            }
-        }
+        progress.waiting("transcribing", permille, &transcript.waiting_because);
         tokio::time::sleep(POLL).await;
         let all = of_video(client, video.id).await?;
         let found = all.into_iter().find(|it| it.is_automatic);

@@ -278,7 +278,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     let mut result = Ok(());
     for folder in &folders {
         // Another node may not know the new manifest yet, and call the card safe.
-        let card = Box::pin(safety::final_card(&api, &choices, folder, &uploaded)).await;
+        let card = Box::pin(safety::final_card(&api, &bars, &choices, folder, &uploaded)).await;
         report_folder(&bars, folder, card.as_ref(), args.wait_safe);
         result =
             result.and_then(|()| safety::Requirement::of(&choices).check(folder, card.as_ref()));

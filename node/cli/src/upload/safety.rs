@@ -146,6 +146,7 @@ impl Requirement {
 /// checksum files, but no longer than for a backup of `files`, because a file may be unreadable.
 pub(super) async fn final_card(
     client: &Client,
+    bars: &Bars,
     choices: &Choices<'_>,
     folder: &Folder,
     files: &[(&Path, VideoId)],
@@ -175,6 +176,10 @@ pub(super) async fn final_card(
         };
         if began.elapsed() > wait {
             return card;
+        }
+        if let Some(card) = &card {
+            let reason = std::slice::from_ref(&card.safety_detail);
+            bars.waiting(&folder.name, card.verifying_files, reason);
         }
         tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
     }
@@ -230,6 +235,7 @@ pub(super) async fn wait(
             if began.elapsed() > POLL_EVERY.1 {
                 check_member(clients[0], path).await?;
             }
+            bars.waiting_with_json(&path.to_string_lossy(), 0, std::slice::from_ref(&reason));
             if reported.as_ref() != Some(&reason) {
                 let (left, name) = (files.len() - done, path.to_string_lossy());
                 let fields =

@@ -120,7 +120,7 @@ impl Waiter {
                         "probing" => "analysing",
                         stage => stage,
                     };
-                    progress.work(stage, video.progress_permille);
+                    progress.waiting(stage, video.progress_permille, &video.waiting_because);
                     let polled = POLLED_AT_ONCE - self.turns.available_permits();
                     tokio::time::sleep(poll_pause(self.began.elapsed(), polled)).await;
                 }

@@ -4,6 +4,7 @@
 //! another node. Its media files can't replace the other node's, because their names contain their
 //! hashes. The manifest has a fixed name, so [`upload`] fences that write.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,12 +12,16 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::{LoseUnit, PublishUnit};
 use catalog::render::generation::{Stage, UnitState};
+use catalog::render::scheduler::PUBLISHING_TASK;
 use coordinator::raft;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use media::hls::names;
 use node_storage::bandwidth;
 use node_storage::origin::Origin;
 use node_telemetry::metrics;
+use protocol::cluster::node_status::ProblemKind;
+use protocol::id::GenerationId;
+use protocol::job::Unit;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
@@ -31,6 +36,7 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
     changes.mark_changed();
     let (mut read_at, mut took) = (Instant::now(), Duration::ZERO);
     let mut queue = Queue::default();
+    let mut failures = Failures::default();
     let mut running = FuturesUnordered::new();
     loop {
         let can_start = context.can_change(&is_ours);
@@ -38,11 +44,20 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
             running.push(publish(context, unit));
         }
         tokio::select! {
-            Some((unit, outcome)) = running.next() => queue.finish(unit, outcome, Instant::now()),
+            Some((attempt, outcome)) = running.next() => {
+                let unit = attempt.finished;
+                let is_repeated = failures.record(attempt);
+                // An outage that the monitor hasn't confirmed by now concerns only this unit, which
+                // may be too large for the origin. The units behind it must get their turn.
+                let is_alone = is_repeated && context.origin.publish_problem().is_none();
+                let outcome = if is_alone { Outcome::Failed } else { outcome };
+                queue.finish(unit, outcome, Instant::now());
+            }
             () = next_change(&mut changes, read_at, took, TICK) => {
                 read_at = Instant::now();
                 let all = finished(context);
                 metrics::publish_waiting(all.len());
+                health::report_ability(ProblemKind::Task, PUBLISHING_TASK, failures.problem(&all));
                 let is_remote = context.link.origin_is_remote();
                 let backlog_bytes = if is_remote { outbox_bytes(context) } else { 0 };
                 context.link.set_backlog(bandwidth::Queue::RenditionsOut, backlog_bytes);
@@ -55,6 +70,51 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
                 changes.mark_changed();
             }
         }
+    }
+}
+
+/// One attempt to publish a unit.
+#[derive(Debug)]
+pub(super) struct Attempt {
+    finished: Finished,
+    /// Why it failed, as a clause; `None` also if it only has to wait for the catalogue or a move.
+    error: Option<String>,
+}
+
+/// The units whose last attempt has failed. The monitor's small test write can succeed meanwhile.
+#[derive(Debug, Default)]
+struct Failures(BTreeMap<(GenerationId, Unit), Failure>);
+
+#[derive(Debug)]
+struct Failure {
+    /// The last error, as a clause.
+    error: String,
+    is_repeated: bool,
+}
+
+impl Failures {
+    /// Records the result of an attempt. Returns whether this one and the one before have failed.
+    fn record(&mut self, Attempt { finished, error }: Attempt) -> bool {
+        let key = (finished.generation, finished.unit);
+        let is_repeated = self.0.remove(&key).is_some();
+        let Some(error) = error else {
+            return false;
+        };
+
+        self.0.insert(key, Failure { error, is_repeated });
+        is_repeated
+    }
+
+    /// Forgets the units that have left the `outbox`, and returns the error of one that keeps failing.
+    fn problem(&mut self, outbox: &[Finished]) -> Option<String> {
+        if self.0.is_empty() {
+            return None;
+        }
+        let keys: BTreeSet<_> = outbox.iter().map(|it| (it.generation, it.unit)).collect();
+        self.0.retain(|key, _| keys.contains(key));
+
+        let repeated = self.0.values().find(|failure| failure.is_repeated);
+        repeated.map(|failure| failure.error.clone())
     }
 }
 
@@ -88,25 +148,34 @@ pub(super) fn outbox_bytes(context: &Context) -> u64 {
 }
 
 /// Publishes one unit, or reports it to the catalogue as lost.
-pub(super) async fn publish(context: &Context, finished: Finished) -> (Finished, Outcome) {
+pub(super) async fn publish(context: &Context, finished: Finished) -> (Attempt, Outcome) {
+    let attempt = |error| Attempt { finished, error };
     let Err(error) = try_publish(context, finished).await else {
-        return (finished, Outcome::Done);
+        return (attempt(None), Outcome::Done);
     };
     metrics::publish_failed();
     warn!(video = %finished.video, generation = %finished.generation, unit = %finished.unit, %error, "cannot publish a unit, trying again");
-    let is_outage = match &error {
-        Error::Catalog(_) | Error::Moving => return (finished, Outcome::Failed),
-        Error::Origin(error) | Error::Upload(uploader::Error::Origin(error)) => error.is_outage(),
-        Error::Unmounted => true,
-        _ => false,
+
+    let (is_outage, clause) = match &error {
+        Error::Catalog(_) | Error::Moving => return (attempt(None), Outcome::Failed),
+        Error::Origin(error) | Error::Upload(uploader::Error::Origin(error)) => {
+            let (url, reason) = (context.origin.url(), error.reason());
+            (
+                error.is_outage(),
+                format!("the origin at {url} cannot be written ({reason})"),
+            )
+        }
+        Error::Unmounted => (true, error.to_string()),
+        _ => (false, error.to_string()),
     };
     context.failure.notify_one();
+
     let outcome = if is_outage {
         Outcome::Outage
     } else {
         Outcome::Failed
     };
-    (finished, outcome)
+    (attempt(Some(clause)), outcome)
 }
 
 async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error> {
@@ -126,6 +195,8 @@ async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error>
             if let Err(error) = keep(context, finished, &folder).await {
                 warn!(%video, %generation, %unit, %error, "cannot keep a unit at this site");
             }
+            // A move may have paused publishing meanwhile, and would miss this unit.
+            context.confirm_open()?;
             Command::PublishUnit(PublishUnit {
                 generation,
                 unit,
@@ -247,4 +318,33 @@ async fn upload(
     uploader::write_manifest(origin, &key, bytes, standing).await?;
     context.confirm_mounted().await?;
     Ok(Some(manifest.size_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::VideoId;
+
+    use super::*;
+
+    #[test]
+    fn a_unit_that_keeps_failing_is_reported_until_it_leaves_the_outbox() {
+        let [large, small] = [Unit::Subclip, Unit::Stills].map(|unit| Finished {
+            video: VideoId::LEAST,
+            generation: GenerationId::LEAST,
+            unit,
+            epoch: 1,
+            is_on_demand: false,
+        });
+        let mut failures = Failures::default();
+        let mut problem_after = |finished, error: Option<&str>| {
+            let error = error.map(str::to_owned);
+            failures.record(Attempt { finished, error });
+            failures.problem(&[large, small])
+        };
+
+        assert_eq!(problem_after(large, Some("full")), None);
+        assert_eq!(problem_after(large, Some("full")).unwrap(), "full");
+        assert_eq!(problem_after(small, None).unwrap(), "full");
+        assert_eq!(failures.problem(&[small]), None);
+    }
 }

@@ -13,6 +13,7 @@
 )]
 
 pub mod avoidance;
+mod blocked;
 pub mod demand;
 mod duplicate;
 pub mod estimate;
@@ -30,7 +31,6 @@ mod publishing;
 pub mod reason;
 pub mod retry;
 pub mod short_videos;
-pub mod space;
 mod speed;
 mod stall;
 mod transfer;
@@ -46,13 +46,14 @@ use protocol::time::Timestamp;
 use crate::Command;
 use crate::cluster::pool::{Departure, PoolCommand};
 use crate::render::job::Placement;
+pub use blocked::Blocked;
 pub use history::History;
 use obstacle::Rules;
 pub use on_demand::{OnDemandView, on_demand_obstacle};
 use placement::Planned;
-pub use publishing::{playlist_writer, unpublished_because};
+pub use publishing::{PUBLISHING_TASK, playlist_writer, publishing_failure, unpublished_because};
 pub use reason::{Forecast, placed_because, waiting_because};
-pub use stall::video_waiting_because;
+pub use stall::{files_waiting_because, video_waiting_because};
 pub use view::View;
 use view::{Load, RenderedUnit, RunningJob};
 

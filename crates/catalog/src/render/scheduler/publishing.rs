@@ -10,6 +10,19 @@ use super::view::{FRESH_FOR, View};
 use crate::Catalog;
 use crate::cluster::node::Role;
 
+/// The name of the problem in the status report of a node whose finished units keep failing.
+pub const PUBLISHING_TASK: &str = "publishing";
+
+/// Why a node can't publish some of its units, although its test writes succeed, as a clause.
+///
+/// The scheduler ignores this. A file that is too large for the origin would fail on every node, so
+/// rendering it again elsewhere would never end.
+pub fn publishing_failure(report: &StatusReport) -> Option<&str> {
+    let mut problems = report.problems.iter();
+    let failure = problems.find(|problem| problem.name == PUBLISHING_TASK)?;
+    report.publish_problem.is_none().then_some(&failure.text)
+}
+
 /// The node that writes playlists: the leader, unless it can't publish and another online voter or
 /// learner can.
 pub fn playlist_writer(

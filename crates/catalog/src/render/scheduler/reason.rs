@@ -21,6 +21,8 @@ use crate::transcript::recognition::NO_ENGINE;
 /// Maximum number of nodes, and of pools, that are listed by name.
 pub(super) const NODES_NAMED_MAX: usize = 8;
 
+const INSTALL_ENCODER: &str = "`reelmesh doctor` on the node's machine says what to install";
+
 /// What the scheduler would do now.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Forecast {
@@ -80,7 +82,7 @@ pub(super) fn explain(
             .values()
             .all(|node| !node.can_encode && !node.is_starting)
     {
-        return vec!["No node has a working encoder.".to_owned()];
+        return vec![format!("No node has a working encoder; {INSTALL_ENCODER}.")];
     }
     if view.nodes.values().all(|node| node.lacks_engine_for(job)) {
         return vec![NO_ENGINE.to_owned()];
@@ -374,7 +376,7 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             format!("Node {name} is offline; it was last seen at {time} UTC.")
         }
         Obstacle::Starting => format!("Node {name} is starting and is testing its encoders."),
-        Obstacle::CannotEncode => format!("Node {name} has no working encoder."),
+        Obstacle::CannotEncode => format!("Node {name} has no working encoder; {INSTALL_ENCODER}."),
         Obstacle::CannotEncodeAv1 => {
             format!("Node {name} has no AV1 encoder; install GStreamer's svtav1enc on it.")
         }
@@ -430,7 +432,9 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
                 "Node {name} is being used for other work; it will accept jobs again when it is idle."
             )
         }
-        Obstacle::Draining => format!("Node {name} is draining and is not accepting new jobs."),
+        Obstacle::Draining => format!(
+            "Node {name} is draining; run `reelmesh nodes drain {name} --undo` to let it accept jobs."
+        ),
         Obstacle::NoReplica => {
             format!(
                 "Node {name} can't burn in subtitles, because it has no replica of the catalogue."

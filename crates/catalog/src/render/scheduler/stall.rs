@@ -1,8 +1,8 @@
-//! Pure: explains why a video that is being rendered is not progressing.
+//! Pure: explains why a video or a file that is being rendered is not progressing.
 
 use std::collections::BTreeSet;
 
-use protocol::id::{NodeId, VideoId};
+use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::obstacle::{Obstacle, Rules};
@@ -11,7 +11,7 @@ use super::reason::{Forecast, NODES_NAMED_MAX, obstacle_sentence, waiting_becaus
 use super::view::{NodeView, View};
 use crate::Catalog;
 use crate::cluster::node::Role;
-use crate::render::generation::{Generation, UnitState};
+use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::job::{Job, Kind, State};
 
 /// Publishing counts as progress for this long after the last job, unless a problem is known.
@@ -37,36 +37,81 @@ pub fn video_waiting_because(
             Kind::Unit { generation, .. } => video.building == Some(generation),
         })
         .collect();
+    let rules = Rules::new(view, now);
+    let generation = video.building.and_then(|id| catalog.generation(id));
+    let generations: Vec<&Generation> = generation.map(AsRef::as_ref).into_iter().collect();
+    let Some(mut sentences) = explain(catalog, rules, forecast, &jobs, &generations) else {
+        return Vec::new();
+    };
+
+    if generation.is_some_and(|generation| generation.is_whole()) {
+        let waiting = "Waiting for the playlists to be written to the origin.";
+        sentences.extend(completion_sentences(rules, &jobs, waiting));
+    }
+    sentences
+}
+
+/// Like [`video_waiting_because`], for the files of a proxy, a subclip, a pull or a string-out.
+pub fn files_waiting_because(
+    catalog: &Catalog,
+    view: &View,
+    forecast: &Forecast,
+    files: &[GenerationId],
+    now: Timestamp,
+) -> Vec<String> {
+    let files = files.iter().filter_map(|id| catalog.generation(*id));
+    let files: Vec<&Generation> = files
+        .map(AsRef::as_ref)
+        .filter(|file: &&Generation| file.stage == Stage::Building)
+        .collect();
+    let jobs = files.iter().flat_map(|file| catalog.jobs_of_file(file.id));
+    let jobs: Vec<&Job> = jobs.map(AsRef::as_ref).collect();
+    let pieces = files.iter().filter_map(|file| catalog.pieces_of(file.id));
+    let mut generations = files.clone();
+    generations.extend(pieces.map(AsRef::<Generation>::as_ref));
+
+    let rules = Rules::new(view, now);
+    let Some(mut sentences) = explain(catalog, rules, forecast, &jobs, &generations) else {
+        return Vec::new();
+    };
+
+    if files.iter().any(|file| file.is_whole()) {
+        let waiting = "Waiting for the finished file to be published.";
+        sentences.extend(completion_sentences(rules, &jobs, waiting));
+    }
+    sentences
+}
+
+/// Explains `jobs`, and the unpublished units of `generations`; `None` if a job is progressing.
+fn explain(
+    catalog: &Catalog,
+    rules: Rules<'_>,
+    forecast: &Forecast,
+    jobs: &[&Job],
+    generations: &[&Generation],
+) -> Option<Vec<String>> {
+    let Rules { view, now, .. } = rules;
     let at_work: BTreeSet<NodeId> = jobs
         .iter()
         .flat_map(|job| [view.running.get(&job.id), view.duplicates.get(&job.id)])
         .flatten()
         .map(|attempt| attempt.node)
         .collect();
-    let stalled = at_work
+    let mut sentences = at_work
         .iter()
         .filter_map(|id| view.nodes.get(id))
         .map(|node| stalled_sentence(node, now))
-        .collect::<Option<Vec<String>>>();
-    let Some(mut sentences) = stalled else {
-        return Vec::new();
-    };
+        .collect::<Option<Vec<String>>>()?;
     sentences.truncate(NODES_NAMED_MAX);
+
     let parked = jobs.iter().find(|job| job.is_parked);
     match parked.and_then(|job| catalog.parked_because(job, now)) {
         Some(sentence) => sentences.push(sentence),
-        None => sentences.extend(queue_sentences(view, forecast, &jobs, now)),
+        None => sentences.extend(queue_sentences(view, forecast, jobs, now)),
     }
-    if let Some(generation) = video.building.and_then(|id| catalog.generation(id)) {
-        let finished_at = jobs.iter().filter_map(|job| job.finished_at).max();
-        let is_overdue = finished_at.is_none_or(|at| now.since(at) > PUBLISHED_WITHIN);
-        sentences.extend(publishing_sentences(
-            Rules::new(view, now),
-            generation,
-            is_overdue,
-        ));
-    }
-    sentences
+
+    sentences.extend(publishing_sentences(rules, jobs, generations));
+    Some(sentences)
 }
 
 /// Says why the attempts on `node` are standing still; `None` if they aren't.
@@ -93,7 +138,8 @@ fn queue_sentences(view: &View, forecast: &Forecast, jobs: &[&Job], now: Timesta
     for is_due in [true, false] {
         let queued = jobs
             .iter()
-            .filter(|job| job.state == State::Waiting && (job.not_before <= now) == is_due);
+            .filter(|job| job.state == State::Waiting && !job.awaits_pieces())
+            .filter(|job| (job.not_before <= now) == is_due);
         let first = queued.min_by_key(|job| (!view.waiting.contains_key(&job.id), job.not_before));
         match first {
             Some(job) if view.waiting.contains_key(&job.id) => {
@@ -108,25 +154,36 @@ fn queue_sentences(view: &View, forecast: &Forecast, jobs: &[&Job], now: Timesta
     sentences
 }
 
+/// Whether the results of `jobs` should have been published by now.
+fn is_overdue(jobs: &[&Job], now: Timestamp) -> bool {
+    let finished_at = jobs.iter().filter_map(|job| job.finished_at).max();
+    finished_at.is_none_or(|at| now.since(at) > PUBLISHED_WITHIN)
+}
+
+/// Explains a generation whose units are all published, starting with the sentence `waiting`.
+fn completion_sentences(rules: Rules<'_>, jobs: &[&Job], waiting: &str) -> Vec<String> {
+    let Rules { view, now, .. } = rules;
+    let writer = view.nodes.values().find(|node| {
+        node.role != Role::Worker && node.is_fresh(now) && node.publish_problem.is_some()
+    });
+    let problem = writer.filter(|_| !rules.has_publisher);
+    let problem = problem.map(|node| unpublished_because(view, node.id, now));
+
+    let waiting = (is_overdue(jobs, now) || problem.is_some()).then(|| waiting.to_owned());
+    waiting.into_iter().chain(problem).collect()
+}
+
+/// Explains the units that are still on their nodes.
 fn publishing_sentences(
     rules: Rules<'_>,
-    generation: &Generation,
-    is_overdue: bool,
+    jobs: &[&Job],
+    generations: &[&Generation],
 ) -> Vec<String> {
     let Rules { view, now, .. } = rules;
-    if generation.is_whole() {
-        let writer = view.nodes.values().find(|node| {
-            node.role != Role::Worker && node.is_fresh(now) && node.publish_problem.is_some()
-        });
-        let problem = writer.filter(|_| !rules.has_publisher);
-        let problem = problem.map(|node| unpublished_because(view, node.id, now));
-        let waiting = (is_overdue || problem.is_some())
-            .then(|| "Waiting for the playlists to be written to the origin.".to_owned());
-        return waiting.into_iter().chain(problem).collect();
-    }
-    let holders: BTreeSet<NodeId> = generation
-        .units
-        .values()
+    let is_overdue = is_overdue(jobs, now);
+    let holders: BTreeSet<NodeId> = generations
+        .iter()
+        .flat_map(|generation| generation.units.values())
         .filter_map(|state| match state {
             UnitState::Rendered { node, .. } => Some(*node),
             UnitState::Pending | UnitState::Published { .. } => None,

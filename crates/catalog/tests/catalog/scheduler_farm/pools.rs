@@ -10,7 +10,8 @@ use catalog::render::job::Class;
 use catalog::render::priority::{PriorityCommand, SetPriority};
 use catalog::render::scheduler::view::{NodeView, WaitingJob};
 use catalog::render::scheduler::{
-    Decision, Forecast, History, View, demand, plan, playlist_writer, space, video_waiting_because,
+    Blocked, Decision, Forecast, History, View, demand, plan, playlist_writer,
+    video_waiting_because,
 };
 use catalog::snapshot::Record;
 use catalog::transcript::recognition::RecognitionCommand;
@@ -36,6 +37,16 @@ fn last_sentence(view: &View) -> String {
     waiting_because(view, job, at_ms(0))
         .pop()
         .expect("it has a reason")
+}
+
+#[test]
+fn a_job_that_waits_for_a_pool_to_scale_up_is_not_blocked() {
+    let mut view = pool_view(0, vec![pool_job(1)]);
+    node_mut(&mut view, 1).slots = 0;
+    assert_eq!(Blocked::of(&view, at_ms(0)).jobs, 0);
+
+    view.pools_without_token.insert(0);
+    assert_eq!(Blocked::of(&view, at_ms(0)).jobs, 1);
 }
 
 #[test]
@@ -337,7 +348,7 @@ fn a_worker_with_a_full_disk_is_replaced_and_its_jobs_wait_for_space() {
         let view = View::of(&world.catalog, reports, at_ms(0));
         (
             demand.workers_wanted,
-            space::bytes_waiting(&view, at_ms(0)) > 0,
+            Blocked::of(&view, at_ms(0)).waiting_for_space_bytes > 0,
         )
     };
     let mut reports = reports(&world);
@@ -371,7 +382,7 @@ fn a_job_that_pools_cannot_run_names_the_obstacle_of_a_node_without_slots() {
     let voter = node_mut(&mut view, 1);
     (voter.slots, voter.draining) = (0, true);
     let draining = format!(
-        "Node {} is draining and is not accepting new jobs.",
+        "Node {0} is draining; run `reelmesh nodes drain {0} --undo` to let it accept jobs.",
         voter.name
     );
 

@@ -12,6 +12,7 @@ use api_types::cluster::node::Node;
 use catalog::Catalog;
 use catalog::archive::Tier;
 use catalog::render::job::Phase;
+use catalog::render::scheduler::{Blocked, PUBLISHING_TASK, publishing_failure};
 use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::{ArchiveReport, NodeProblem, ProblemKind, StatusReport};
 use protocol::format_level::FormatLevel;
@@ -52,6 +53,18 @@ impl Found {
             cause,
         });
     }
+
+    pub(super) fn add_blocked(&mut self, blocked: Blocked) {
+        let waiting_bytes = blocked.waiting_for_space_bytes;
+        self.add("ReelmeshWaitingForSpace", "renders", waiting_bytes);
+
+        self.0.extend(blocked.reason.map(|reason| Condition {
+            name: "ReelmeshJobsBlocked".to_owned(),
+            value: blocked.jobs,
+            cause: Some(reason),
+            ..Condition::default()
+        }));
+    }
 }
 
 /// One node's view of the cluster.
@@ -75,6 +88,9 @@ impl Cluster<'_> {
         self.check_archived_copies(found);
         let mut has_backup = false;
         for node in self.nodes.iter().filter(|node| node.state == "up") {
+            let lacks_encoder = lacks_encoder(self.catalog, node.id);
+            found.add("ReelmeshNoEncoder", &node.name, lacks_encoder);
+
             let report = self.live.vitals.get(&node.id);
             if let Some(report) = report {
                 check_report(found, node, report);
@@ -234,6 +250,12 @@ impl Cluster<'_> {
     }
 }
 
+/// Whether `node` should render, but none of its encoders has passed the test.
+pub(in crate::cluster) fn lacks_encoder(catalog: &Catalog, node: NodeId) -> bool {
+    let node = catalog.node(node);
+    node.is_some_and(|node| node.slots > 0 && node.encoders.is_empty() && !node.is_starting())
+}
+
 /// Whether files are waiting to be written to an archive, or to be restored from it.
 fn has_work(catalog: &Catalog, name: &str) -> bool {
     // An outdated index can wait until its tape is loaded for another reason.
@@ -259,6 +281,8 @@ fn check_problems(found: &mut Found, node: &str, problems: &[NodeProblem]) {
             ProblemKind::Uploads | ProblemKind::DataFolder => {
                 ("ReelmeshDataFolderUnusable", text.clone())
             }
+            // It has an alert of its own.
+            ProblemKind::Task if name == PUBLISHING_TASK => continue,
             ProblemKind::Task => ("ReelmeshTaskFailing", format!("{name}: {text}")),
         };
         causes.entry(alert).or_default().push(cause);
@@ -275,6 +299,9 @@ fn check_report(found: &mut Found, node: &Node, report: &StatusReport) {
     if is_worker && report.publish_problem.is_some() {
         let cause = report.publish_problem.clone();
         found.add_because("ReelmeshWorkerCannotPublish", name, cause);
+    }
+    if let Some(failure) = publishing_failure(report) {
+        found.add_because("ReelmeshPublishingFails", name, Some(failure.to_owned()));
     }
     let traffic = &report.site_traffic;
     let has_backlog =

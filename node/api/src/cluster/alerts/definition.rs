@@ -58,8 +58,12 @@ impl Definition {
             let placeholder = ["{{ $labels.", label, " }}"].concat();
             summary = summary.replace(&placeholder, &condition.subject);
         }
-        if let Some(cause) = &condition.cause {
-            summary = format!("{}: {cause}.", summary.trim_end_matches('.'));
+        match &condition.cause {
+            Some(sentences) if sentences.ends_with('.') => {
+                summary = format!("{summary} {sentences}");
+            }
+            Some(clause) => summary = format!("{}: {clause}.", summary.trim_end_matches('.')),
+            None => {}
         }
         Alert {
             name: condition.name.clone(),

@@ -18,7 +18,7 @@ use catalog::access::caller::Caller;
 use catalog::notify::NotifyCommand;
 use catalog::notify::alert::AlertCommand;
 use catalog::render::job::Phase;
-use catalog::render::scheduler::{View, space};
+use catalog::render::scheduler::{Blocked, View};
 use coordinator::raft::scheduling::date;
 use node_base::runtime::{blocking, now};
 use node_storage::deletion_guard;
@@ -31,6 +31,7 @@ use tracing::warn;
 use super::{connection, health, node};
 use crate::server::extract::Json;
 use crate::state::{Api, LiveStats};
+pub(super) use conditions::lacks_encoder;
 use conditions::{Cluster, Found};
 use definition::DEFINITIONS;
 use history::{History, Sample};
@@ -138,8 +139,8 @@ fn check(api: &Api) -> Outcome {
         });
         (catalog.firing_alerts().cloned().collect::<Vec<_>>(), queue)
     });
-    let waiting_bytes = queue.map_or(0, |view| space::bytes_waiting(&view, due_now));
-    found.add("ReelmeshWaitingForSpace", "renders", waiting_bytes);
+    let blocked = queue.map_or_else(Blocked::default, |view| Blocked::of(&view, due_now));
+    found.add_blocked(blocked);
 
     // A node without a majority has a wrong view of the other nodes.
     let has_majority = api.catalog.has_majority();
@@ -185,6 +186,18 @@ fn own_conditions(api: &Api, live: &LiveStats, monitor: &mut Monitor) -> Vec<Con
     }
     if let Some(problem) = health::origin_problem(api) {
         found.add_because("ReelmeshOriginDown", "", Some(problem));
+    }
+    if let Some(skew) = api.catalog.clock_skew() {
+        let others = if skew.is_outvoted {
+            "the clocks of most voters"
+        } else {
+            "another voter's clock"
+        };
+        found.add_because(
+            "ReelmeshClockWrong",
+            "",
+            Some(format!("it is {skew} {others}")),
+        );
     }
     let damaged = api.blobs.damaged().borrow().len();
     found.add("ReelmeshOriginalDamaged", "", damaged as u64);

@@ -23,6 +23,7 @@ use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::editing::pull::{PullCommand, RequestPull, Status};
+use catalog::render::scheduler::publishing_failure;
 use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::GenerationId;
@@ -34,12 +35,14 @@ use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::render::estimate::Estimator;
+use crate::render::stalled;
 use crate::server::extract::Json;
 use crate::state::Api;
 use crate::view::job::unpublished_on;
 
-/// Longest time for which a request waits until another file has finished.
-const WAIT: Duration = Duration::from_secs(20);
+/// Longest time for which a request waits until another file has finished. A client then
+/// learns why none has.
+const WAIT: Duration = Duration::from_secs(10);
 /// Shortest time between two checks, because a busy catalogue changes all the time.
 const CHECK_EVERY: Duration = Duration::from_millis(20);
 
@@ -80,6 +83,7 @@ pub(crate) async fn create(
     let estimate = snapshot.estimate(&api).await;
     Ok(Json(Pull {
         estimate,
+        waiting_because: stalled::explain_files(&api, &snapshot.pending()),
         ..snapshot.report(&api, &request, &cut)
     }))
 }
@@ -202,7 +206,13 @@ fn publishing_problem(api: &Api, files: &[GenerationId]) -> Option<String> {
         let jobs = files.iter().flat_map(|file| catalog.jobs_of_file(*file));
         let problem = jobs
             .filter_map(|job| unpublished_on(catalog, job))
-            .find_map(|holder| live.vitals.get(&holder)?.publish_problem.clone())?;
+            .filter_map(|holder| live.vitals.get(&holder))
+            .find_map(|report| {
+                report
+                    .publish_problem
+                    .as_deref()
+                    .or_else(|| publishing_failure(report))
+            })?;
 
         Some(format!(
             "The pull is waiting for the origin, because {}. It continues when the origin is back.",

@@ -117,6 +117,7 @@ pub(super) fn of(
         finished_files: finished as u64,
         is_finished,
         estimate: None,
+        waiting_because: Vec::new(),
         list_csv,
     }
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use api_types::Page;
 use api_types::editing::stringout::{NewStringout, Stringout, StringoutChange};
+use api_types::editing::subclip::SubclipStatus;
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -23,6 +24,7 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::render::stalled;
 use crate::server::client_clock::ClientClock;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
@@ -273,7 +275,17 @@ fn shown(api: &Api, id: StringoutId) -> Result<Json<Stringout>, Error> {
     let found = api
         .catalog
         .read(|catalog| Some(view::stringout::with_items(catalog, catalog.stringout(id)?)));
-    found
-        .map(Json)
-        .ok_or_else(|| Error::stringout_not_found(id))
+    let mut stringout = found.ok_or_else(|| Error::stringout_not_found(id))?;
+
+    if matches!(
+        stringout.status,
+        SubclipStatus::Queued | SubclipStatus::Rendering
+    ) {
+        let timeline = TimelineId::Stringout(id);
+        let files = api
+            .catalog
+            .read(|catalog| catalog.generations_of_timeline(timeline));
+        stringout.waiting_because = stalled::explain_files(api, &files);
+    }
+    Ok(Json(stringout))
 }

@@ -85,7 +85,7 @@ impl Saver<'_> {
         let mut running = FuturesUnordered::new();
         let mut poll: Option<LocalBoxFuture<'_, Result<Pull, Error>>> = None;
         let status = self.report.bars.status_line();
-        show_progress(&status, pull);
+        show_progress(&self.report.bars, &status, pull);
         self.enqueue(pull)?;
         loop {
             while running.len() < PARALLEL
@@ -119,7 +119,7 @@ impl Saver<'_> {
                     poll = None;
                     *pull = state?;
                     self.report.update(pull);
-                    show_progress(&status, pull);
+                    show_progress(&self.report.bars, &status, pull);
                     self.enqueue(pull)?;
                 }
             }
@@ -199,7 +199,9 @@ impl Saver<'_> {
     }
 }
 
-fn show_progress(status: &StatusLine, pull: &Pull) {
+fn show_progress(bars: &Bars, status: &StatusLine, pull: &Pull) {
+    bars.waiting("Pull", pull.finished_files, &pull.waiting_because);
+
     let files = table::count(pull.files.len() as u64, "file");
     let text = format!("{} of {files} rendered", pull.finished_files);
     status.set(estimate::with_estimate(&text, pull.estimate.as_ref()));

@@ -62,7 +62,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
     print_warnings(&stringout.name, &printed);
     let progress = Progress::new(
         &Bars::new(shared),
-        Path::new(""),
+        Path::new(&stringout.name),
         &table::printable(&stringout.name),
         1000,
     );
@@ -110,17 +110,22 @@ async fn wait(
 ) -> Result<Stringout, Error> {
     let path = format!("/stringouts/{}", stringout.id);
     loop {
-        match stringout.status {
+        let stage = match stringout.status {
             SubclipStatus::Ready => return Ok(stringout),
-            SubclipStatus::Queued => progress.work("queued", stringout.progress_permille),
-            SubclipStatus::Rendering => progress.work("rendering", stringout.progress_permille),
+            SubclipStatus::Queued => "queued",
+            SubclipStatus::Rendering => "rendering",
             SubclipStatus::Failed | SubclipStatus::Virtual => {
                 let changed =
                     || "the string-out was changed while it was being rendered".to_owned();
                 let message = stringout.error.map_or_else(changed, |error| error.message);
                 return Err(Error::new(Kind::Failed, message));
             }
-        }
+        };
+        progress.waiting(
+            stage,
+            stringout.progress_permille,
+            &stringout.waiting_because,
+        );
         tokio::time::sleep(POLL).await;
         stringout = client.fetch_with_retry(&path, &[]).await?;
     }

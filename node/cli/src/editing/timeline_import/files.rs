@@ -33,7 +33,7 @@ pub(super) async fn download(
     for (id, number) in ids.iter().zip(1..) {
         let subclip: Subclip = client.fetch(&format!("/clips/{id}"), &[]).await?;
         let name = subclip.name.clone();
-        match client.rendered(subclip).await {
+        match client.rendered(&bars, subclip).await {
             Ok(_) => {}
             Err(error) if error.kind() == Kind::Failed => {
                 print_notice(&format!("{name}: {error}"));

@@ -108,7 +108,7 @@ pub(super) async fn wait(
             fields["status"] = json!(VideoStatus::Rendering);
             fields
         });
-        progress.work("rendering", video.progress_permille);
+        progress.waiting("rendering", video.progress_permille, &video.waiting_because);
         tokio::time::sleep(poll_pause(began.elapsed(), 1).max(POLL_MIN)).await;
     };
     progress.clear();

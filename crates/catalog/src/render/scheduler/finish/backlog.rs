@@ -18,9 +18,9 @@ use crate::Catalog;
 use crate::index::QueueKey;
 use crate::persistent::Set;
 use crate::render::job::{Class, Job, Kind, Work};
+use crate::render::scheduler::blocked::{idle_obstacle, reasons};
 use crate::render::scheduler::obstacle::Rules;
-use crate::render::scheduler::reason::{Forecast, explain};
-use crate::render::scheduler::view::{NodeView, Project, WAITING_MAX, WaitingJob};
+use crate::render::scheduler::view::{Project, WAITING_MAX, WaitingJob};
 
 /// A large farm gets a larger sample than the scheduler's, so that it still fills the slots.
 const SAMPLED_PER_SLOT: usize = 4;
@@ -315,17 +315,12 @@ fn companion_of<'a>(catalog: &'a Catalog, piece: &Job) -> Option<&'a Arc<Job>> {
 
 /// Says why no node can run `job`, even with free slots.
 fn obstacle(rules: Rules<'_>, job: &WaitingJob) -> Option<Arc<str>> {
-    let Rules { view, now, .. } = rules;
-    if rules.has_source(job) && view.nodes.values().any(|node| can_run(rules, node, job)) {
+    let mut nodes = rules.view.nodes.values();
+    if rules.has_source(job) && nodes.any(|node| idle_obstacle(rules, node, job).is_none()) {
         return None;
     }
 
-    // A backoff would be given as the reason.
-    let due = WaitingJob {
-        due: now,
-        ..job.clone()
-    };
-    let sentences = explain(view, &Forecast::default(), &due, now);
+    let sentences = reasons(rules, job);
     let first = sentences.first().map_or("", String::as_str);
     Some(blocked_because(first))
 }
@@ -333,17 +328,10 @@ fn obstacle(rules: Rules<'_>, job: &WaitingJob) -> Option<Arc<str>> {
 fn usable_slots(rules: Rules<'_>, job: &WaitingJob) -> BTreeSet<Slot> {
     let mut slots = BTreeSet::new();
     for node in rules.view.nodes.values() {
-        if can_run(rules, node, job) {
+        if idle_obstacle(rules, node, job).is_none() {
             let offered = PROCESSORS.into_iter().filter(|it| node.offers(*it, job));
             slots.extend(offered.map(|processor| (node.id, processor)));
         }
     }
     slots
-}
-
-fn can_run(rules: Rules<'_>, node: &NodeView, job: &WaitingJob) -> bool {
-    if node.slots == 0 && job.needs_permanent_node {
-        return rules.obstacle_without_slot(node, job).is_none();
-    }
-    rules.lasting_obstacle(node, job).is_none()
 }
