@@ -76,7 +76,7 @@ cold-build: ## As root, try make run, test and package in an empty Debian 12 and
 	@scripts/setup.sh cold-build
 	@for version in $(or $(ONLY),12 13); do tests/cold-build.sh $$version $(ARGS) || exit; done
 
-release-check: ## Run every long test at its short size with one binary; resumes, and takes about 150 minutes
+release-check: ## Run every long test at its short size with one binary; resumes, and takes about 180 minutes
 	@$(WITH_TOOLS) node tests/run-release-check.mjs $(if $(LIST),--status,--only '$(ONLY)' --jobs $(or $(JOBS),1))
 
 release: ## Build and tag a release after its check: make release VERSION=1.2.0 [DRY_RUN=1]

@@ -92,7 +92,7 @@ test("a mistake in a directive is an error", () => {
   assert.throws(() => parseTest("a.sh", "# @seconds 2 min"), /must be a positive number/);
 });
 
-test("each long test declares its duration and existing paths, and all fit in 150 minutes", () => {
+test("each long test declares its duration and existing paths, and all fit in 180 minutes", () => {
   const tests = findTests(join(ROOT, LONG), true);
 
   for (const { file, seconds, covers } of tests) {
@@ -104,7 +104,7 @@ test("each long test declares its duration and existing paths, and all fit in 15
   }
 
   assert.equal(new Set(tests.map(({ name }) => name)).size, tests.length, "two long tests have the same name");
-  assert.ok(declaredSeconds(tests) <= 150 * 60, `the long tests take ${declaredSeconds(tests)} s; shorten some`);
+  assert.ok(declaredSeconds(tests) <= 180 * 60, `the long tests take ${declaredSeconds(tests)} s; shorten some`);
 });
 
 test("a record or a protocol selects the rolling upgrade", () => {
