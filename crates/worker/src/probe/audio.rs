@@ -146,6 +146,15 @@ pub(super) fn correct_channels(track: &mut AudioTrack, decoded: &gst::Caps) {
     }
 }
 
+/// The bit depth of a decoder's output; 0 unless it has integers. Demuxers don't report the depth of
+/// lossless codecs, and outputs with PCM audio must keep it.
+pub(super) fn decoded_bits(decoded: &gst::Caps) -> u16 {
+    let info = gst_audio::AudioInfo::from_caps(decoded).ok();
+    let integers = info.filter(gst_audio::AudioInfo::is_integer);
+    // libav's decoders put 24 bits into 32-bit integers.
+    integers.map_or(0, |_| sample_bits(decoded).min(24))
+}
+
 /// Title of the track from its tags.
 fn title(stream: &Stream) -> Option<String> {
     let title = stream.tags.iter().find_map(|tags| {

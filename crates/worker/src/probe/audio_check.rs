@@ -11,6 +11,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::{AudioTrack, Probe};
 use protocol::worker::AudioOutput;
 
+use super::audio::decoded_bits;
 use crate::audio::{lock, pipeline};
 use crate::elements::is_audio_decodable;
 use crate::input::Input;
@@ -37,6 +38,8 @@ struct Trial {
     decoded_ns: u64,
     /// The format of the first decoded samples.
     caps: Option<gst::Caps>,
+    /// Their bit depth before the conversion to floating point.
+    sample_bits: u16,
 }
 
 /// Skips the audio tracks of `probe` that can't be decoded, and fits the video to the others.
@@ -72,6 +75,9 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
         }
         if let Some(caps) = trial.as_ref().and_then(|trial| trial.caps.as_ref()) {
             super::audio::correct_channels(&mut probe.audio[usize::from(position)], caps);
+        }
+        if let Some(trial) = trial.as_ref().filter(|_| track.sample_bits == 0) {
+            probe.audio[usize::from(position)].sample_bits = trial.sample_bits;
         }
         let start = trial.and_then(|trial| trial.start_ns).unwrap_or(0);
         let end = start.saturating_add_unsigned(track.duration_ns);
@@ -154,6 +160,18 @@ fn decoder(probe: &Probe, position: u16) -> Option<Pipeline> {
     pipeline::decode(probe, &[output]).ok()
 }
 
+/// The caps that enter the last `audioconvert` before `sink`.
+fn decoder_caps(sink: &gst_app::AppSink) -> Option<gst::Caps> {
+    let upstream = |element: &gst::Element| element.static_pad("sink")?.peer()?.parent_element();
+    let converter =
+        std::iter::successors(upstream(sink.upcast_ref()), upstream).find(|element| {
+            element
+                .factory()
+                .is_some_and(|it| it.name() == "audioconvert")
+        })?;
+    converter.static_pad("sink")?.current_caps()
+}
+
 impl Trial {
     fn has_passed(&self, track: &AudioTrack) -> bool {
         self.has_enough(track) || (1..=SILENT_PACKETS_MAX).contains(&self.packets)
@@ -194,7 +212,10 @@ impl Trial {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             let duration = sample.buffer().and_then(gst::BufferRef::duration);
             let mut trial = lock(&at_sink);
-            trial.caps = trial.caps.take().or_else(|| sample.caps_owned());
+            if trial.caps.is_none() {
+                trial.caps = sample.caps_owned();
+                trial.sample_bits = decoder_caps(sink).as_ref().map_or(0, decoded_bits);
+            }
             trial.decoded_ns += duration.map_or(0, gst::ClockTime::nseconds);
             if trial.has_enough(&facts) {
                 wake(sink);

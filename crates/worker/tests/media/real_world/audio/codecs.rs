@@ -282,3 +282,19 @@ fn flac_with_32_bits_plays_from_its_first_frame() {
         assert!((heard[at] - 0.25).abs() < 0.02, "{at}: {}", heard[at]);
     }
 }
+
+#[test]
+fn lossless_audio_keeps_its_bit_depth() {
+    let cases = [
+        ("a.mkv", "flac -sample_fmt s32", 24),
+        ("a.mkv", "flac -sample_fmt s16", 16),
+        ("a.mov", "alac -sample_fmt s32p", 24),
+        ("a.mkv", "truehd -strict -2 -sample_fmt s32", 24),
+        ("a.mkv", "aac", 0),
+    ];
+    for (name, codec, bits) in cases {
+        let options = format!("{VIDEO} {} {H264} -c:a {codec}", tone("0", "1"));
+        let probe = Source::new(name, &options).probe;
+        assert_eq!(probe.audio[0].sample_bits, bits, "{codec}");
+    }
+}
