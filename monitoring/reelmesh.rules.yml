@@ -99,8 +99,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Node {{ $labels.instance }} cannot access the origin."
-          description: "Run reelmesh doctor on its machine to find the cause. Finished renders are kept on the nodes and published when the origin is available again. If the origin is on a node that is down, videos play from their second copies; if that node is lost, run reelmesh origin move OTHER_NODE --lost."
+          summary: "Node {{ $labels.instance }} cannot read or write the origin."
+          description: "If the origin is full, add space or run reelmesh origin move. Otherwise, run reelmesh doctor on this node's machine to find the cause. Finished renders are kept on the nodes and published when the origin is available again. If the origin is on a node that is down, videos play from their second copies; if that node is lost, run reelmesh origin move OTHER_NODE --lost."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshOriginDown"
       - alert: ReelmeshWorkerCannotPublish
         expr: |-

@@ -15,7 +15,7 @@ use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::time::Timestamp;
 
 use crate::state::{Api, LiveStats};
-use crate::view::job::publishing_failure;
+use crate::view::job::{fetching, publishing_failure};
 use crate::view::{DOWN_AFTER, busy_cpus};
 
 /// Maximum number of slow or failing nodes that are named at once.
@@ -95,6 +95,7 @@ fn known_reasons(
     let mut reasons: BTreeSet<String> = failures.collect();
     if is_running {
         reasons.extend(jobs.iter().flat_map(|job| busy_cpus(catalog, figures, job)));
+        reasons.extend(jobs.iter().filter_map(|job| fetching(catalog, job, clock)));
     }
 
     (is_running || !reasons.is_empty()).then(|| reasons.into_iter().take(REASONS_MAX).collect())

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use api_types as body;
 use catalog::Catalog;
 use catalog::legacy::wording::reword;
-use catalog::library::video::Status;
+use catalog::library::video::{Status, Video};
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
@@ -15,7 +15,7 @@ use node_storage::bandwidth::limit_at;
 use protocol::failure::Failure;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::{Progress, Unit};
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 
 use super::node::node_name;
 use crate::state::LiveStats;
@@ -106,6 +106,23 @@ pub(crate) fn busy_cpus(
     job.attempt_nodes().filter(is_busy).map(move |node| {
         let name = node_name(catalog, node);
         format!("Rendering is slow, because other programs are using the CPU of {name}.")
+    })
+}
+
+/// Says which node is fetching the original, if `job` has reported no progress because of that.
+pub(crate) fn fetching(catalog: &Catalog, job: &Job, now: Timestamp) -> Option<String> {
+    /// A job reports its progress every few seconds.
+    const REPORTS_WITHIN: Span = Span::from_secs(8);
+
+    let State::Running { node, progress, .. } = job.state else {
+        return None;
+    };
+    let is_overdue = progress.done == 0 && now.since(job.started_at?) > REPORTS_WITHIN;
+    let lacks_file = |file: &Video| file.blob.is_some() && !catalog.holders(file).contains(&node);
+
+    (is_overdue && job.join.is_none() && catalog.inputs_of(job).any(lacks_file)).then(|| {
+        let name = node_name(catalog, node);
+        format!("The original is being transferred to {name}.")
     })
 }
 
@@ -357,5 +374,37 @@ pub(super) fn job_permille(figures: &LiveStats, job: &Job) -> u16 {
             live.max(progress.permille())
         }
         State::Waiting | State::Failed | State::Cancelled => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Command;
+    use catalog::command::AssignJob;
+    use testkit::commands;
+    use testkit::world::{World, add, at_ms, complete, node};
+
+    use super::*;
+
+    #[test]
+    fn a_job_without_progress_is_fetching_only_if_its_node_lacks_the_original() {
+        let reason = |on: u64, after_ms: i64| {
+            let mut world = World::at_level(protocol::format_level::FormatLevel::NEWEST);
+            for id in [1, 2] {
+                world.apply(at_ms(0), commands::announce(node(id)));
+            }
+            add(&mut world, 1, "a.mov", 0);
+            complete(&mut world, 1);
+            let id = world.catalog.jobs().next().unwrap().id;
+            let assign = AssignJob::new(id, NodeId(on), at_ms(15_000));
+            world.apply(at_ms(0), Command::AssignJob(assign));
+
+            let job = world.catalog.job(id).unwrap();
+            fetching(&world.catalog, job, at_ms(after_ms))
+        };
+
+        assert_eq!([reason(1, 9000), reason(2, 7000)], [None, None]);
+        let expected = "The original is being transferred to b.";
+        assert_eq!(reason(2, 9000).unwrap(), expected);
     }
 }

@@ -13,8 +13,9 @@ use crate::Error;
 
 pub(super) const CONTENT_TYPE: &str = "application/offset+octet-stream";
 
-/// Enough for a chunk at 56 kbit/s. TCP notices a dead connection much sooner.
-const TIMEOUT: Duration = Duration::from_mins(10);
+/// Enough for a chunk at 56 kbit/s, and for a node that reads 200 GB again after the last one. TCP
+/// notices a dead connection much sooner.
+const TIMEOUT: Duration = Duration::from_mins(30);
 
 impl Client {
     /// Sends a tus request with `token` instead of the client's, and returns the response's headers.

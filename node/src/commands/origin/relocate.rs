@@ -166,7 +166,9 @@ async fn wait(
             );
             return Err(match moving.step.as_str() {
                 "filling" => error,
-                _ => error.hint("the cluster still uses the old origin; to keep it, run `reelmesh origin move --cancel`"),
+                _ => error
+                    .hint("the cluster still uses the old origin; to keep it, run `reelmesh origin move --cancel`")
+                    .hint("if the old origin is permanently lost, run this command again with --lost"),
             });
         }
 
@@ -203,6 +205,9 @@ fn summary(from: &Location, to: &Location, is_lost: bool) -> String {
 
     if !is_lost {
         text = format!("{text} The old one at {from} is no longer used, and can be deleted.");
+        if from.url.starts_with("file://.") {
+            text.push_str(" That path is relative to the node's data folder.");
+        }
     }
     format!(
         "{text}\nIn cluster.toml on every machine, replace the origin's location with:\n\n[origin]\n{}",

@@ -347,10 +347,13 @@ impl KnownNodes {
             None if seen.is_empty() => Err(self.unreachable()),
             None => {
                 let why = nearest::why_none(size_bytes, &sightings);
-                Err(
-                    Error::new(Kind::Refused, format!("no node can store this file: {why}"))
-                        .hint("free up space on a node, or choose another with --server URL"),
-                )
+                let hint = if sightings.iter().all(|node| node.is_closed) {
+                    "a node that is draining accepts no uploads; run `reelmesh nodes drain NAME --undo`"
+                } else {
+                    "free up space on a node, or choose another with --server URL"
+                };
+                let message = format!("no node can store this file: {why}");
+                Err(Error::new(Kind::Refused, message).hint(hint))
             }
         }
     }
