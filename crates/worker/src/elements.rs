@@ -209,6 +209,15 @@ pub(crate) fn reducing_decoder(
     Ok(with_marker(&half_prores::element(video, format, threads)))
 }
 
+/// Parser and decoder of `track`, joined by `!`.
+pub(crate) fn track_decoder(track: &AudioTrack) -> Result<&'static str, Error> {
+    match (track.codec.as_str(), track.channels) {
+        // flacdec exchanges the centre and LFE of 7.1 with the rear channels.
+        ("flac", 8) => Ok("flacparse ! avdec_flac"),
+        (codec, _) => audio_decoder(codec),
+    }
+}
+
 /// Parser and decoder of an audio codec, joined by `!`. Add new codecs to `DECODABLE_CODECS` too.
 pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
     Ok(match codec {

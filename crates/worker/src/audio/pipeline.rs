@@ -16,7 +16,7 @@ use protocol::media::audio_roles::decide;
 use protocol::media::probe::Probe;
 use protocol::worker::AudioOutput;
 
-use crate::elements::{Error, audio_decoder, audio_entry, source};
+use crate::elements::{Error, audio_entry, source, track_decoder};
 use crate::pipeline::Pipeline;
 
 /// Sample rate of all published audio.
@@ -116,7 +116,7 @@ fn decode_with(
             text,
             " {} ! {} ! {conversion} ! appsink name={} sync=false async=false max-buffers=32",
             audio_entry(index),
-            audio_decoder(&audio.codec)?,
+            track_decoder(audio)?,
             Pipeline::sink(index),
         );
     }

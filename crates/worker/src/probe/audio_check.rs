@@ -54,7 +54,7 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
             continue;
         }
         // The result must not depend on which node probes the file.
-        crate::installed::require(crate::elements::audio_decoder(&track.codec)?)?;
+        crate::installed::require(crate::elements::track_decoder(&track)?)?;
         let indexed = indexed.get(usize::from(position)).cloned().flatten();
         let is_pcm = track.codec.starts_with("pcm") || track.codec == AudioTrack::ISO_PCM;
         // PCM needs no decoder, and all tracks of an MXF file start together.

@@ -26,8 +26,8 @@ use protocol::worker::{FileStep, ProxyTask, Recording};
 
 use super::master;
 use crate::elements::{
-    Error, audio_decoder, audio_entry, downscaled_decoder, entry, is_audio_decodable,
-    reducing_decoder, source, turned, video_decoder,
+    Error, audio_entry, downscaled_decoder, entry, is_audio_decodable, reducing_decoder, source,
+    track_decoder, turned, video_decoder,
 };
 use crate::encode::encoder::hardware_intra;
 use crate::gpu::elements::{PROGRESSIVE, proxy_decoder};
@@ -557,7 +557,7 @@ fn audio(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan,
     let text = format!(
         "{} ! {} ! audioconvert dithering=none noise-shaping=none ! audioresample quality=6 ! capsfilter caps=\"{caps}\" ! appsink name={} sync=false async=false max-buffers=32",
         audio_entry(0),
-        audio_decoder(&track.codec)?,
+        track_decoder(track)?,
         Pipeline::sink(0),
     );
     Ok(PcmTrackPlan {

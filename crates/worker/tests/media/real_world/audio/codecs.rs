@@ -298,3 +298,14 @@ fn lossless_audio_keeps_its_bit_depth() {
         assert_eq!(probe.audio[0].sample_bits, bits, "{codec}");
     }
 }
+
+#[test]
+fn flac_with_eight_channels_keeps_their_order() {
+    let audio = "-f lavfi -i aevalsrc=0.1|0.2|0.3|0.4|0.5|0.6|0.7|0.8:c=7.1:s=48000:d=1";
+    let source = Source::new("a.mkv", &format!("{VIDEO} {audio} {H264} -c:a flac"));
+    let (_folder, proxy) = source.proxy();
+
+    let levels = floats(&decoded(&proxy, "-f f32le"));
+    let tenths: Vec<String> = levels[..8].iter().map(|it| format!("{it:.1}")).collect();
+    assert_eq!(tenths.join(" "), "0.1 0.2 0.3 0.4 0.5 0.6 0.7 0.8");
+}
