@@ -1,3 +1,5 @@
+//! Tests budgets at the sizes of real footage.
+
 use proptest::prelude::*;
 use protocol::media::probe::Keyframes;
 use protocol::media::{FrameRate, Resolution};

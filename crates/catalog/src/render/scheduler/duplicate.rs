@@ -24,6 +24,9 @@ const SAVING_MIN_MS: u64 = 2000;
 /// Factor on the estimate for a job whose speed no node has measured. Difficult sources take several
 /// times the assumed time on every node.
 const UNMEASURED_MARGIN: u64 = 8;
+/// Above this much disk space, a job whose speed isn't measured mostly copies data, as a join does.
+/// Its estimate is then far too low, and a duplicate would only compete for the disks and the network.
+const LARGE_BYTES: u64 = 1 << 30;
 /// Duplicates of late attempts use at most one in this many slots. If all attempts are late because
 /// of a shared bottleneck, more would only add to its load.
 const SLOTS_PER_DUPLICATE: u64 = 10;
@@ -105,7 +108,8 @@ pub(super) fn plan(rules: Rules<'_>, mut loads: BTreeMap<NodeId, Load>) -> Vec<D
         };
         let is_late = now.since(attempt.started_at).as_millis() >= own_ms / 2
             && remaining_ms >= own_ms.saturating_mul(2).saturating_add(saving_ms);
-        if is_suspended || is_late {
+        let has_estimate = job.workload.is_some() || job.result_bytes < LARGE_BYTES;
+        if is_suspended || (is_late && has_estimate) {
             decisions.push(Decision::Duplicate {
                 job: job.id,
                 epoch: attempt.epoch,

@@ -45,6 +45,18 @@ fn only_a_clearly_late_attempt_is_duplicated() {
     assert!(duplicated_on(&farm(1, 0, 200)).is_empty());
 }
 
+#[test]
+fn the_join_of_a_large_file_is_not_duplicated() {
+    let mut view = farm(1, 1, 1);
+    for (disk_bytes, expected) in [(1 << 20, 1), (2 << 30, 0)] {
+        for job in view.duplicable.values_mut() {
+            (job.workload, job.megapixels, job.result_bytes) = (None, 1, disk_bytes);
+        }
+        node_mut(&mut view, 101).disk_free_bytes = None;
+        assert_eq!(duplicated_on(&view).len(), expected);
+    }
+}
+
 /// Regression: a 20 s video took 321 s on a paused node although another node was idle.
 #[test]
 fn the_job_of_a_paused_node_is_duplicated_whatever_its_progress() {
