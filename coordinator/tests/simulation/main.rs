@@ -879,7 +879,7 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
 
 #[test]
 fn uploads_at_a_disconnected_site_arrive_exactly_once() {
-    let outcomes = run_all(seeds(2), Scenario::Sites);
+    let outcomes = run_all(seeds(8), Scenario::Sites);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())

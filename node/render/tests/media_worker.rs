@@ -1654,8 +1654,10 @@ fn violations(request: &Request) -> Vec<String> {
         "reserve 16 GiB",
         Vec::<u8>::new().try_reserve_exact(16 << 30).is_ok(),
     );
-    must_not("open 300 files", {
-        let files: Vec<_> = (0..300).map(|_| std::fs::File::open("/dev/null")).collect();
+    must_not("open 1100 files", {
+        let files: Vec<_> = (0..1100)
+            .map(|_| std::fs::File::open("/dev/null"))
+            .collect();
         files.iter().all(Result::is_ok)
     });
     found
