@@ -153,6 +153,12 @@ pub(super) async fn final_card(
 ) -> Option<Card> {
     let path = format!("/cards/{}", folder.card?);
     let waits = choices.args.wait || choices.args.wait_safe;
+    // The card's status is printed even if the exit status doesn't depend on it.
+    let expected = if choices.args.wait_safe {
+        Requirement::SafeToErase
+    } else {
+        Requirement::of(choices)
+    };
     let began = Instant::now();
     let mut limit = None;
     let mut card: Option<Card> = None;
@@ -166,10 +172,7 @@ pub(super) async fn final_card(
 
         let wait = if waits && card.as_ref().is_some_and(|card| card.verifying_files > 0) {
             *limit.get_or_insert_with(|| backup_time(files))
-        } else if Requirement::of(choices)
-            .check(folder, card.as_ref())
-            .is_err()
-        {
+        } else if expected.check(folder, card.as_ref()).is_err() {
             LAG_MAX
         } else {
             return card;
