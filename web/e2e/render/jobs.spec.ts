@@ -208,6 +208,8 @@ inEachLayout(() => {
     await button(page, /^Show jobs.*New/)
       .first()
       .click();
+    // The click has scrolled the page, which can leave a button half under the top bar.
+    await page.evaluate(() => scrollTo(0, 0));
     await expectAccessibleWith(page, ".job");
     await button(page.locator(".job"), /^More actions for /)
       .first()

@@ -34,8 +34,7 @@ use crate::transcript::{label, times_ms};
 const CACHE: &str = "public, max-age=60, stale-if-error=604800";
 
 /// How long a request waits for transcripts. It then omits them, so that the video still plays.
-/// Tests wait longer, so that a busy machine doesn't change their results.
-const TEXT_WAIT: Duration = Duration::from_secs(if cfg!(test) { 30 } else { 2 });
+const TEXT_WAIT: Duration = Duration::from_secs(2);
 
 /// How long the read continues after that, to fill the cache of transcripts.
 const TEXT_READ_MAX: Duration = Duration::from_secs(30);
@@ -192,7 +191,10 @@ fn subclip_frames(playlist: &str) -> Option<FrameRange> {
 /// Runs `read` in a task, and returns `None` if it takes longer than [`TEXT_WAIT`].
 async fn in_time<T: Send + 'static>(read: impl Future<Output = T> + Send + 'static) -> Option<T> {
     let task = spawn(timeout(TEXT_READ_MAX, read));
-    timeout(TEXT_WAIT, task).await.ok()?.ok()?.ok()
+    // Tests wait longer, so that a busy machine doesn't change their results.
+    let is_test = cfg!(test) || node_base::test_overrides::shares_machine();
+    let wait = if is_test { TEXT_READ_MAX } else { TEXT_WAIT };
+    timeout(wait, task).await.ok()?.ok()?.ok()
 }
 
 /// An embedded track keeps its stored rendition if possible, which also has the track's styles.
