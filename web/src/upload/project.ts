@@ -2,6 +2,7 @@
 
 import type { Me } from "../api/types";
 import { hasRole } from "../access/projectRole";
+import { DEFAULT_PROJECT } from "../library/folders/projects";
 
 export interface UploadOptions {
   /** Without one, a user who can upload to several projects is asked. */
@@ -60,8 +61,9 @@ export function uploadProjects(me: Me | undefined): Me["projects"] {
   return me?.projects.filter(({ id }) => hasRole(me, "editor", id)) ?? [];
 }
 
-/** The project that the node chooses for this user, which has the lowest ID. It is unknown without users. */
+/** The project that the node chooses for this user: the library, or their only project. It is unknown without users. */
 export function defaultProject(me: Me | undefined): string | undefined {
   const ids = uploadProjects(me).map(({ id }) => id);
-  return me?.has_people ? ids.sort()[0] : undefined;
+  if (!me?.has_people) return undefined;
+  return ids.length === 1 ? ids[0] : ids.find((id) => id === DEFAULT_PROJECT.id);
 }

@@ -7,7 +7,7 @@ use super::Sequence;
 use super::index::{self, Scope};
 use crate::Catalog;
 use crate::access::caller::Caller;
-use crate::access::users::Permission;
+use crate::access::users::{Permission, Permissions};
 use crate::library::video::Video;
 
 impl Catalog {
@@ -24,12 +24,49 @@ impl Catalog {
         folder: &str,
         pattern: &Pattern,
     ) -> ProjectId {
-        let own = caller.project();
         let permissions = self.permissions_of(caller.by());
+        self.follow_shot(&permissions, caller.project(), storage, folder, pattern)
+    }
+
+    /// Like [`Self::project_for_frames`], for an upload. If it `names_project`, its frames follow only
+    /// a shot that was moved to a restricted project. `None` if the caller can't add frames there.
+    pub fn project_for_upload(
+        &self,
+        caller: Caller,
+        names_project: bool,
+        folder: &str,
+        pattern: &Pattern,
+    ) -> Option<ProjectId> {
+        let own = caller.project();
+        let is_restricted = |id| {
+            self.project(id)
+                .is_some_and(|project| project.is_restricted)
+        };
+        let moved = self.follow_shot(&Permissions::ALL, own, None, folder, pattern);
+
+        if is_restricted(moved) && !is_restricted(own) {
+            let permissions = self.permissions_of(caller.by());
+            self.permits(&permissions, Permission::Edit, moved)
+                .then_some(moved)
+        } else if names_project {
+            Some(own)
+        } else {
+            Some(self.project_for_frames(caller, None, folder, pattern))
+        }
+    }
+
+    fn follow_shot(
+        &self,
+        permissions: &Permissions,
+        own: ProjectId,
+        storage: Option<&str>,
+        folder: &str,
+        pattern: &Pattern,
+    ) -> ProjectId {
         let open = self.projects().filter(|it| !it.is_closed).map(|it| it.id);
         let editable: Vec<ProjectId> = open
             .chain([ProjectId::LIBRARY])
-            .filter(|id| self.permits(&permissions, Permission::Edit, *id))
+            .filter(|id| self.permits(permissions, Permission::Edit, *id))
             .collect();
         let choose = |shots: Vec<&Video>| {
             if shots.iter().any(|shot| shot.project == own) {

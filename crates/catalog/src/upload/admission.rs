@@ -1,12 +1,27 @@
 //! Pure: checks an upload without changing anything, for a node that can't propose it yet.
 
+use protocol::id::ProjectId;
+
 use super::OpenUpload;
 use super::card::{AddFile, CardCommand};
 use crate::access::caller::Caller;
+use crate::access::users::{Permission, Permissions};
 use crate::outcome::Rejection;
 use crate::{Catalog, Command, limits};
 
+/// The refusal for [`Catalog::must_name_project`], as a clause.
+pub const PROJECT_REQUIRED: &str =
+    "you can upload to several projects, so choose one with `--project`, or `project` in the API";
+
 impl Catalog {
+    /// Whether an account has no default project for uploads: it can edit several, but not the library.
+    pub fn must_name_project(&self, permissions: &Permissions) -> bool {
+        let can_edit = |id: &ProjectId| self.permits(permissions, Permission::Edit, *id);
+        let open = self.projects().filter(|project| !project.is_closed);
+        !can_edit(&ProjectId::LIBRARY)
+            && open.map(|project| project.id).filter(can_edit).count() > 1
+    }
+
     /// Checks the permission, the limits and the project's quota for a new upload.
     ///
     /// # Errors

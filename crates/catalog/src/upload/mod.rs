@@ -1,6 +1,6 @@
 //! Pure: open uploads. The list of received chunks is kept by the node that stores them.
 
-mod admission;
+pub mod admission;
 pub mod card;
 pub(crate) mod charges;
 pub mod duplicate;

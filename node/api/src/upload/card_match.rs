@@ -29,7 +29,7 @@ pub(crate) async fn match_card(
     access: Access,
     Json(manifest): Json<CardManifest>,
 ) -> Result<Json<CardMatch>, Error> {
-    let project = access.project(&api.catalog, manifest.project)?;
+    let project = access.upload_project(&api.catalog, manifest.project)?;
     if manifest.files.len() > FILES_MAX {
         return Err(Error::bad_query(format!(
             "A card can have at most {FILES_MAX} files."

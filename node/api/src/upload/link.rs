@@ -64,7 +64,7 @@ pub(crate) async fn create_link(
     headers: HeaderMap,
     Json(new): Json<NewUploadLink>,
 ) -> Result<(StatusCode, Json<UploadLink>), Error> {
-    let project = access.project(&api.catalog, new.project)?;
+    let project = access.upload_project(&api.catalog, new.project)?;
     let expires_at = ClientClock::of(&api, &headers).stored(new.expires_at);
     check_limits(&api, Some(expires_at), Some(new.limit_bytes))?;
     let id = UploadLinkId::from_uuid(new_id());

@@ -32,7 +32,7 @@ pub(crate) async fn extend_manifest(
     access: Access,
     Json(request): Json<ExpectedFiles>,
 ) -> Result<StatusCode, Error> {
-    let project = access.project(&api.catalog, request.project)?;
+    let project = access.upload_project(&api.catalog, request.project)?;
     require_level(&api, FormatLevel::has_card_manifests, "A card manifest")?;
     let card = card_of_key(&request.key)?;
     let card = api.catalog.read(|all| stored_id(all, card, project));

@@ -47,16 +47,17 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     table::details(shared, &total, &fields(&total, args.dry_run));
     if !shared.json {
         print_notices(&total);
-        if let Some(name) = args.project.filter(|_| has_found_nothing(&total)) {
-            print_notice(&table::printable(&format!(
-                "Found no files that you can see in a project named {name:?}. Names are case-sensitive. To list the projects that still have files to import, use --dry-run without --project."
-            )));
-        }
         if let Some(problem) = &total.archive_problem {
             print_notice(&table::printable(&format!(
                 "The archive needs attention: {problem}."
             )));
         }
+    }
+    if let Some(name) = args.project.filter(|_| has_found_nothing(&total)) {
+        let message = format!("found no files that you can see in a project named {name:?}");
+        return Err(Error::new(Kind::NotFound, message).hint(
+            "names are case-sensitive; to list the projects that still have files to import, use --dry-run without --project",
+        ));
     }
     outcome(&total)
 }

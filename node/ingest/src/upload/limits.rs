@@ -7,6 +7,7 @@ use catalog::access::account::Account;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
+use catalog::upload::admission::PROJECT_REQUIRED;
 use node_base::runtime::now;
 use node_cluster::node_status;
 use node_storage::blob::store::Claim;
@@ -212,6 +213,9 @@ impl Handle {
                     },
                     None => Error::Invalid(format!("project {project} was not found")),
                 });
+            }
+            if project.is_none() && catalogue.must_name_project(&permissions) {
+                return Err(Error::Invalid(PROJECT_REQUIRED.to_owned()));
             }
             let home = || catalogue.home(&permissions).unwrap_or_default();
             if owner.is_none() && project.is_none() {

@@ -116,6 +116,22 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     assert_eq!(target(&world, Caller::Node), project(1));
     assert_eq!(target(&world, caller(EDITOR)), project(1));
     assert_eq!(target(&world, caller(REVIEWER)), ProjectId::LIBRARY);
+
+    // An upload that names the library follows the shot only into a restricted project.
+    let named = |world: &World, number| {
+        world
+            .catalog
+            .project_for_upload(caller(number), true, "renders", &pattern("sh010"))
+    };
+    assert_eq!(named(&world, EDITOR), Some(ProjectId::LIBRARY));
+    let restrict = UserCommand::ChangeProject(catalog::access::users::ChangeProject {
+        project: project(1),
+        is_restricted: Some(true),
+        ..Default::default()
+    });
+    world.apply(None, Command::Users(restrict)).unwrap();
+    assert_eq!(named(&world, EDITOR), Some(project(1)));
+    assert_eq!(named(&world, REVIEWER), None);
 }
 
 #[test]

@@ -55,7 +55,7 @@ pub(crate) async fn open(
         FormatLevel::has_image_sequences,
         "Uploading an image sequence",
     )?;
-    let project = access.project(&api.catalog, request.project)?;
+    let project = access.upload_project(&api.catalog, request.project)?;
     if api.catalog.is_disconnected() {
         let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
         return Err(Error::unavailable("sequence_needs_connection", detail));
@@ -69,14 +69,17 @@ pub(crate) async fn open(
         .into_iter()
         .map(|(name, value)| (name, Some(value)))
         .collect();
-    let mut caller = caller.in_project(api.catalog.node(), project);
-    if request.project.is_none() {
-        let (folder, pattern) = (&request.folder, &selection.pattern);
-        let project = api
-            .catalog
-            .read(|all| all.project_for_frames(caller, None, folder, pattern));
-        caller = caller.in_project(api.catalog.node(), project);
-    }
+    let caller = caller.in_project(api.catalog.node(), project);
+    let project = api.catalog.read(|all| {
+        let names_project = request.project.is_some();
+        all.project_for_upload(caller, names_project, &request.folder, &selection.pattern)
+    });
+    let project = project.ok_or_else(|| {
+        Error::not_allowed(
+            "This shot was moved to a project in which you don't have permission to add frames. If it is another shot, rename its folder or set `--folder`.",
+        )
+    })?;
+    let caller = caller.in_project(api.catalog.node(), project);
     let source = request
         .source
         .map(|it| SourceFolder::new(it.folder, it.frames));

@@ -208,22 +208,21 @@ impl ProjectLibrary {
         self.card = Some((StoredCard { id, key, paths }, manifest.name));
     }
 
-    /// Unless the request names a destination, frames follow a shot that was moved to another project.
+    /// Frames can follow a shot that was moved to another project.
     fn projects_of_shots(
         &self,
         caller: Caller,
         request: &IngestRequest,
         draft: &Draft,
     ) -> Vec<ProjectId> {
-        if request.project.is_some() || request.options.into.is_some() {
-            return vec![self.project; draft.shots.len()];
-        }
-
+        let names_project = request.project.is_some() || request.options.into.is_some();
         let shots = draft.shots.iter().zip(&draft.plan.shots);
         shots
             .map(|(shot, planned)| {
                 self.api.catalog.read(|all| {
-                    all.project_for_frames(caller, None, &planned.folder, &shot.pattern)
+                    // Opening the shot reports a refusal.
+                    all.project_for_upload(caller, names_project, &planned.folder, &shot.pattern)
+                        .unwrap_or(self.project)
                 })
             })
             .collect()

@@ -137,7 +137,7 @@ fn target_project(api: &Api, access: &Access, request: &IngestRequest) -> Result
             .ok_or_else(|| Error::folder_not_found(&folder.to_string()))?;
         requested = Some(owner);
     }
-    let project = access.project(&api.catalog, requested)?;
+    let project = access.upload_project(&api.catalog, requested)?;
 
     let is_top = options
         .into

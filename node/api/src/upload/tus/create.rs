@@ -63,7 +63,7 @@ fn project(
         let id = text.parse().ok().or(named);
         id.ok_or_else(|| crate::Error::project_not_found(text))
     });
-    access.project(catalogue, requested.transpose()?)
+    access.upload_project(catalogue, requested.transpose()?)
 }
 
 pub(super) async fn create_in(
