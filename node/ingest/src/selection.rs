@@ -7,7 +7,9 @@ use api_types::upload::ingest::{
     IngestAction, IngestFile, IngestListing, IngestOptions, IngestRole,
 };
 use ingest_plan::{Error, Mode, NoLibrary};
+use node_base::listing::backlog::Backlog;
 use protocol::format_level::FormatLevel;
+use protocol::upload::card::is_image;
 use protocol::upload::{Detect, Intake};
 
 /// The plan for one file.
@@ -59,6 +61,15 @@ pub(crate) fn plan(
         intake: file.intake.and_then(|index| intakes.get(index).cloned()),
     });
     Ok(files.collect())
+}
+
+/// Whether a scan with the same settings ignored such a file before the upgrade.
+pub(crate) fn was_ignored(backlog: &Backlog, path: &str, role: IngestRole) -> bool {
+    match role {
+        IngestRole::Subtitles => false,
+        IngestRole::Media => is_image(path) && !backlog.has_stills,
+        _ => !backlog.has_detect,
+    }
 }
 
 /// Leaves out the files that a cluster at `level` would take for videos. They are imported later,

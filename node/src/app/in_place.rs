@@ -11,6 +11,7 @@ use node_ingest::in_place::{Bucket, Folder, Options, Service, Source, unregister
 use node_storage::blob::Fetcher;
 use node_storage::blob::in_place::InPlace;
 use node_storage::origin::{self, Origin};
+use protocol::id::BlobHash;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
@@ -60,12 +61,15 @@ pub(super) fn open(
             in_place.folders.insert(each.name(), path.clone());
             Source::Folder(Folder::new(path, each.speed.as_bytes()))
         };
+        let mut filter = each.filter().map_err(|error| origin::Error::Described {
+            text: error.to_string(),
+        })?;
+        let record = format!("{}.upgraded", BlobHash::of(each.name().as_bytes()));
+        filter.backlog.record = Some(node.data_dir.join("watch").join(record));
         let options = Options {
             name: each.name(),
             source,
-            filter: each.filter().map_err(|error| origin::Error::Described {
-                text: error.to_string(),
-            })?,
+            filter,
             configured: config.in_place.iter().map(config::InPlace::name).collect(),
             project: each.project.clone(),
             is_expected: node.role != Role::Worker || each.node.is_some(),

@@ -30,11 +30,14 @@ pub(super) fn open(
         // matter.
         let name = BlobHash::of(each.path.as_os_str().as_encoded_bytes());
         let rescan: Span = each.rescan.into();
+        let journal = journals.join(name.to_string());
+        let mut filter = each.filter()?;
+        filter.backlog.record = Some(journal.with_extension("upgraded"));
         let options = Options {
             path: each.path.clone(),
             pattern: each.glob()?.compile_matcher(),
             has_custom_pattern: each.has_custom_pattern(),
-            filter: each.filter()?,
+            filter,
             stable: each.stable.into(),
             rescan: Duration::from_millis(rescan.as_millis()),
             cards: each.cards,
@@ -42,7 +45,7 @@ pub(super) fn open(
             guard: folders.guard(&each.path),
             project: each.project.clone(),
             tags: each.tags.clone(),
-            journal: journals.join(name.to_string()),
+            journal,
         };
         services.push(Service::new(options, uploads.clone()));
     }

@@ -30,7 +30,7 @@ pub struct Watch {
     #[serde(default = "rescan")]
     pub rescan: Span,
     /// Whether each subfolder is a card. A card is uploaded with all its files once none of them
-    /// changes any more, if any file matches the pattern.
+    /// changes any more, if it has media.
     #[serde(default)]
     pub cards: bool,
     #[serde(default)]
@@ -125,12 +125,14 @@ impl Watch {
     /// # Errors
     /// A pattern is invalid.
     pub fn filter(&self) -> Result<Filter, Error> {
-        Filter::configured(&self.exclude, self.detect, self.stills, self.sequences).map_err(
-            |error| {
-                let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
-                Error::invalid("watch.exclude", text)
-            },
-        )
+        // A pattern names the media to import, so images need a setting of their own beside it.
+        let images = (self.has_custom_pattern() && self.detect.is_none()).then_some(false);
+        let (stills, sequences) = (self.stills.or(images), self.sequences.or(images));
+
+        Filter::configured(&self.exclude, self.detect, stills, sequences).map_err(|error| {
+            let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
+            Error::invalid("watch.exclude", text)
+        })
     }
 
     pub fn has_custom_pattern(&self) -> bool {

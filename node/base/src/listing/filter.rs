@@ -11,6 +11,7 @@ use std::path::Path;
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 use protocol::upload::Detect;
 
+use super::backlog::Backlog;
 use super::frames::FrameFilter;
 use super::skipped::Reason;
 use super::stable_files::is_unfinished;
@@ -49,22 +50,39 @@ const IGNORED_FOLDERS: [&str; 24] = [
 ];
 
 /// The `exclude`, `detect`, `stills` and `sequences` settings of a storage or watched folder.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub struct Filter {
     exclude: GlobSet,
-    detect: Option<Detect>,
-    /// Whether still images are imported.
-    pub stills: bool,
+    pub detect: Detect,
     /// `None` unless image sequences are imported.
     pub frames: Option<FrameFilter>,
+    pub backlog: Backlog,
+}
+
+/// Lists frames as ordinary files.
+impl Default for Filter {
+    fn default() -> Self {
+        Self {
+            exclude: GlobSet::default(),
+            detect: Detect::ALL.without(Detect::SEQUENCES),
+            frames: None,
+            backlog: Backlog::default(),
+        }
+    }
 }
 
 impl Filter {
+    /// Combines the settings. `stills` and `sequences` override `detect`, whose default is `all`.
     /// A pattern without `/` matches a name at any depth. Other patterns match the relative path.
     ///
     /// # Errors
     /// A pattern is invalid.
-    pub fn new(exclude: &[String], stills: bool) -> Result<Self, globset::Error> {
+    pub fn configured(
+        exclude: &[String],
+        detect: Option<Detect>,
+        stills: Option<bool>,
+        sequences: Option<bool>,
+    ) -> Result<Self, globset::Error> {
         let mut set = GlobSetBuilder::new();
         for pattern in exclude {
             let pattern = pattern.trim_end_matches('/');
@@ -80,56 +98,27 @@ impl Filter {
                     .build()?,
             );
         }
-        let exclude = set.build()?;
-        Ok(Self {
-            exclude,
-            detect: None,
-            stills,
-            frames: None,
-        })
-    }
 
-    /// Combines the settings. `stills` and `sequences` override `detect`.
-    pub fn configured(
-        exclude: &[String],
-        detect: Option<Detect>,
-        stills: Option<bool>,
-        sequences: Option<bool>,
-    ) -> Result<Self, globset::Error> {
-        let chosen = detect.unwrap_or(Detect::NONE);
-        let stills = stills.unwrap_or_else(|| chosen.has(Detect::STILLS));
-        let sequences = sequences.unwrap_or_else(|| chosen.has(Detect::SEQUENCES));
-
-        let mut filter = Self::new(exclude, stills)?;
-        filter.detect = detect;
-        Ok(filter.with_sequences(sequences))
-    }
-
-    /// Whether `detect` is set.
-    pub const fn has_detect(&self) -> bool {
-        self.detect.is_some()
-    }
-
-    /// What is detected; `default` stands in for a `detect` that isn't set.
-    pub fn detect_or(&self, default: Detect) -> Detect {
-        let mut detect = self.detect.unwrap_or(default);
-        for (what, is_enabled) in [
-            (Detect::STILLS, self.stills),
-            (Detect::SEQUENCES, self.frames.is_some()),
-        ] {
-            detect = if is_enabled {
-                detect.with(what)
-            } else {
-                detect.without(what)
+        let mut chosen = detect.unwrap_or(Detect::ALL);
+        for (what, is_enabled) in [(Detect::STILLS, stills), (Detect::SEQUENCES, sequences)] {
+            chosen = match is_enabled {
+                Some(true) => chosen.with(what),
+                Some(false) => chosen.without(what),
+                None => chosen,
             };
         }
-        detect
-    }
 
-    #[must_use]
-    pub fn with_sequences(self, is_enabled: bool) -> Self {
-        let frames = is_enabled.then(|| FrameFilter::new(self.has_detect()));
-        Self { frames, ..self }
+        Ok(Self {
+            exclude: set.build()?,
+            detect: chosen,
+            frames: chosen.has(Detect::SEQUENCES).then(FrameFilter::default),
+            backlog: Backlog {
+                has_detect: detect.is_some(),
+                has_stills: detect.is_some() || stills.is_some(),
+                has_sequences: detect.is_some() || sequences.is_some(),
+                ..Backlog::default()
+            },
+        })
     }
 
     /// Why the entry at this relative path is skipped, if it is. Its parents aren't checked.
@@ -177,26 +166,25 @@ mod tests {
     #[test]
     fn patterns_match_names_anywhere_and_paths_from_the_top() {
         let patterns = ["renders/", "*_tmp.mov", "/Day 1/*.mxf"].map(str::to_owned);
-        let filter = Filter::new(&patterns, false).unwrap();
+        let filter = Filter::configured(&patterns, None, None, None).unwrap();
         for path in ["a/Renders/b/c.mov", "x_TMP.mov", "Day 1/a.mxf"] {
             assert!(filter.skips(path), "{path}");
         }
         for path in ["renders.mov", "Day 1/b/a.mxf", "old/Day 1/a.mxf"] {
             assert!(!filter.skips(path), "{path}");
         }
-        assert!(Filter::new(&["[a".to_owned()], false).is_err());
+        assert!(Filter::configured(&["[a".to_owned()], None, None, None).is_err());
     }
 
     #[test]
     fn stills_and_sequences_override_detect() {
         let detect = |detect, stills, sequences| {
             let filter = Filter::configured(&[], detect, stills, sequences).unwrap();
-            filter.detect_or(Detect::FILE)
+            filter.detect
         };
         let all = Some(Detect::ALL);
 
-        assert_eq!(detect(None, None, None), Detect::FILE);
-        assert_eq!(detect(all, None, None), Detect::ALL);
+        assert_eq!(detect(None, None, None), Detect::ALL);
         assert_eq!(
             detect(all, Some(false), None),
             Detect::ALL.without(Detect::STILLS)

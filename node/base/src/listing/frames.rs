@@ -20,8 +20,6 @@ use crate::platform::slash_path;
 #[derive(Debug, Clone, Default)]
 pub struct FrameFilter {
     imported: Arc<Mutex<Imported>>,
-    /// Whether the numbered images on a camera card are left to that card.
-    skips_camera_cards: bool,
 }
 
 /// What was imported from each folder, by relative path.
@@ -33,13 +31,6 @@ struct Imported {
 }
 
 impl FrameFilter {
-    pub(super) fn new(skips_camera_cards: bool) -> Self {
-        Self {
-            imported: Arc::default(),
-            skips_camera_cards,
-        }
-    }
-
     fn lock(&self) -> MutexGuard<'_, Imported> {
         self.imported.lock().expect("no holder panics")
     }
@@ -94,8 +85,8 @@ impl FrameFilter {
             let count = numbers.len();
             numbers.retain(|it| !taken.contains(it));
 
-            let is_on_card = self.skips_camera_cards
-                && camera_root(&join(folder, &pattern.filename(0))).is_some();
+            // The numbered images on a camera card are left to that card.
+            let is_on_card = camera_root(&join(folder, &pattern.filename(0))).is_some();
             let can_be_new = numbers.len() == count && !is_on_card;
             !numbers.is_empty() && (can_be_new || known.contains(pattern))
         });
@@ -122,6 +113,35 @@ impl FrameFilter {
             into.skipped.insert(path, Reason::Sequence);
         }
         files.retain(|it| names.contains(&it.file_name()));
+    }
+}
+
+impl Filter {
+    /// Removes the shots of `folder` that are in the backlog, and records them there. `is_old` says
+    /// that of all frames of a shot.
+    pub fn hold_back<T>(
+        &self,
+        folder: &str,
+        shots: &mut BTreeMap<Pattern, T>,
+        is_old: impl Fn(&T) -> bool,
+    ) {
+        let Some(frames) = self.frames.as_ref().filter(|_| !self.backlog.has_sequences) else {
+            return;
+        };
+        let known = frames
+            .lock()
+            .patterns
+            .get(folder)
+            .cloned()
+            .unwrap_or_default();
+
+        let mut held = Vec::new();
+        shots.retain(|pattern, shot| {
+            let is_held = !known.contains(pattern) && is_old(shot);
+            held.extend(is_held.then(|| join(folder, &pattern.to_string())));
+            !is_held
+        });
+        self.backlog.set_shots(folder, held);
     }
 }
 
@@ -182,6 +202,11 @@ pub fn list_folder(root: &Path, folder: &str, filter: &Filter) -> io::Result<Fol
         }
         listing.sequences.insert(pattern, stamps);
     }
+    filter.hold_back(folder, &mut listing.sequences, |stamps| {
+        stamps
+            .values()
+            .all(|stamp| filter.backlog.is_old(stamp.arrived_ns()))
+    });
     Ok(listing)
 }
 
@@ -197,8 +222,7 @@ mod tests {
         for name in ["a.1001.exr", "a.1002.exr", "a.wav"] {
             fs::write(dir.path().join("sh").join(name), "x").unwrap();
         }
-        let filter = Filter::new(&["old".to_owned()], false).unwrap();
-        let filter = filter.with_sequences(true);
+        let filter = Filter::configured(&["old".to_owned()], None, None, None).unwrap();
         let found = crate::listing::list(dir.path(), 1, &mut Deliveries::default(), &filter);
         let found = found.unwrap();
         assert!(found.files.keys().eq([Path::new("sh/a.wav")]));
@@ -222,7 +246,7 @@ mod tests {
 
     #[test]
     fn a_camera_card_has_no_new_sequences() {
-        let frames = FrameFilter::new(true);
+        let frames = FrameFilter::default();
         let count = |folder: &str| {
             let names = ["a.0001.exr", "a.0002.exr"].into_iter();
             frames.sequences(folder, names).len()

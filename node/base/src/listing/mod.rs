@@ -1,5 +1,6 @@
 //! Lists the files of a folder, and detects which have stopped changing.
 
+pub mod backlog;
 pub mod deliveries;
 pub mod filter;
 pub mod frames;
@@ -202,7 +203,7 @@ mod tests {
             fs::create_dir_all(dir.path().join(folder)).unwrap();
             fs::write(dir.path().join(folder).join("a.mov"), "x").unwrap();
         }
-        let filter = Filter::new(&["renders".to_owned()], false).unwrap();
+        let filter = Filter::configured(&["renders".to_owned()], None, None, None).unwrap();
         let found = list(dir.path(), 10, &mut Deliveries::default(), &filter).unwrap();
         let names: Vec<_> = found
             .files

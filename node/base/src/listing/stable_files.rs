@@ -31,6 +31,11 @@ impl FileStamp {
         (self.size_bytes, self.modified_ns) == (other.size_bytes, other.modified_ns)
     }
 
+    /// When the file arrived in its folder. A copy can keep the modification time, but not this one.
+    pub fn arrived_ns(&self) -> i128 {
+        self.changed_ns.unwrap_or(self.modified_ns)
+    }
+
     /// The attributes that the catalogue stores. A time that is out of range is clamped.
     pub fn state(&self) -> FileState {
         let time = self.modified_ns;

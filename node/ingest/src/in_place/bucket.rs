@@ -9,8 +9,8 @@ use node_base::listing::filter::Filter;
 use node_storage::blob::Fetcher;
 use node_storage::origin::{Entry, Error, Found, Origin};
 use protocol::id::VideoId;
+use protocol::upload::FileState;
 use protocol::upload::card::{is_audio, is_video};
-use protocol::upload::{Detect, FileState};
 
 use super::FILES_MAX;
 use super::compare::{KnownFile, ListedFile, Listing};
@@ -72,7 +72,7 @@ pub async fn videos(
     } = scan(bucket, filter, &BTreeSet::new()).await?;
 
     let mut plan = Plan::default();
-    plan.select(filter.detect_or(Detect::FILE), &mut files, |_| false)
+    plan.select(filter.detect, &mut files, |_| false)
         .map_err(|error| Error::Described {
             text: error.to_string(),
         })?;
@@ -122,9 +122,17 @@ async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Resu
 
     // A bucket does not list unfinished uploads.
     let is_steady = true;
-    let files = files
-        .into_iter()
-        .map(|(path, state)| (path, ListedFile { state, is_steady }));
+    let files = files.into_iter().map(|(path, state)| {
+        let is_old = filter.backlog.is_old(state.modified_ns.into());
+        (
+            path,
+            ListedFile {
+                state,
+                is_steady,
+                is_old,
+            },
+        )
+    });
     Ok(Scan {
         files: files.collect(),
         sequences,

@@ -40,6 +40,8 @@ pub(super) struct ListedFile {
     pub(super) state: FileState,
     /// Whether it has stopped changing.
     pub(super) is_steady: bool,
+    /// Whether it was there before the upgrade.
+    pub(super) is_old: bool,
 }
 
 /// The current files of the folder, by path.
@@ -246,6 +248,7 @@ mod tests {
             let found = ListedFile {
                 state: state(*size, *time),
                 is_steady: true,
+                is_old: false,
             };
             ((*path).to_owned(), found)
         };

@@ -81,7 +81,7 @@ impl Folder {
                 listing::list(&root, FILES_MAX, &mut deliveries, &filter).map(|mut found| {
                     found.files.retain(|_, stamp| stamp.size_bytes > 0);
                     add_kept(&root, kept, &mut found);
-                    listing_of(found, &mut steady, now)
+                    listing_of(found, &filter, &mut steady, now)
                 });
             (listed, deliveries, steady)
         })
@@ -109,12 +109,18 @@ fn add_kept(root: &Path, kept: BTreeSet<String>, found: &mut listing::Listing) {
     }
 }
 
-fn listing_of(found: listing::Listing, steady: &mut StabilityTracker, now: Timestamp) -> Listing {
+fn listing_of(
+    found: listing::Listing,
+    filter: &Filter,
+    steady: &mut StabilityTracker,
+    now: Timestamp,
+) -> Listing {
     let mut files: BTreeMap<String, ListedFile> = BTreeMap::new();
     for (path, stamp) in &found.files {
         let file = ListedFile {
             state: stamp.state(),
             is_steady: false,
+            is_old: filter.backlog.is_old(stamp.arrived_ns()),
         };
         files.extend(path.to_str().map(|path| (path.to_owned(), file)));
     }

@@ -105,6 +105,8 @@ enum Error {
         "has new files that can't be added, because project {0:?} doesn't exist. Create it, or correct `project` in this [[in_place]] section of cluster.toml"
     )]
     NoProject(String),
+    #[error("can't be imported, because its record in the data folder is unusable: {0}")]
+    Backlog(io::Error),
     #[error("can't be imported: {0}")]
     Plan(#[from] ingest_plan::Error),
     #[error("can't be synced with the library at the moment: {0}")]
@@ -135,6 +137,8 @@ pub struct Service {
     unsupported: Vec<String>,
     /// Files and folders that the last scan could not read.
     unreadable: BTreeSet<String>,
+    /// Files from before the upgrade that aren't imported.
+    backlog: Vec<String>,
     /// Files whose failed videos have been retried.
     retried: BTreeSet<String>,
     /// The task for image sequences, until it is started.
@@ -172,6 +176,7 @@ impl Service {
             refused: BTreeSet::new(),
             unsupported: Vec::new(),
             unreadable: BTreeSet::new(),
+            backlog: Vec::new(),
             retried: BTreeSet::new(),
             sequences: None,
             shared: Arc::default(),
@@ -346,6 +351,7 @@ impl Service {
             self.refused.clear();
             self.unsupported.clear();
             self.unreadable.clear();
+            self.backlog.clear();
             Ok(())
         }
     }
@@ -361,6 +367,7 @@ impl Service {
         // Wait until the catalogue is up to date. A node that has just started may not have the
         // newest videos yet, and would add them again.
         self.catalog.linearize().await?;
+        self.open_backlog(now).await?;
         let known = self.known().await;
         if let Some(frames) = &self.options.filter.frames {
             let present = known.iter().filter(|(_, one)| !one.is_missing);
@@ -421,6 +428,25 @@ impl Service {
         Ok(())
     }
 
+    async fn open_backlog(&self, now: Timestamp) -> Result<(), Error> {
+        let backlog = self.options.filter.backlog.clone();
+        if backlog.is_open() {
+            return Ok(());
+        }
+
+        // The items tell it, because this node may have joined after the upgrade.
+        let name = &self.options.name;
+        let has_scanned = self.catalog.read(|all| {
+            all.videos_in_folder(name, None)
+                .any(|video| !video.detects(Detect::DOCUMENTS))
+                || all
+                    .sequences_in_storage(name)
+                    .any(|video| !video.detects(Detect::DOCUMENTS))
+        });
+        let opened = blocking(move || backlog.open(has_scanned, now));
+        opened.await.map_err(Error::Backlog)
+    }
+
     /// Reads the folder's videos from the catalogue, and refreshes the list of videos to probe.
     async fn known(&mut self) -> BTreeMap<String, KnownFile> {
         let mut known = BTreeMap::new();
@@ -479,22 +505,26 @@ impl Service {
             .collect();
         let mut listing = self.options.source.list(now, filter, kept).await?;
 
-        let detect = selection::supported(filter.detect_or(Detect::FILE), self.catalog.level());
+        let detect = selection::supported(filter.detect, self.catalog.level());
         // The plan sees no frames, so it would take a shot's audio for the sidecar of a video.
-        let frames = filter
-            .frames
-            .clone()
-            .filter(|_| filter.has_detect() && detect.has(Detect::AUDIO));
+        let frames = filter.frames.clone().filter(|_| detect.has(Detect::AUDIO));
         let mut plan = std::mem::take(&mut self.plan);
-        let (plan, mut listing, known) = blocking(move || {
+        let backlog = filter.backlog.clone();
+        let (plan, mut listing, known, held) = blocking(move || {
             let selected = plan.select(detect, &mut listing.files, |path| {
                 known.contains_key(path)
                     || frames.as_ref().is_some_and(|frames| frames.is_audio(path))
             });
-            selected.map(|()| (plan, listing, known))
+            let held = listing.files.extract_if(.., |path, file| {
+                let was_ignored = |role| selection::was_ignored(&backlog, path, role);
+                file.is_old && !known.contains_key(path) && plan.role(path).is_some_and(was_ignored)
+            });
+            let held: Vec<String> = held.map(|(path, _)| path).collect();
+            selected.map(|()| (plan, listing, known, held))
         })
         .await?;
         self.plan = plan;
+        self.backlog = held;
 
         let questions = self.questions.lock().expect("no holder panics");
         listing.read.clone_from(&questions.answers);

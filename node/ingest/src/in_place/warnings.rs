@@ -15,6 +15,8 @@ impl Service {
                 "{name} has files that were skipped because their names are invalid, such as {first:?} ({count} in total)."
             ));
         }
+        let backlog = self.options.filter.backlog.notice(&self.backlog);
+        warnings.extend(backlog.map(|notice| format!("{name} {notice}")));
         if let Some(first) = self.unreadable.first() {
             let count = self.unreadable.len();
             warnings.push(format!(

@@ -290,7 +290,7 @@ mod tests {
         };
         // File times are coarse, so an old one makes sure that the next change is visible.
         let age = || File::open(dir.path())?.set_modified(std::time::UNIX_EPOCH);
-        let filter = Filter::default().with_sequences(true);
+        let filter = Filter::configured(&[], None, None, None).unwrap();
         let mut scanner = Scanner::new(dir.path().to_owned(), filter);
         let mut millis = 0;
         let mut poll = |scanner: &mut Scanner| {

@@ -3,7 +3,6 @@
 //! A file that a batch doesn't store is imported by itself afterwards, which also reports any error.
 
 use std::collections::BTreeMap;
-use std::ffi::OsStr;
 use std::fs::File;
 use std::io::Read;
 use std::path::PathBuf;
@@ -25,19 +24,11 @@ impl Service {
         known: &ImportedFiles,
         ready: &[ReadyFile],
     ) -> BTreeMap<PathBuf, Taken> {
-        // Without `detect`, equal files can share an item through their upload key, which a batch
-        // doesn't record. So even the first of them needs an ordinary upload.
-        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-        for file in ready {
-            *counts.entry(name_and_size(file)).or_default() += 1;
-        }
-
         let mut cards: BTreeMap<CardId, Vec<ReadyFile>> = BTreeMap::new();
         for file in ready {
             if let Some(location) = &file.location
                 && self.plan.is_batched(&file.path)
                 && !self.options.is_sequence_audio(&file.path)
-                && (self.options.filter.has_detect() || counts[&name_and_size(file)] == 1)
                 && known.get(&file.path).is_none()
             {
                 cards.entry(location.card).or_default().push(file.clone());
@@ -98,10 +89,6 @@ impl Service {
         self.expect_all(expected).await;
         stored
     }
-}
-
-fn name_and_size(file: &ReadyFile) -> (Option<&OsStr>, u64) {
-    (file.path.file_name(), file.stamp.size_bytes)
 }
 
 /// `None` if the file can't be read, has changed, or fails its checksum. Blocks on the disk.

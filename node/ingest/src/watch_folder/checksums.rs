@@ -39,7 +39,9 @@ impl Service {
                 .range(base.to_owned()..)
                 .take_while(|(other, _)| other.starts_with(base))
                 .filter(|(other, listed)| listed.size_bytes > 0 && self.options.moves(other))
-                .filter(|(other, _)| is_on_card || self.plan.selects(&self.options, other))
+                .filter(|(other, listed)| {
+                    is_on_card || self.plan.selects(&self.options, other, listed)
+                })
                 .any(|(other, listed)| {
                     known.get(other).is_none_or(|imported| {
                         imported.aside.is_none() || imported.stamp != *listed

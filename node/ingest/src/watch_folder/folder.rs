@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use node_base::listing::TAKEN;
+use node_base::listing::{TAKEN, has_entries};
 use protocol::name::fitted;
 
 /// Longest extension that a shortened name keeps, in bytes.
@@ -52,6 +52,18 @@ fn is_writing(info: &str) -> bool {
         .find_map(|line| line.strip_prefix("flags:"))
         .and_then(|flags| u32::from_str_radix(flags.trim(), 8).ok())
         .is_some_and(|flags| flags & WRITING != 0)
+}
+
+/// Fails if `root` is an empty folder, but was a mount point. The file `marker` remembers that,
+/// because a share is most often missing after a reboot.
+pub(super) fn check_mounted(root: &Path, marker: &Path) -> io::Result<()> {
+    let is_mounted = root.metadata()?.dev() != root.join("..").metadata()?.dev();
+    match (is_mounted, marker.exists()) {
+        (true, false) => durable::replace(marker, b"", 0o666),
+        (false, true) if has_entries(root)? => fs::remove_file(marker),
+        (false, true) => Err(io::Error::other("it is an empty mount point")),
+        _ => Ok(()),
+    }
 }
 
 /// Moves a file into the folder `taken` beside it, under an unused name.

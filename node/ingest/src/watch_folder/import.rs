@@ -25,7 +25,7 @@ use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::folded;
 use protocol::time::Timestamp;
 use protocol::upload::card::CardLocation;
-use protocol::upload::{ChunkHash, Detect, FileKey, Intake, Layout};
+use protocol::upload::{ChunkHash, FileKey, Intake, Layout};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -143,20 +143,13 @@ impl Service {
                 });
             }
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            // Without `detect`, only a file whose original the cluster already stores is a duplicate.
-            let mut intake = file.intake.clone();
-            if let Some(intake) = &mut intake
-                && !self.options.filter.has_detect()
-            {
-                intake.detect = intake.detect.with(Detect::DUPLICATES);
-            }
             let adopted = self.handle.adopt(
                 self.caller,
                 content,
                 stamp.size_bytes,
                 &name,
                 location.as_ref(),
-                intake.as_ref(),
+                file.intake.as_ref(),
             );
             if let Some((video, was_there)) = Box::pin(adopted).await? {
                 return Ok(Taken {
@@ -244,13 +237,10 @@ impl Service {
         let modified = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
         let modified = Timestamp::from_millis(modified);
         let card = location.as_ref().map(|location| location.card);
-        let has_detect = self.options.filter.has_detect();
-        // Files with one key share their video. With `detect`, the catalogue decides that instead.
-        let name = match (&location, has_detect) {
-            (Some(location), true) => format!("{}/{}", location.card, location.path),
-            (Some(location), false) => location.path.clone(),
-            (None, true) => path.display().to_string(),
-            (None, false) => filename.clone().into_owned(),
+        // Files with one key share their video, but the catalogue has to decide that.
+        let name = match &location {
+            Some(location) => format!("{}/{}", location.card, location.path),
+            None => path.display().to_string(),
         };
         let key = FileKey::new(&name, stamp.size_bytes, modified, &first, &last);
         // A file that differs only in the middle has the key of the earlier upload.
@@ -289,7 +279,7 @@ impl Service {
         }
         let content = self.handle.finish_or_discard(&live, content).await?;
 
-        let is_duplicate = has_detect && self.handle.is_duplicate(live.upload(), live.video());
+        let is_duplicate = self.handle.is_duplicate(live.upload(), live.video());
         Ok(Taken {
             content,
             video: Some(live.video()),

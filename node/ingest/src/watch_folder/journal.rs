@@ -44,6 +44,11 @@ enum Name {
 }
 
 impl Journal {
+    /// Whether a node has watched the folder before.
+    pub fn exists(old: &Path) -> bool {
+        old.exists() || old.with_extension("jsonl").exists()
+    }
+
     /// Opens the journal next to `old`, the path of the legacy list for format level 1.
     ///
     /// # Errors

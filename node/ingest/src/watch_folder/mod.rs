@@ -35,7 +35,7 @@ use coordinator::raft;
 use futures::future::OptionFuture;
 use globset::GlobMatcher;
 use import::{ReadyFile, Taken};
-use imported_files::{Change, File};
+use imported_files::{Change, File, ImportedFiles};
 use journal::Journal;
 use node_base::checksum_files::{self, ChecksumFiles};
 use node_base::listing;
@@ -100,9 +100,7 @@ pub struct Options {
 impl Options {
     /// Whether a file that doesn't match a checksum file is refused.
     fn verifies_checksums(&self) -> bool {
-        self.filter
-            .detect_or(Detect::CHECKSUMS)
-            .has(Detect::CHECKSUMS)
+        self.filter.detect.has(Detect::CHECKSUMS)
     }
 
     /// Whether a file is moved away as soon as it is imported. Checksum files follow later.
@@ -159,6 +157,8 @@ pub struct Service {
     shots: ShotJournal,
     /// Skipped files that have already been logged.
     skipped: BTreeMap<PathBuf, Reason>,
+    /// The current problems about media that isn't imported.
+    ignored: Vec<String>,
     /// Held uploads that have already been reported.
     held: BTreeSet<VideoId>,
     /// Files whose import failed: their attributes at that time, the number of attempts, and the
@@ -189,6 +189,7 @@ impl Service {
             cards: BTreeMap::new(),
             shots,
             skipped: BTreeMap::new(),
+            ignored: Vec::new(),
             held: BTreeSet::new(),
             failed: BTreeMap::new(),
         };
@@ -198,7 +199,12 @@ impl Service {
     /// Runs until `shutdown`.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let journal = self.options.journal.clone();
-        let mut journal = match blocking(move || Journal::open(journal)).await {
+        let backlog = self.options.filter.backlog.clone();
+        let open = move || {
+            backlog.open(Journal::exists(&journal), now())?;
+            Journal::open(journal)
+        };
+        let mut journal = match blocking(open).await {
             Ok(journal) => journal,
             Err(error) => {
                 let path = self.options.journal.display();
@@ -281,7 +287,10 @@ impl Service {
         let options = self.options.clone();
         let level = self.handle.catalogue().level();
         let scan = move || {
-            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries, &options.filter);
+            let marker = options.journal.with_extension("mounted");
+            let all = folder::check_mounted(&root, &marker).and_then(|()| {
+                listing::list(&root, listing::FILES_MAX, &mut deliveries, &options.filter)
+            });
             if let Ok(all) = &all {
                 plan.update(&options, level, &all.files);
             }
@@ -292,17 +301,21 @@ impl Service {
         let found;
         (found, self.deliveries, self.plan) = blocking(scan).await;
         let task = format!("watch folder {}", self.options.path.display());
+        let unreadable = format!(
+            "The watched folder {} cannot be read",
+            self.options.path.display()
+        );
         match found {
             Ok((all, gone)) => {
                 health::report(&task, anyhow::Ok(()));
+                self.forget_problems(&unreadable);
                 self.cards.retain(|card, _| !gone.contains(card));
                 self.report_skipped(all.skipped);
                 Some(all.files)
             }
             Err(error) => {
-                let path = self.options.path.display();
                 let sentence = format!(
-                    "The watched folder {path} cannot be read: {error}. Check that it is mounted and that this node has permission to read it."
+                    "{unreadable}: {error}. Check that it is mounted and that this node has permission to read it."
                 );
                 self.report_problem(sentence);
                 // Its files belong to other users, so the usual remedy would be wrong.
@@ -352,6 +365,7 @@ impl Service {
         }
         self.failed.retain(|path, _| all.contains_key(path));
         self.detect_cards(all);
+        self.report_ignored(journal.known(), all);
 
         if self.lists_shots()
             && let Err(sentence) = Box::pin(self.update_shots(journal.known(), all, now)).await
@@ -360,11 +374,8 @@ impl Service {
         }
 
         // All files of a card are imported, whatever the pattern.
-        let is_on_card = |path: &Path| {
-            stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
-        };
         let filter = |path: &Path, stamp: &FileStamp| {
-            (is_on_card(path) || self.plan.selects(&self.options, path))
+            (self.is_on_card(path) || self.plan.selects(&self.options, path, stamp))
                 && stamp.size_bytes > 0
                 && !journal.known().has(path, stamp)
         };
@@ -394,15 +405,15 @@ impl Service {
         } else {
             BTreeMap::new()
         };
-        let (writing, root, lists, sentences) = blocking(move || {
+        let (writing, root, lists, findings) = blocking(move || {
             // /proc lists paths with all symbolic links resolved.
             let root = fs::canonicalize(&root).unwrap_or(root);
-            let sentences = lists.refresh(&root, &stamps);
-            (folder::being_written(), root, lists, sentences)
+            let findings = lists.refresh(&root, &stamps);
+            (folder::being_written(), root, lists, findings)
         })
         .await;
         self.lists = lists;
-        for sentence in sentences {
+        for sentence in findings.gaps.into_iter().chain(findings.warnings) {
             warn!(folder = %self.options.path.display(), "{sentence}");
             self.report_problem(sentence);
         }
@@ -538,16 +549,76 @@ impl Service {
         }
     }
 
-    /// Records which folders are cards: those with at least one matching file.
+    /// Records which folders are cards: those with media.
     fn detect_cards(&mut self, all: &BTreeMap<PathBuf, FileStamp>) {
         if !self.options.cards {
             return;
         }
-        let matching = all
-            .keys()
-            .filter(|path| self.plan.makes_card(&self.options, path));
-        for folder in matching.filter_map(|path| stable_files::card(path)) {
-            self.cards.entry(folder.to_owned()).or_default();
+        let with_shots: BTreeSet<&Path> = self
+            .skipped
+            .iter()
+            .filter(|(_, reason)| **reason == Reason::Sequence)
+            .filter_map(|(path, _)| stable_files::card(path))
+            .collect();
+
+        for (path, stamp) in all {
+            if let Some(folder) = stable_files::card(path)
+                && !self.cards.contains_key(folder)
+                && self
+                    .plan
+                    .makes_card(&self.options, path, stamp, with_shots.contains(folder))
+            {
+                self.cards.insert(folder.to_owned(), None);
+            }
+        }
+    }
+
+    fn is_on_card(&self, path: &Path) -> bool {
+        stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
+    }
+
+    /// Reports the media that stays in the folder: the backlog, and camera raw outside a card.
+    fn report_ignored(&mut self, known: &ImportedFiles, all: &BTreeMap<PathBuf, FileStamp>) {
+        let mut backlog = Vec::new();
+        let mut raw = None;
+        for (path, stamp) in all {
+            if stamp.size_bytes == 0 || self.is_on_card(path) || known.get(path).is_some() {
+                continue;
+            }
+            if self.plan.is_backlog(&self.options, path, stamp) {
+                backlog.push(path.display().to_string());
+            } else if self.options.takes_raw(path) {
+                raw.get_or_insert(path);
+            }
+        }
+
+        let raw = raw.map(|path| {
+            format!(
+                "has camera raw files that were not imported, such as {}. Set `cards = true` for it in cluster.toml, and copy each card into a subfolder.",
+                path.display()
+            )
+        });
+        let folder = self.options.path.display();
+        let notices = self
+            .options
+            .filter
+            .backlog
+            .notice(&backlog)
+            .into_iter()
+            .chain(raw);
+        let notices: Vec<String> = notices
+            .map(|notice| format!("The watched folder {folder} {notice}"))
+            .collect();
+        if notices == self.ignored {
+            return;
+        }
+
+        for notice in std::mem::replace(&mut self.ignored, notices.clone()) {
+            self.forget_problems(&notice);
+        }
+        for notice in notices {
+            warn!("{notice}");
+            self.report_problem(notice);
         }
     }
 
@@ -641,7 +712,7 @@ impl Service {
             file: Some(known.clone()),
         };
         self.record(journal, moved.into_iter().chain([change]).collect());
-        if let Some(before) = before.filter(|_| taken.is_new || self.options.filter.has_detect()) {
+        if let Some(before) = before {
             self.replace_unfinished_copy(&path, &before, taken.content)
                 .await;
         }

@@ -8,7 +8,7 @@ use api_types::upload::ingest::{IngestAction, IngestOptions, IngestRole};
 use ingest_plan::Mode;
 use node_base::listing::stable_files::FileStamp;
 use protocol::format_level::FormatLevel;
-use protocol::upload::card::is_image;
+use protocol::upload::card::{is_image, is_raw_footage};
 use protocol::upload::{Destination, Detect, Intake};
 use tracing::warn;
 
@@ -34,7 +34,7 @@ impl Plan {
         level: FormatLevel,
         all: &BTreeMap<PathBuf, FileStamp>,
     ) {
-        let detect = selection::supported(options.filter.detect_or(Detect::FILE), level);
+        let detect = selection::supported(options.filter.detect, level);
         let sizes = all
             .iter()
             .filter_map(|(path, stamp)| Some((path.to_str()?, stamp.size_bytes)));
@@ -58,7 +58,7 @@ impl Plan {
             self.loose
                 .extend(options.plan(top, &files, detect, Mode::Scan));
             if !top.is_empty() {
-                let detect = options.filter.detect_or(Detect::CARD);
+                let detect = options.filter.detect;
                 self.on_card
                     .extend(options.plan(top, &files, detect, Mode::ScanCard));
             }
@@ -66,20 +66,57 @@ impl Plan {
     }
 
     /// Whether the file is imported even if it is on no card.
-    pub(super) fn selects(&self, options: &Options, path: &Path) -> bool {
+    pub(super) fn selects(&self, options: &Options, path: &Path, stamp: &FileStamp) -> bool {
         let is_match = options.pattern.is_match(path) || options.is_sequence_audio(path);
         match self.loose.get(path) {
-            Some(file) => !file.is_camera_file && (is_match || options.follows_plan(path, file)),
-            None => is_match,
+            Some(file) if file.is_camera_file => false,
+            Some(file) if !is_match => {
+                options.follows_plan(path, file) && !self.is_backlog(options, path, stamp)
+            }
+            _ => is_match,
         }
     }
 
-    /// Whether the file makes its top-level folder a card.
-    pub(super) fn makes_card(&self, options: &Options, path: &Path) -> bool {
+    /// Whether the file makes its top-level folder a card. Any new file does, if that `has_shots`.
+    pub(super) fn makes_card(
+        &self,
+        options: &Options,
+        path: &Path,
+        stamp: &FileStamp,
+        has_shots: bool,
+    ) -> bool {
+        let is_media = self
+            .loose
+            .get(path)
+            .is_some_and(|file| file.role == IngestRole::Media);
+        let is_new = !options.filter.backlog.is_old(stamp.arrived_ns());
+
         options.pattern.is_match(path)
-            || self.loose.get(path).is_some_and(|file| {
-                file.role == IngestRole::Media && options.follows_plan(path, file)
-            })
+            || (is_media && self.selects(options, path, stamp))
+            || (is_new && (has_shots || options.takes_raw(path)))
+    }
+
+    /// Whether a file on no card stays out only because it was there before the upgrade.
+    pub(super) fn is_backlog(&self, options: &Options, path: &Path, stamp: &FileStamp) -> bool {
+        let backlog = &options.filter.backlog;
+        if !backlog.is_old(stamp.arrived_ns())
+            || options.pattern.is_match(path)
+            || options.is_sequence_audio(path)
+        {
+            return false;
+        }
+
+        let file = self
+            .loose
+            .get(path)
+            .filter(|file| options.follows_plan(path, file));
+        let was_ignored = file.zip(path.to_str()).is_some_and(|(file, path)| {
+            // Without `detect`, only the pattern selected video and audio files.
+            let needed_pattern = file.role == IngestRole::Media && !is_image(path);
+            (needed_pattern && !backlog.has_detect)
+                || selection::was_ignored(backlog, path, file.role)
+        });
+        was_ignored || (options.cards && options.takes_raw(path))
     }
 
     pub(super) fn is_batched(&self, path: &Path) -> bool {
@@ -112,7 +149,6 @@ impl Options {
         listing.source_folder = Some(self.source_folder(Path::new(top)));
         let options = IngestOptions {
             detect,
-            ignores_source: !self.filter.has_detect(),
             ..IngestOptions::default()
         };
 
@@ -124,11 +160,15 @@ impl Options {
         paths.zip(planned).collect()
     }
 
-    /// Whether the plan selects the file. Without `detect`, or with a custom `pattern`, only the
-    /// pattern selects video and audio files.
+    /// Whether the file is camera raw, which is imported only as part of a card.
+    pub(super) fn takes_raw(&self, path: &Path) -> bool {
+        !self.has_custom_pattern && path.to_str().is_some_and(is_raw_footage)
+    }
+
+    /// Whether the plan selects the file. A custom `pattern` alone selects video and audio files.
     fn follows_plan(&self, path: &Path, file: &Planned) -> bool {
         file.is_selected()
-            && ((self.filter.has_detect() && !self.has_custom_pattern)
+            && (!self.has_custom_pattern
                 || file.role != IngestRole::Media
                 || path.to_str().is_some_and(is_image))
     }
@@ -144,7 +184,7 @@ impl Options {
         let intake = Intake {
             source_folder: self.source_folder(folder),
             destination: Destination { into: None, path },
-            detect: self.filter.detect_or(Detect::FILE),
+            detect: self.filter.detect,
             ..Intake::default()
         };
         intake.check().is_ok().then_some(intake)

@@ -501,12 +501,11 @@ async fn a_recording_that_differs_only_in_the_middle_is_imported() {
 }
 
 #[tokio::test]
-async fn a_copy_is_the_same_video_unless_it_has_another_name() {
+async fn a_copy_with_another_name_is_another_video() {
     let world = World::new();
     let mut node = world.start(|_| {});
     world.write("a.mov", "film");
     node.settle(0).await;
-    world.write("backup/a.mov", "film");
     world.write("again.mov", "film");
     let mut node = world.start_later(|_| {});
     node.settle(100).await;
@@ -724,13 +723,13 @@ async fn a_card_is_renamed_with_its_folder() {
 }
 
 #[tokio::test]
-async fn stills_are_opt_in_and_excluded_files_are_skipped() {
+async fn stills_can_be_turned_off_and_excluded_files_are_skipped() {
     for (stills, expected) in [
         (false, &["a.mov"][..]),
         (true, &["a.mov", "d.gif", "e.JPG"][..]),
     ] {
         let world = World::new();
-        let filter = Filter::new(&["renders".to_owned()], stills).unwrap();
+        let filter = Filter::configured(&["renders".to_owned()], None, Some(stills), None).unwrap();
         let mut node = world.start(|options| options.filter = filter);
         for path in ["a.mov", "#recycle/b.mov", "Renders/c.mov", "d.gif", "e.JPG"] {
             world.write(path, path);
@@ -754,7 +753,7 @@ async fn frames_are_uploaded_once_and_their_audio_is_an_ordinary_file() {
         if round == 2 {
             std::fs::write(frame(1002), &png).unwrap();
         }
-        let filter = Filter::new(&[], true).unwrap().with_sequences(true);
+        let filter = Filter::configured(&[], None, None, None).unwrap();
         let mut node = world.start(|options| options.filter = filter);
         let Service {
             options,

@@ -51,6 +51,14 @@ pub(in crate::in_place) fn take_frames(
                 .insert(pattern, states);
         }
     }
+
+    for (folder, shots) in &mut listed {
+        filter.hold_back(folder, shots, |frames| {
+            frames
+                .values()
+                .all(|frame| filter.backlog.is_old(frame.state.modified_ns.into()))
+        });
+    }
     listed
 }
 

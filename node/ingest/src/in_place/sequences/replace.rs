@@ -7,7 +7,7 @@ use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::FrameNumber;
 use protocol::sequence::list::FrameList;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::{Detect, Intake};
+use protocol::upload::Intake;
 use tracing::debug;
 
 use super::{Error, Sequences};
@@ -72,7 +72,7 @@ impl Sequences {
             pattern: sequence.pattern.clone(),
         };
         let intake = Intake {
-            detect: self.filter.detect_or(Detect::FILE),
+            detect: self.filter.detect,
             ..Intake::default()
         };
 

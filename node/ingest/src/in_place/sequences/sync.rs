@@ -9,7 +9,7 @@ use node_base::listing::frames::join;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::sequence::list::FrameList;
 use protocol::time::Timestamp;
-use protocol::upload::{Detect, FileState, Intake};
+use protocol::upload::{FileState, Intake};
 use tracing::info;
 
 use super::{Error, Sequences, Storage, list};
@@ -157,7 +157,7 @@ impl Sequences {
         let project = project.map_err(|error| Error::Refused(format!("The storage {error}.")))?;
 
         let intake = Intake {
-            detect: self.filter.detect_or(Detect::FILE),
+            detect: self.filter.detect,
             ..Intake::default()
         };
         let uploads = self.similar_uploads(key, total, project, &intake);

@@ -37,7 +37,7 @@ impl Farm {
         crate::in_place::register(&catalog, "san", true)
             .await
             .expect("a new folder");
-        let filter = Filter::default().with_sequences(true);
+        let filter = Filter::configured(&[], None, None, None).unwrap();
         filter
             .frames
             .as_ref()

@@ -141,7 +141,7 @@ impl Studio {
 /// A storage with a commented video at `a.mp4`. Another file keeps the folder from being empty.
 async fn commented(level: FormatLevel) -> (Studio, VideoId) {
     let mut studio = Studio::new().await;
-    studio.write("notes.txt", "not a video");
+    studio.write("notes.bin", "not a video");
     studio.put("a.mp4", &mp4(1, "take"));
     studio.sync_at(level).await;
     let video = studio.comment("a.mp4").await;
@@ -292,10 +292,12 @@ async fn a_file_in_the_recycle_bin_is_missing_until_it_is_restored() {
 #[tokio::test]
 async fn the_filter_applies_only_to_new_files() {
     let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    studio.service.options.filter.detect = Detect::NONE;
     studio.write("poster.png", "an image");
     studio.sync().await;
     assert_eq!(studio.count(), 1);
-    studio.service.options.filter = Filter::new(&["*.mp4".to_owned()], true).unwrap();
+    studio.service.options.filter =
+        Filter::configured(&["*.mp4".to_owned()], None, None, Some(false)).unwrap();
     studio.put("b.mp4", &mp4(2, "take"));
     studio.sync().await;
     assert_eq!(studio.at("a.mp4"), Some((video, None)));

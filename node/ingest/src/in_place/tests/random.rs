@@ -136,7 +136,7 @@ async fn no_comment_is_ever_separated_from_its_footage() {
             log: format!("seed {seed}"),
         };
         // An empty folder counts as unmounted.
-        scenario.studio.write("notes.txt", "not a video");
+        scenario.studio.write("notes.bin", "not a video");
         for _ in 0..OPERATIONS {
             scenario.change_files();
             match scenario.below(4) {

@@ -38,7 +38,7 @@ impl Watcher {
             options.cards = true;
             options.put_away = put_away;
             options.stable = Span::from_secs(30);
-            options.filter = Filter::default().with_sequences(true);
+            options.filter = Filter::configured(&[], None, None, None).unwrap();
         });
         let sequences = node.service.sequences().unwrap();
         Self {

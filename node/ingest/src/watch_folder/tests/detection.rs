@@ -34,8 +34,8 @@ impl World {
 
     /// Starts a node that imports sequences, and returns its status after a few polls.
     async fn import_frames(&self) -> Status {
-        let mut node =
-            self.start(|options| options.filter = Filter::default().with_sequences(true));
+        let mut node = self
+            .start(|options| options.filter = Filter::configured(&[], None, None, None).unwrap());
         let service = &node.service;
         let mut sequences =
             Sequences::new(&service.options, &service.handle, &service.status).unwrap();
@@ -121,16 +121,82 @@ async fn the_small_files_of_a_card_are_batched_and_imported_once() {
 }
 
 #[tokio::test]
-async fn without_detect_two_cards_share_a_file_with_the_same_path_and_time() {
+async fn every_subfolder_with_media_is_a_card() {
     let world = World::new();
-    for card in ["A001", "B001"] {
-        world.write(&format!("{card}/a.mov"), card);
-        world.write(&format!("{card}/b.bin"), "equal");
-        world.renew(&format!("{card}/b.bin"), Some(7));
+    for path in [
+        "S001/12A.WAV",
+        "R001/A1.RDC/A1_001.R3D",
+        "sh010/scan.log",
+        "docs/a.txt",
+    ] {
+        world.write(path, "data");
     }
-    world.start(|options| options.cards = true).settle(0).await;
+    world.write_frame(1001, &sample_png(9));
 
-    assert_eq!(world.file("b.bin").slots.len(), 2);
+    let mut node = world.start(|_| {});
+    node.poll(0).await;
+    assert!(node.status.borrow().problems[0].contains("camera raw files"));
+
+    let mut node = world.start(|options| {
+        detect_all(options);
+        options.cards = true;
+    });
+    node.settle(0).await;
+    assert_eq!(
+        world.cards(),
+        ["12A.WAV=4", "A1.RDC/A1_001.R3D=4", "scan.log=4"]
+    );
+}
+
+#[tokio::test]
+async fn an_upgrade_lists_the_backlog_and_imports_only_new_files() {
+    let world = World::new();
+    for path in ["a.mov", "b.wav", "R001/A1.RDC/A1_001.R3D"] {
+        world.write(path, path);
+    }
+    let frame = world.write_frame(1001, &sample_png(9));
+
+    let arrived_ms = |path: &Path| stamp(&path.metadata().unwrap()).arrived_ns() / 1_000_000;
+    let upgraded_ms = arrived_ms(&frame) + 1;
+    world.write("c.wav", "new");
+    // The file system's clock is coarse.
+    while arrived_ms(&world.path("c.wav")) < upgraded_ms {
+        world.write("c.wav", "new");
+    }
+
+    // The second start keeps the time of the first.
+    for now_ms in [i64::try_from(upgraded_ms).unwrap(), 0] {
+        let mut filter = Filter::configured(&[], None, None, None).unwrap();
+        filter.backlog.record = Some(world.dir.path().join("upgraded"));
+        filter
+            .backlog
+            .open(true, Timestamp::from_millis(now_ms))
+            .unwrap();
+        let mut node = world.start(|options| (options.filter, options.cards) = (filter, true));
+        let mut sequences = node.service.sequences().unwrap();
+        for second in [10, 20, 30] {
+            node.poll(second).await;
+            sequences.step(Timestamp::from_millis(second * 1000)).await;
+        }
+
+        assert_eq!(world.videos(), ["a.mov", "c.wav"]);
+        let problems = node.status.borrow().problems.concat();
+        let listed = "sh010/a.####.png, R001/A1.RDC/A1_001.R3D, b.wav (3 in total)";
+        assert!(problems.contains(listed), "{problems}");
+    }
+}
+
+#[tokio::test]
+async fn an_empty_mount_point_is_reported_until_it_has_files() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    fs::write(world.dir.path().join("journal.mounted"), "").unwrap();
+    node.poll(0).await;
+    assert!(node.status.borrow().problems[0].contains("it is an empty mount point"));
+
+    world.write("a.mov", "video");
+    node.poll(10).await;
+    assert!(node.status.borrow().problems.is_empty());
 }
 
 #[tokio::test]
@@ -145,13 +211,11 @@ async fn a_camera_proxy_is_no_video() {
 }
 
 #[tokio::test]
-async fn detect_adds_documents_and_sidecars_and_a_custom_pattern_limits_the_media() {
+async fn documents_and_sidecars_are_imported_and_a_custom_pattern_limits_the_media() {
     let world = World::new();
     for name in ["a.mov", "b.wav", "a.cdl", "call sheet.pdf"] {
         world.write(name, name);
     }
-    world.start(|_| {}).settle(0).await;
-    assert_eq!(world.catalogue.read(|all| all.videos().count()), 1);
 
     let custom = |options: &mut Options| {
         detect_all(options);
@@ -167,7 +231,7 @@ async fn detect_adds_documents_and_sidecars_and_a_custom_pattern_limits_the_medi
 }
 
 #[tokio::test]
-async fn with_detect_equal_files_in_two_folders_are_two_videos() {
+async fn equal_files_in_two_folders_are_two_videos() {
     let world = World::new();
     for path in ["edit/cut.mov", "to_client/cut.mov"] {
         world.write(path, "cut");
@@ -220,7 +284,7 @@ async fn a_frame_that_fails_its_checksum_is_refused_until_it_is_copied_again() {
     world.write("a.mov", "makes the folder report missing files");
 
     let status = world.import_frames().await;
-    assert_eq!((status.taken, status.problems.len()), (2, 1), "{status:?}");
+    assert_eq!((status.taken, status.problems.len()), (3, 1), "{status:?}");
     assert!(status.problems[0].starts_with("sh010/a.1002.png was not imported: its md5"));
 
     world.write_frame(1002, &good);
