@@ -288,7 +288,11 @@ async function lostCatalogue(cluster, ids) {
 }
 
 // Both clusters start now, so that their timers run during the first scenarios.
-const single = await FarmCluster.create(program, ["solo"], `${ONE_RENDITION}\n[backup]\nevery = "10s"\nkeep = 2`);
+const single = await FarmCluster.create(
+  program,
+  ["solo"],
+  `${ONE_RENDITION}\n[cluster]\ncopies = 1\n[backup]\nevery = "10s"\nkeep = 2`,
+);
 await single.form();
 const pair = await FarmCluster.create(program, ["voter", "learner"], `${ONE_RENDITION}\n[cluster]\ncopies = 1`);
 // A render on the voter would give it a copy of the original.

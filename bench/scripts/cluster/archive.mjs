@@ -62,7 +62,10 @@ async function measure(action) {
 }
 
 async function withReelmesh(card, target) {
-  const node = await TestNode.create(program, "bench", { settings: target.section, scansPlugins: false });
+  const node = await TestNode.create(program, "bench", {
+    settings: `[cluster]\ncopies = 1\n${target.section}`,
+    scansPlugins: false,
+  });
   const cli = (...words) => run(program, [...words, "--server", node.url]);
   await node.start();
   await cli("upload", "--wait-safe", card.folder);

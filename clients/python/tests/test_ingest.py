@@ -77,6 +77,20 @@ class IngestTest(ScriptedTest):
         expected = f"Left out operating system files in {self.folder.resolve()}: Thumbs.db, .DS_Store"
         self.assertEqual([record.getMessage() for record in logs.records], [expected])
 
+    def test_a_skipped_file_or_an_incomplete_checksum_file_fails_the_folder_unless_it_is_accepted(self) -> None:
+        self.write(".a.mov")
+        self.write("a.mhl")
+        hidden = {"action": "skip", "reason": "hidden", "detail": "it is hidden"}
+        steps = [plan(hidden, {"action": "batch", "role": "checksums"}), respond({"videos": ["a"]})]
+        client = self.client(self.serve(*[*steps, respond({"warnings": ["It lists b.mov."]})] * 2))
+
+        with self.assertLogs("reelmesh") as logs:
+            self.assertRaisesRegex(reelmesh.UploadError, "partial=True", client.upload_folder, self.folder)
+        messages = [record.getMessage() for record in logs.records]
+        self.assertEqual(messages, ["Missing: .a.mov: it is hidden", "Missing: It lists b.mov."])
+        with self.assertLogs("reelmesh"):
+            client.upload_folder(self.folder, partial=True)
+
     def test_a_refused_file_fails_the_folder_after_the_others(self) -> None:
         self.write("a.bin", b"a")
         self.write("b.bin", b"b")

@@ -37,6 +37,7 @@ use crate::review::guest;
 use crate::server::wait;
 use crate::storage::last_use::Uses;
 use crate::ui::WebUi;
+use crate::upload::card_checksums;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
 const MANIFEST_READERS_MAX: usize = 4;
@@ -216,6 +217,8 @@ pub struct ApiState {
     pub raise_level_after: Option<Span>,
     /// Whether the API requires a token.
     pub require_token: bool,
+    /// See `render.keep_location` in the configuration.
+    pub keep_location: bool,
     /// The identity provider for single sign-on.
     pub oidc: Option<Provider>,
     /// Sends invitations; `None` if email is not configured.
@@ -269,6 +272,8 @@ pub struct Transient {
     pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<PlaylistTexts>>>,
     pub(super) on_demand: Arc<on_demand::State>,
     pub(super) timelines: Arc<timeline::Indexes>,
+    /// By card and the digest of its contents.
+    pub(super) checksum_gaps: Arc<Cache<(protocol::id::CardId, u64), card_checksums::Gaps>>,
     pub(super) mp4_layouts: Arc<mp4::Layouts>,
     pub(super) speech_downloads: Arc<crate::transcript::model_download::Downloads>,
     pub(super) verifications: Arc<crate::storage::verify::Runs>,
@@ -291,6 +296,7 @@ impl Default for Transient {
             growing: Arc::new(Cache::new(GROWING_MAX)),
             on_demand: Arc::default(),
             timelines: Arc::new(Cache::new(TIMELINES_MAX)),
+            checksum_gaps: Arc::new(Cache::new(card_checksums::CACHED_CARDS)),
             mp4_layouts: Arc::default(),
             speech_downloads: Arc::default(),
             verifications: Arc::default(),
@@ -343,6 +349,7 @@ impl Api {
             pages: Pages::new([]),
             raise_level_after: None,
             require_token,
+            keep_location: false,
             oidc: None,
             mailer: None,
             stale_for: Duration::from_hours(1),

@@ -9,6 +9,7 @@ use crate::checksum_ignore::IgnorePatterns;
 use crate::listing::TAKEN;
 use crate::listing::stable_files::{FileStamp, is_unfinished};
 use crate::platform::slash_path;
+use ingest_plan::is_system_file;
 use media::checksum::mhl::{self, MhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use protocol::name::composed;
@@ -30,6 +31,23 @@ pub struct ChecksumFiles {
 /// Entries of a checksum file, keyed by path in Unicode NFC, because systems differ in how they
 /// store accents.
 type Files = BTreeMap<String, MhlEntry>;
+
+/// What reading the checksum files of a folder has shown, in full sentences.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    /// Checksum files that can't be used or that list missing files, so the folder may be incomplete.
+    pub gaps: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// Whether a folder has a file that a checksum file lists.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Presence {
+    Missing,
+    /// An interrupted copy can leave such a file, and nothing else compares it with its entry.
+    Empty,
+    Present,
+}
 
 /// Expected size and hash of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,10 +88,9 @@ pub fn base(path: &Path) -> Option<&Path> {
 }
 
 impl ChecksumFiles {
-    /// Reads new and changed checksum files. Returns warnings about unusable ones, about entries
-    /// without a supported hash, and about listed files that do not exist. Blocks on the disk.
-    pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, FileStamp>) -> Vec<String> {
-        let mut sentences = Vec::new();
+    /// Reads new and changed checksum files, and reports only on those. Blocks on the disk.
+    pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, FileStamp>) -> Findings {
+        let mut findings = Findings::default();
         self.read.retain(|path, _| all.contains_key(path));
         self.ignore.retain(|path, _| all.contains_key(path));
         let changed = all.iter().filter(|(path, stamp)| {
@@ -82,19 +99,29 @@ impl ChecksumFiles {
         });
         let changed: Vec<_> = changed.collect();
         if changed.is_empty() {
-            return sentences;
+            return findings;
         }
-        let there = all.keys().filter_map(|path| slash_path(path));
-        let there: BTreeSet<_> = there.map(|path| composed(&path).into_owned()).collect();
+
+        let sizes: BTreeMap<String, u64> = all
+            .iter()
+            .filter_map(|(path, stamp)| {
+                Some((composed(&slash_path(path)?).into_owned(), stamp.size_bytes))
+            })
+            .collect();
+        let presence = |whole: &str| match sizes.get(&*composed(whole)) {
+            Some(0) => Presence::Empty,
+            None if !is_frame(&root.join(whole)) && !was_imported(&root.join(whole)) => {
+                Presence::Missing
+            }
+            _ => Presence::Present,
+        };
+
         let mut lists = Vec::new();
         for (path, stamp) in changed {
             let (files, ignore) = match read(&root.join(path)) {
                 Ok(list) => list,
                 Err(problem) => {
-                    sentences.push(format!(
-                        "The checksum file {} cannot be used: {problem}. Its files are imported without verification.",
-                        path.display()
-                    ));
+                    findings.gaps.push(unusable(path, &problem));
                     (Files::new(), IgnorePatterns::default())
                 }
             };
@@ -103,22 +130,20 @@ impl ChecksumFiles {
         }
         // A later generation can ignore the files of an earlier one, so all are read first.
         for (path, stamp, files) in lists {
-            sentences.extend(uncompared(path, &files));
-            sentences.extend(self.missing_from(path, &files, &|whole| {
-                there.contains(&*composed(whole))
-                    || is_frame(&root.join(whole))
-                    || was_imported(&root.join(whole))
-            }));
+            findings.warnings.extend(uncompared(path, &files));
+            findings
+                .gaps
+                .extend(self.missing_from(path, &files, &presence));
             self.read.insert(path.clone(), (*stamp, files));
         }
-        sentences
+        findings
     }
 
-    /// Returns a warning for each checksum file that lists a path for which `exists` is false.
-    pub fn missing(&self, exists: &dyn Fn(&str) -> bool) -> Vec<String> {
+    /// Returns a sentence for each checksum file that lists missing files.
+    pub fn missing(&self, presence: &dyn Fn(&str) -> Presence) -> Vec<String> {
         self.read
             .iter()
-            .filter_map(|(list, (_, files))| self.missing_from(list, files, exists))
+            .filter_map(|(list, (_, files))| self.missing_from(list, files, presence))
             .collect()
     }
 
@@ -126,17 +151,21 @@ impl ChecksumFiles {
         &self,
         list: &Path,
         files: &Files,
-        exists: &dyn Fn(&str) -> bool,
+        presence: &dyn Fn(&str) -> Presence,
     ) -> Option<String> {
         let base = base(list)?;
         let missing: Vec<&str> = files
-            .keys()
-            .map(String::as_str)
-            .filter(|file| {
+            .iter()
+            .filter(|(file, entry)| {
                 let whole = base.join(file);
-                let is_there = slash_path(&whole).is_some_and(|whole| exists(&whole));
+                let is_there = match slash_path(&whole).map(|whole| presence(&whole)) {
+                    Some(Presence::Present) => true,
+                    Some(Presence::Empty) => can_be_empty(entry),
+                    Some(Presence::Missing) | None => false,
+                };
                 !is_there && !is_ignored(file) && !self.is_excluded(list, &whole)
             })
+            .map(|(file, _)| file.as_str())
             .collect();
 
         (!missing.is_empty()).then(|| {
@@ -207,6 +236,21 @@ impl ChecksumFiles {
     }
 }
 
+/// Says that the checksum file at `path` can't be used. `problem` is a clause.
+pub fn unusable(path: &Path, problem: &str) -> String {
+    format!(
+        "The checksum file {} cannot be used: {problem}.",
+        path.display()
+    )
+}
+
+fn can_be_empty(entry: &MhlEntry) -> bool {
+    entry.size_bytes.unwrap_or(0) == 0
+        && entry
+            .best()
+            .is_none_or(|(algorithm, hash)| Hasher::new(*algorithm).text() == *hash)
+}
+
 /// Returns a warning about the entries of a checksum file that have no supported hash, if any.
 fn uncompared(list: &Path, files: &Files) -> Option<String> {
     let without: Vec<&MhlEntry> = files
@@ -242,7 +286,8 @@ fn first(names: &[&str]) -> String {
 
 /// Whether a listed file is one that is never imported, such as `.DS_Store`.
 fn is_ignored(path: &str) -> bool {
-    path.split('/').any(is_unfinished)
+    path.split('/')
+        .any(|name| is_unfinished(name) || is_system_file(name))
 }
 
 /// Whether a file exists and can be a frame. Listings leave out the frames of image sequences.
@@ -372,8 +417,9 @@ mod tests {
         fs::write(dir.path().join("A001.mhl"), list).unwrap();
         let all = crate::listing::files(dir.path(), &mut Deliveries::default()).unwrap();
         let mut lists = ChecksumFiles::default();
-        let sentences = lists.refresh(dir.path(), &all);
-        assert!(lists.refresh(dir.path(), &all).is_empty(), "said once");
+        let Findings { gaps, warnings } = lists.refresh(dir.path(), &all);
+        let sentences = [gaps, warnings].concat();
+        assert_eq!(lists.refresh(dir.path(), &all), Findings::default());
         let expected = files.iter().map(|file| lists.checksum(Path::new(file)));
         (sentences, expected.collect())
     }
@@ -412,7 +458,7 @@ mod tests {
         }
         let all = crate::listing::files(dir.path(), &mut Deliveries::default()).unwrap();
         let mut lists = ChecksumFiles::default();
-        assert_eq!(lists.refresh(dir.path(), &all), [] as [String; 0]);
+        assert_eq!(lists.refresh(dir.path(), &all), Findings::default());
         for (name, is_verified) in files {
             let entry = lists.checksum(&Path::new("CARD").join(name));
             assert_eq!(entry.is_some(), is_verified, "{name}");

@@ -18,7 +18,8 @@ const CARD: [(&str, &str); 4] = [
 pub(super) fn single_node() -> Cluster {
     let mut cluster = Cluster::new();
     let text = format!(
-        "[limits]\ndisk_reserve = \"16MiB\"\n[render]\nsandbox = \"best-effort\"\n\
+        "[cluster]\ncopies = 1\n\
+         [limits]\ndisk_reserve = \"16MiB\"\n[render]\nsandbox = \"best-effort\"\n\
          [backup]\nevery = \"10s\"\n\
          [[node]]\nname = \"a\"\nhttp = \"{}\"\nquic = \"{}\"\ndata_dir = \"{}\"\n",
         cluster.machines[0].url.trim_start_matches("http://"),
@@ -82,7 +83,7 @@ fn an_unavailable_file_does_not_stop_the_download_of_a_card() {
     fs::remove_file(blob).expect("removed");
 
     let error = refused(&["cards", "download", "A001", "-o", &path("out"), "--to", url]);
-    let expected = format!("1 of 4 files could not be downloaded:\n  {first}: ");
+    let expected = format!("Missing: {first}: ");
     assert!(error.contains(&expected), "{error}");
     let out = cluster.path("out");
     for (name, content) in &CARD[1..] {

@@ -8,7 +8,7 @@ use super::download_all::single_node;
 use super::sequences::run;
 
 #[test]
-fn copies_with_the_same_time_become_the_one_video_that_every_event_names() {
+fn copies_with_the_same_time_in_different_folders_are_separate_items() {
     let cluster = single_node();
     let url = cluster.machines[0].url.as_str();
     let modified = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
@@ -29,6 +29,7 @@ fn copies_with_the_same_time_become_the_one_video_that_every_event_names() {
         .filter_map(|event| event["video"].as_str())
         .collect();
     let videos = run(url, 0, "ls", None);
-    assert_eq!(videos.len(), 1);
-    assert_eq!(named, [videos[0]["id"].as_str().unwrap()].into());
+    let ids = videos.iter().map(|video| video["id"].as_str().unwrap());
+    assert_eq!(videos.len(), copies.len());
+    assert_eq!(named, ids.collect());
 }

@@ -69,6 +69,9 @@ fn a_shot_is_uploaded_in_parts_reviewed_and_downloaded() {
     write_frame(&shot, 1006, 20);
     assert_eq!(counts(&upload(0, "upload --frames 1004-1005")), [1, 1, 0]);
     upload(3, "upload --frames 2000");
+    let short = upload(1, "upload --frames 1005,1007-1008");
+    let reason = &last_event(&short, "missing")["reason"];
+    assert_eq!(reason, "it has no files for frames 1007-1008");
     upload(0, "upload --wait --frames 1004");
     let third = run(url, 0, "upload --wait --sequences", Some(&shot));
     assert_eq!(counts(&third), [1, 5, 0]);
@@ -110,7 +113,7 @@ fn a_shot_is_uploaded_in_parts_reviewed_and_downloaded() {
 }
 
 #[test]
-fn images_that_are_named_one_by_one_stay_separate_videos() {
+fn images_stay_separate_videos_on_request() {
     let cluster = single_node();
     let url = cluster.machines[0].url.as_str();
     let folder = cluster.path("stills");
@@ -121,6 +124,7 @@ fn images_that_are_named_one_by_one_stay_separate_videos() {
         "upload",
         "--server",
         url,
+        "--no-sequences",
         "--field",
         "shot=sh010",
         &paths[0],
@@ -233,34 +237,68 @@ fn waiting_for_a_folder_includes_a_grade_that_arrives_after_its_frames() {
 }
 
 #[test]
-fn a_folder_stays_a_card_unless_sequences_are_requested() {
+fn a_card_is_downloaded_with_its_frames_or_fails() {
     let cluster = single_node();
     let url = cluster.machines[0].url.as_str();
     let (folder, out) = (cluster.path("render"), cluster.path("out"));
-    write_frame(&folder, 1001, 10);
-    write_frame(&folder, 1002, 20);
-    let lines = run(url, 0, "upload --wait-safe", Some(&folder));
-    let card = last_event(&lines, "card");
-    assert_eq!(card["safe_to_erase"], true, "{card}");
-    let warning = last_event(&lines, "warning")["message"].as_str().unwrap();
-    assert!(warning.contains("--sequences"), "{warning}");
-    let download = format!("cards {} -o", card["card"].as_str().unwrap());
-    run(url, 0, &download, Some(&out));
-    for name in ["sh010.1001.png", "sh010.1002.png"] {
-        let read = |folder: &Path| fs::read(folder.join(name)).unwrap();
-        assert_eq!(read(&out), read(&folder));
-    }
+    write_frame(&folder.join("v1"), 1001, 30);
+    write_frame(&folder.join("v1"), 1002, 40);
+    fs::write(folder.join("render.log"), "done").unwrap();
 
-    let mixed = cluster.path("mixed");
-    write_frame(&mixed, 1001, 30);
-    write_frame(&mixed, 1002, 40);
-    fs::write(mixed.join("render.log"), "done").unwrap();
-    let lines = run(url, 0, "upload --sequences --wait-safe", Some(&mixed));
+    let lines = run(url, 0, "upload --wait-safe", Some(&folder));
     assert_eq!(counts(&lines), [2, 0, 0]);
     assert_eq!(last_event(&lines, "safe")["files"], 2);
-    let card = last_event(&lines, "card");
-    assert_eq!(card["other_files"], 1);
-    assert_eq!(card["safe_to_erase"], true, "{card}");
+    assert_eq!(last_event(&lines, "card")["safe_to_erase"], true);
+
+    run(url, 0, "cards download render -o", Some(&out));
+    let zip = cluster.path("out.zip");
+    run(url, 0, "cards download render -o", Some(&zip));
+    let zip = String::from_utf8_lossy(&fs::read(zip).unwrap()).into_owned();
+    for name in ["v1/sh010.1001.png", "v1/sh010.1002.png", "render.log"] {
+        let read = |folder: &Path| fs::read(folder.join(name)).unwrap();
+        assert_eq!(read(&out), read(&folder));
+        assert!(zip.contains(&format!("render/{name}")), "{name}");
+    }
+
+    let video = last_event(&lines, "sequence")["video"].as_str().unwrap();
+    run(url, 0, &format!("rm {video}"), None);
+    for name in ["short", "short.zip"] {
+        let path = cluster.path(name);
+        let lines = run(url, 1, "cards download render -o", Some(&path));
+        assert_eq!(last_event(&lines, "missing")["name"], "v1/sh010.####.png");
+        run(
+            url,
+            0,
+            "cards download render --partial --force -o",
+            Some(&path),
+        );
+    }
+}
+
+#[test]
+fn an_incomplete_folder_fails_unless_it_is_accepted() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let list = "<hashlist><hash><file>b.bin</file><size>1</size></hash></hashlist>";
+
+    for (name, file, content, safe_code) in [("A1", "a.mhl", list, 0), ("A2", ".b.bin", "b", 1)] {
+        let folder = cluster.path(name);
+        fs::create_dir(&folder).unwrap();
+        fs::write(folder.join("a.bin"), name).unwrap();
+        fs::write(folder.join(file), content).unwrap();
+
+        let lines = run(url, 1, "upload", Some(&folder));
+        assert!(last_event(&lines, "missing").to_string().contains("b.bin"));
+        run(url, 0, "upload --partial", Some(&folder));
+        let lines = run(
+            url,
+            safe_code,
+            "upload --wait-safe --partial",
+            Some(&folder),
+        );
+        assert_eq!(last_event(&lines, "card")["safe_to_erase"], false);
+    }
+    run(url, 1, "upload --wait-safe", Some(&cluster.path("A1")));
 }
 
 #[test]

@@ -27,7 +27,7 @@ export async function checkPairs(program, trees, pairs) {
     const before = await ids();
 
     if (CLIENTS.includes(second)) await studio.ingest(second);
-    else await studio.scanToEnd(second, 'detect = "all"');
+    else await studio.scanToEnd(second);
     assert.deepEqual(await waitForLibrary(studio, trees), reference);
     const after = await ids();
     assert.ok(
@@ -47,7 +47,7 @@ export async function checkTwoCards(program, path) {
   const studio = await Studio.create(program, { "Two Cards": TREES["Two Cards"] });
   const cards = ["CARD_A", "CARD_B"].map((name) => join(studio.roots[0], name));
 
-  if (path === "watch") await studio.scan(path, 'detect = "all"\ncards = true');
+  if (path === "watch") await studio.scan(path, "cards = true");
   else await studio.ingest(path, cards);
   for (const card of cards) await waitForCard(studio, card);
   await studio.node.remove();
@@ -58,7 +58,7 @@ export async function checkWrongChecksums(program, path) {
   console.log(`a wrong checksum file through ${path}`);
   const studio = await Studio.create(program, { Damaged: DAMAGED });
   if (path === "cli") await assert.rejects(studio.ingest(path), ({ stderr }) => stderr.includes("offload.mhl"));
-  else if (path === "watch") await studio.scanToEnd(path, 'detect = "all"');
+  else if (path === "watch") await studio.scanToEnd(path);
   else await studio.ingest(path);
 
   await eventually(async () => {
@@ -71,7 +71,8 @@ export async function checkWrongChecksums(program, path) {
       const flags = (await studio.library()).map((item) => [basename(item.path), item.failsChecksum]);
       assert.deepEqual(Object.fromEntries(flags), { "bad.mov": true, "good.mov": false, "dm050.####.exr": true });
     }
-    for (const card of (await studio.get("cards")).items) assert.equal(card.safe_to_erase, false);
+    for (const card of (await studio.get("cards")).items)
+      assert.deepEqual([card.safe_to_erase, card.is_single_copy], [false, false]);
   });
   await studio.node.remove();
 }
@@ -97,7 +98,7 @@ function waitForLibrary(studio, trees) {
   });
 }
 
-/** Waits until a folder's card is safe to erase, and each of its files downloads unchanged. */
+/** Waits until a folder's card lacks only a second copy, and each of its files downloads unchanged. */
 const waitForCard = (studio, folder) =>
   eventually(async () => {
     const cards = (await studio.get("cards")).items.filter(({ name }) => name === basename(folder));
@@ -108,7 +109,7 @@ const waitForCard = (studio, folder) =>
       files.map(({ path }) => path).sort(),
       filesIn(folder).filter((path) => !path.startsWith(SENTINEL)),
     );
-    assert.deepEqual([card.missing_files ?? 0, card.safe_to_erase], [0, true], card.safety_detail);
+    assert.deepEqual([card.missing, card.warnings, card.is_single_copy], [[], [], true], card.safety_detail);
 
     for (const { id, path } of files) {
       const response = await fetch(`${studio.node.url}/api/v1/videos/${id}/original`);

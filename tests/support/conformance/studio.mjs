@@ -34,12 +34,12 @@ export class Studio {
     return join(realpathSync(this.node.folder), "media", name);
   }
 
-  /** Detects everything. A client has finished when this returns, whereas a scanner has only started. */
+  /** Uses the default settings. A client has finished when this returns, whereas a scanner has only started. */
   async ingest(path, roots = this.roots) {
-    if (path === "cli") return this.cli(["--detect", "all", ...roots]);
+    if (path === "cli") return this.cli(roots);
     if (path === "web") return this.web(roots);
     if (path === "python") return this.python("client.upload_folder(path)", roots);
-    return this.scan(path, `detect = "all"\nexclude = ["${SENTINEL}"]`);
+    return this.scan(path, `exclude = ["${SENTINEL}"]`);
   }
 
   async cli(words) {
@@ -90,9 +90,8 @@ export class Studio {
   }
 
   /** Like `scan`, and waits until the scanner has been through every tree. */
-  async scanToEnd(section, settings, { findsShots = true } = {}) {
-    const entries = { [`${SENTINEL}/${SENTINEL}.mp4`]: video() };
-    if (findsShots) entries[`${SENTINEL}/${SENTINEL}.####.exr`] = shot(2);
+  async scanToEnd(section, settings = "") {
+    const entries = { [`${SENTINEL}/${SENTINEL}.mp4`]: video(), [`${SENTINEL}/${SENTINEL}.####.exr`]: shot(2) };
     await this.node.stop();
     for (const root of this.roots) await writeTree(root, entries);
     await this.scan(section, settings);

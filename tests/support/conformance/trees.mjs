@@ -1,4 +1,4 @@
-// Folder trees as studios have them, with the items that `detect = "all"` must make of them.
+// Folder trees as studios have them, with the items that an ingest must make of them.
 //
 // `grade` is a CDL's saturation, and `audio` a path in the tree. Names don't repeat between the trees, so that these can
 // share a project.

@@ -169,7 +169,7 @@ test("uploads into the open project, or into the chosen one", async ({ page, api
       await page.getByLabel("Upload to project").selectOption(coast.id);
       await page.getByTestId("folder-picker").setInputFiles(card);
       await poll(() => api.list("/cards")).toMatchObject([
-        { safe_to_erase: true, other_files: 2, size_bytes: 10 + content.length },
+        { is_single_copy: true, other_files: 2, size_bytes: 10 + content.length },
       ]);
     }
   });

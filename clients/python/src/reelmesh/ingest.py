@@ -13,7 +13,7 @@ from .errors import ApiError, Error, UploadError
 from .listing import Listing
 from .plan import Plan, PlannedFile, PlannedShot, compact, post
 from .sequence import frame_source, send_frames
-from .settle import unfinished_frames, warn_if_doubtful
+from .settle import unfinished_frames
 from .transport import Request, Transport, json_of, log
 from .tus import File, Progress, Source, Upload
 
@@ -24,20 +24,16 @@ REFUSED_STATUSES = (400, 409, 413, 415, 422)
 
 
 class Ingest:
-    """The upload of one prepared plan. With `waits`, it holds back frames that are still being written."""
+    """The upload of one prepared plan. It holds back frames that are still being written."""
 
-    def __init__(self, http: Transport, plan: Plan, *, waits: bool) -> None:
+    def __init__(self, http: Transport, plan: Plan) -> None:
         self._http = http
         self._plan = plan
         for warning in plan.warnings:
             log.warning("%s", warning)
 
         frames = [frame.file for shot in plan.shots for frame in shot.frames.values() if frame.action == "send"]
-        self._unfinished = unfinished_frames(frames) if waits else set()
-        for path in sorted(frame.path for frame in self._unfinished):
-            log.warning("%s was skipped: it is incomplete, and may still be rendering.", path)
-        if not waits:
-            warn_if_doubtful(frames)
+        self.unfinished = unfinished_frames(frames)
 
     def send_folder(self, listing: Listing, progress: Progress | None) -> FolderResult:
         """Continues after a file that can't be read or is refused."""
@@ -45,7 +41,8 @@ class Ingest:
         sizes = {file.path: 0 if file.action == "stored" else file.file.size for file in files}
         sizes |= {shot.data["path"]: sum(map(len, self._unsent(shot, shot.data["video"]))) for shot in self._plan.shots}
         meter = _Meter(progress, sum(sizes.values()))
-        result = FolderResult(failures=dict(listing.skipped))
+        result = FolderResult([f"{path}: {why}" for path, why in (listing.skipped | self._plan.skipped).items()])
+        result.missing += sorted(f"{frame.path}: it may still be rendering" for frame in self.unfinished)
 
         batched: dict[str, str] = {}
         for batch in _batches([file for file in files if file.action == "batch"]):
@@ -72,7 +69,7 @@ class Ingest:
                 self._confirm(shot, video_id)
 
         if self._plan.card and "checksums" in result.roles.values():
-            self._warn_of_missing_files()
+            result.missing += self._http.get(f"/cards/{self._plan.card['id']}").get("warnings", [])
         return result
 
     def send_file(self, planned: PlannedFile, progress: Progress | None) -> str:
@@ -99,7 +96,7 @@ class Ingest:
         """A frame counts as stored only in the sequence that the plan compared it with."""
         frames = [shot.frames[number] for number in sorted(shot.frames)]
         needed = [frame.file for frame in frames if frame.action != "stored" or frame.video_id != video_id]
-        return [file for file in needed if file not in self._unfinished]
+        return [file for file in needed if file not in self.unfinished]
 
     def _send_batch(self, batch: Sequence[PlannedFile]) -> dict[str, str]:
         """Returns the videos by path. The other files must be sent one by one, which reports any error."""
@@ -122,17 +119,8 @@ class Ingest:
             return {}
         return {planned.path: videos[index] for index, planned in enumerate(batch) if videos[index]}
 
-    def _warn_of_missing_files(self) -> None:
-        try:
-            card = self._http.get(f"/cards/{self._plan.card['id']}", checksums="true")
-        except Error as error:
-            log.warning("The checksum files couldn't be checked for missing files: %s", error)
-            return
-        for warning in card.get("warnings", []):
-            log.warning("%s", warning)
-
     def _confirm(self, shot: PlannedShot, video_id: str) -> None:
-        if not shot.data["needs_confirmation"] or any(frame.file in self._unfinished for frame in shot.frames.values()):
+        if not shot.data["needs_confirmation"] or any(frame.file in self.unfinished for frame in shot.frames.values()):
             return
 
         frames = []
@@ -151,9 +139,10 @@ class Ingest:
 
 @dataclass
 class FolderResult:
-    """The role of each stored video by its ID, and the reason for each path that failed."""
+    """What the folder lacks or can't provide, the reason for each path that failed, and the roles by video ID."""
 
-    failures: dict[str, str]
+    missing: list[str]
+    failures: dict[str, str] = field(default_factory=dict)
     roles: dict[str, str] = field(default_factory=dict)
 
     @contextlib.contextmanager
@@ -165,12 +154,14 @@ class FolderResult:
                 raise
             self.failures[path] = str(error)
 
-    def check(self) -> None:
-        lines = [f"{path}: {reason}" for path, reason in self.failures.items()]
+    def check(self, *, partial: bool) -> None:
+        lines = [f"{path}: {reason}" for path, reason in self.failures.items()] + self.missing
         for line in lines:
-            log.warning("Can't upload %s", line)
-        if lines:
-            detail = f"{len(lines)} of the folder's entries can't be uploaded, so don't erase it. First: {lines[0]}"
+            log.warning("Missing: %s", line)
+
+        if self.failures or (self.missing and not partial):
+            advice = "" if self.failures else " To accept that, pass partial=True."
+            detail = f"The upload is incomplete, so don't erase the folder.{advice} First of {len(lines)}: {lines[0]}"
             raise UploadError("folder_incomplete", detail)
 
 

@@ -60,6 +60,8 @@ class Plan:
         self.shots = [PlannedShot(shot, data["intakes"][shot["intake"]], {}) for shot in data["shots"]]
         # Without frames and skipped files.
         self.files: list[PlannedFile] = []
+        # The reason for each skipped file that may hold data.
+        self.skipped: dict[str, str] = {}
 
         system_files: list[str] = []
         for index, (path, file) in enumerate(listing.files.items()):
@@ -67,8 +69,10 @@ class Plan:
             if item["action"] == "skip":
                 if item["reason"] == "system":
                     system_files.append(path)
-                elif item["reason"] != "not_selected":
+                elif item["reason"] == "empty":
                     self.warnings.append(f"{file.path} was skipped: {item['detail']}.")
+                elif item["reason"] != "not_selected":
+                    self.skipped[path] = item["detail"]
                 continue
 
             intake = None if item["intake"] is None else data["intakes"][item["intake"]]

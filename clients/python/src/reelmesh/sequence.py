@@ -29,6 +29,8 @@ class Shot:
     frames: dict[int, File]
     # All those in its folder.
     wav_files: list[Path]
+    # The selected frames that have no file, or an empty one.
+    absent: list[int]
 
     @classmethod
     def find(cls, path: Path, selection: str | Iterable[int] | None) -> Shot:
@@ -43,11 +45,23 @@ class Shot:
         frames = {number: file for number, file in files.items() if file.size}
         if not frames:
             raise UploadError("no_frames", f"No frames match {path}{'' if selection is None else ' and `frames`'}.")
-        if skipped := [number for number in numbers if number not in frames]:
-            log.warning("%s: skipped missing or empty frames: %s", path, format_ranges(ranges_of(skipped)))
 
         wav_files = [other for other in map(path.with_name, names) if is_wav(other) and other.is_file()]
-        return cls(path, pattern, frames, wav_files)
+        return cls(path, pattern, frames, wav_files, [number for number in numbers if number not in frames])
+
+    def check(self, expect: str | Iterable[int] | None, unfinished: set[File], *, partial: bool) -> None:
+        """Reports the frames that weren't sent. Those that aren't expected, as on twos, don't count."""
+        missing = set(self.absent)
+        if expect is not None:
+            missing &= set(parse_frames(expect))
+        missing |= {number for number, file in self.frames.items() if file in unfinished}
+        if not missing:
+            return
+
+        detail = f"{self.path} has missing or unfinished frames: {format_ranges(ranges_of(sorted(missing)))}."
+        if not partial:
+            raise UploadError("frames_missing", f"{detail} The others are uploaded. To accept that, pass partial=True.")
+        log.warning("%s", detail)
 
     def listing(self) -> Listing:
         return Listing.of_files(self.path.parent, [*self.frames.values(), *map(File.of, self.wav_files)])

@@ -31,11 +31,6 @@ def unfinished_frames(frames: Iterable[File]) -> set[File]:
     return {frame for frame, before in hashes.items() if before is None or _hash(frame) != before}
 
 
-def warn_if_doubtful(frames: Iterable[File]) -> None:
-    if frame := next(filter(_is_doubtful, frames), None):
-        log.warning("%s may be only partly written. Pass `detect` to wait for such frames.", frame.path)
-
-
 def _is_doubtful(frame: File) -> bool:
     if not _time_left_ns(frame):
         return False

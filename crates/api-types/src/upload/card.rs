@@ -12,6 +12,7 @@ use crate::storage::originals::ArchivalSummary;
 /// A camera card: a folder that was uploaded with all of its files.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "they are fields of the API")]
 pub struct Card {
     pub id: CardId,
     /// Name of the folder.
@@ -23,19 +24,23 @@ pub struct Card {
     pub other_files: u64,
     /// Total size of all files.
     pub size_bytes: u64,
-    /// Whether all files of the card were uploaded and have all their required copies. Check
-    /// `shortfall` and `is_single_copy` too before you erase the card.
+    /// Whether nothing known speaks against erasing the card: all its files are stored, verified and
+    /// have the configured copies, and its checksum files list no others.
     #[serde(default)]
     pub safe_to_erase: bool,
-    /// Set if `safe_to_erase` is true only because the cluster has too few nodes for the configured
+    /// Set if all uploaded files are stored, but the cluster has too few nodes for the configured
     /// copies.
     #[serde(default)]
     pub shortfall: Option<CopyShortfall>,
-    /// Whether `safe_to_erase` is true although a file has only one copy, on a node or in an archive.
+    /// Whether all uploaded files are stored, but one has only one copy, on a node or in an archive.
     /// False if `copies` is 1 for its project or the cluster.
     #[serde(default)]
     pub is_single_copy: bool,
-    /// Why it is or isn't safe to erase, in one or two full sentences.
+    /// Whether the only reason why it isn't safe to erase is that a checksum file lists missing files
+    /// or can't be read.
+    #[serde(default)]
+    pub is_partial: bool,
+    /// Why it is or isn't safe to erase, in full sentences.
     #[serde(default)]
     pub safety_detail: String,
     /// Its files' copies in archives; `null` if they have none.
@@ -44,8 +49,8 @@ pub struct Card {
     /// Whether the folder is a camera's card, rather than an ordinary folder.
     #[serde(default)]
     pub is_camera_card: bool,
-    /// Number of files that still have to be verified with a checksum file. It is 0 unless that is
-    /// the only reason why the card isn't safe to erase, and at most 1 if you can't see all files.
+    /// Number of files that still have to be verified with a checksum file. It is 0 until all files
+    /// are stored, and at most 1 if you can't see all files.
     #[serde(default)]
     pub verifying_files: u32,
     /// Number of files and shots that don't match a checksum file; at most 1 if you can't see all
@@ -76,10 +81,34 @@ pub struct CardContents {
     /// Paths of the folders that were empty in an upload of the card.
     #[serde(default)]
     pub empty_folders: Vec<String>,
-    /// Warnings about files that a checksum file lists, but that the uploaded folder didn't have. Empty
-    /// unless you ask for `checksums`.
+    /// Which checksum files list missing files or can't be read.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// The image sequences of the uploaded folder. A download of the card includes their frames.
+    #[serde(default)]
+    pub shots: Vec<CardShot>,
+    /// What a download of the card lacks of the uploaded folder.
+    #[serde(default)]
+    pub missing: Vec<MissingCardFile>,
+}
+
+/// An image sequence of a camera card.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CardShot {
+    /// Its folder on the card and its pattern, such as `v001/sh010.####.exr`.
+    pub path: String,
+    pub video: VideoId,
+}
+
+/// A file of the uploaded folder that its card can't provide.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MissingCardFile {
+    /// `null` for the one entry that counts all files whose paths are unknown or hidden.
+    pub path: Option<String>,
+    /// A full sentence.
+    pub reason: String,
 }
 
 /// One camera recording with all of its files.

@@ -2,10 +2,10 @@
 //!
 //! Serves `/api/v1/archive` and `/api/v1/cards/{id}/archive`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER};
+use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER, MissingFile};
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::HeaderValue;
@@ -14,13 +14,14 @@ use bytes::Bytes;
 use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
+use catalog::library::video::Status;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::archive::paths::{RequestedPath, paths};
 use media::archive::zip::Entry;
 use node_base::runtime::blocking;
 use protocol::id::{CardId, VideoId};
-use protocol::name::{is_in_folder, portable_name};
+use protocol::name::{folded, is_in_folder, portable, portable_name};
 use protocol::sequence::list::Frame;
 use protocol::time::Timestamp;
 use serde::Deserialize;
@@ -48,7 +49,7 @@ const PARALLEL: usize = 32;
 /// safer, because cameras record their own proxies there.
 const PROXIES: &str = "Proxies";
 
-/// The file in an archive that lists the originals that it lacks.
+/// The file in an archive that lists the files that it lacks.
 const MISSING_LIST: &str = "MISSING FILES.txt";
 
 /// Maximum number of further files that an error names.
@@ -72,25 +73,15 @@ pub(crate) struct ArchiveForm {
     summary: bool,
 }
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-pub(crate) struct LayoutQuery {
-    /// Put different files with the same name into separate folders instead of numbering them, so
-    /// that an NLE doesn't link to the wrong one. Originals on cards keep their paths.
-    // Not part of the form, because older nodes refuse unknown fields there.
-    #[serde(default)]
-    separate_names: bool,
-}
-
 /// Download the files of several videos as a ZIP archive
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
 /// paths. The original of a spanned recording includes all of its `parts`, and an image sequence is
 /// a folder of frames.
-/// Videos that don't have the requested file, such as those still being uploaded, are
-/// skipped. Originals that can't be read are listed in `MISSING FILES.txt`, and the header
-/// `Reelmesh-Missing-Files` has their number.
-#[utoipa::path(post, path = "/api/v1/archive", tag = "videos", params(LayoutQuery),
+/// Different files with the same path are put into separate folders.
+/// Files that are unfinished or can't be read are listed in `MISSING FILES.txt`, and the header
+/// `Reelmesh-Missing-Files` has their number. Stills and audio files need no proxy.
+#[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
@@ -101,7 +92,6 @@ pub(crate) async fn of_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     let parse = |text: &str| {
@@ -129,18 +119,28 @@ pub(crate) async fn of_videos(
     let ids: Vec<VideoId> = ids.into_iter().chain(parts.iter().copied()).collect();
     let files = stream::iter(ids.clone()).map(|id| File::of_video(&api, id, form.media));
     let mut files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
-    if layout.separate_names && !form.summary {
+    let unfinished = api
+        .catalog
+        .read(|catalog| unfinished(catalog, form.media, &ids, &files));
+    if !form.summary {
         let catalog = api.catalog.read(Catalog::clone);
         files = blocking(move || with_separate_names(&catalog, &access, &ids, files)).await;
     }
-    let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
+    let (files, mut missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
         return Err(Error::no_files(match form.media {
             MediaFiles::Originals => "None of these videos has finished uploading.",
             MediaFiles::Proxies => "None of these videos has a finished edit proxy.",
         }));
     }
+
+    let unavailable = missing.iter().map(|(path, _)| path.clone()).collect();
+    missing.extend(unfinished);
     if form.summary {
+        let missing = missing.into_iter().map(|(name, error)| MissingFile {
+            name,
+            reason: error.detail().to_owned(),
+        });
         let is_part =
             |file: &&File| matches!(file.content, Content::Original(id) if parts.contains(&id));
         let parts = files.iter().filter(is_part).count();
@@ -148,7 +148,8 @@ pub(crate) async fn of_videos(
             files: (files.len() - parts) as u64,
             parts: parts as u64,
             size_bytes: files.iter().map(|file| file.size_bytes).sum(),
-            unavailable: missing.into_iter().map(|(path, _)| path).collect(),
+            unavailable,
+            missing: missing.collect(),
         })
         .into_response());
     }
@@ -160,7 +161,7 @@ pub(crate) async fn of_videos(
 ///
 /// The same as `POST /api/v1/archive` without `summary`. Use it in generated clients, which expect
 /// one type of response for each operation.
-#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos", params(LayoutQuery),
+#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos",
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, content_type = "application/zip"),
@@ -169,20 +170,37 @@ pub(crate) async fn download_zip(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     if form.summary {
         return Err(Error::bad_query("For a summary, use POST /api/v1/archive."));
     }
-    Box::pin(of_videos(
-        State(api),
-        caller,
-        access,
-        Query(layout),
-        Form(form),
-    ))
-    .await
+    Box::pin(of_videos(State(api), caller, access, Form(form))).await
+}
+
+/// The names of the videos `ids` that should have an entry in `files` but don't, with the reason.
+fn unfinished(
+    catalog: &Catalog,
+    media: MediaFiles,
+    ids: &[VideoId],
+    files: &[Option<File>],
+) -> Vec<(String, Error)> {
+    let without_file = ids.iter().zip(files).filter(|(_, file)| file.is_none());
+    let videos = without_file.filter_map(|(id, _)| catalog.video(*id));
+
+    videos
+        .filter_map(|video| {
+            let probe = video.probe.as_deref();
+            let is_footage = video.status != Status::Kept
+                && probe.is_none_or(|it| !it.is_still() && !it.is_audio());
+            let reason = match media {
+                MediaFiles::Originals => "Its upload has not finished.",
+                MediaFiles::Proxies if is_footage => "It has no finished edit proxy.",
+                MediaFiles::Proxies => return None,
+            };
+            Some((video.filename.clone(), Error::no_files(reason)))
+        })
+        .collect()
 }
 
 /// Moves different files with the same path into folders. `files` has an entry for each of `ids`.
@@ -223,7 +241,29 @@ fn with_separate_names(
         movable[index].card = None;
         movable[index].path = path;
     }
+
+    separate_cards(&mut files);
     files
+}
+
+/// Moves cards that have the same name and a common path into folders named after their IDs. None
+/// keeps the shared name, because an export of the other would link to its files.
+fn separate_cards(files: &mut [Option<File>]) {
+    let mut cards_by_path: BTreeMap<String, BTreeSet<CardId>> = BTreeMap::new();
+    for file in files.iter().flatten() {
+        if let Some((id, name)) = &file.card {
+            let path = folded(&portable(&format!("{name}/{}", file.path)));
+            cards_by_path.entry(path).or_default().insert(*id);
+        }
+    }
+    let shared = cards_by_path.into_values().filter(|cards| cards.len() > 1);
+    let shared: BTreeSet<CardId> = shared.flatten().collect();
+
+    for file in files.iter_mut().flatten() {
+        if let Some((id, name)) = file.card.take_if(|(id, _)| shared.contains(id)) {
+            file.path = format!("{id}/{name}/{}", file.path);
+        }
+    }
 }
 
 /// The further files of the videos `ids` that the caller can download and hasn't listed.
@@ -252,9 +292,10 @@ pub(crate) struct CardQuery {
 
 /// Download all files of a card as a ZIP archive
 ///
-/// The files are placed in a folder named after the card, under their original paths. Files that
-/// can't be read are listed in `MISSING FILES.txt`, and the header `Reelmesh-Missing-Files` has
-/// their number. Files in projects that you can't see are left out.
+/// The files are placed in a folder named after the card, under their original paths, with the
+/// frames of its image sequences. Files of the uploaded folder that are missing, can't be read or are
+/// in projects that you can't see are listed in `MISSING FILES.txt`, and the header
+/// `Reelmesh-Missing-Files` has the number of its entries.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
     params(("id" = CardId, Path), CardQuery),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
@@ -265,7 +306,7 @@ pub(crate) async fn of_card(
     Id(id): Id<CardId>,
     Query(query): Query<CardQuery>,
 ) -> Result<Response, Error> {
-    let (mut name, mut files) = api.catalog.read(|catalog| {
+    let (mut name, mut files, mut absent) = api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let on_card = |path: &str, size_bytes, content| File {
             card: Some((id, card.name.clone())),
@@ -289,10 +330,19 @@ pub(crate) async fn of_card(
                 .empty_folders(id)
                 .map(|path| on_card(path, 0, Content::Folder)),
         );
-        Ok::<_, Error>((card.name.clone(), files))
+        for shot in view::shots(catalog, &access.0, id) {
+            files.push(on_card(&shot.path, 0, Content::Sequence(shot.video, None)));
+        }
+        let absent = view::missing_files(catalog, &access.0, card);
+        Ok::<_, Error>((card.name.clone(), files, absent))
     })?;
     if let Some(folder) = &query.folder {
         files.retain(|file| is_in_folder(&file.path, folder));
+        absent.retain(|file| {
+            file.path
+                .as_ref()
+                .is_none_or(|path| is_in_folder(path, folder))
+        });
         if files.is_empty() {
             let detail = format!("The card has no folder {folder:?}.");
             return Err(Error::no_files(&detail));
@@ -300,7 +350,11 @@ pub(crate) async fn of_card(
         let parts = folder.split('/').filter(|part| !part.is_empty());
         name.extend(parts.flat_map(|part| [" - ", part]));
     }
-    let (mut files, missing) = available(&api, files).await?;
+    let (mut files, mut missing) = available(&api, files).await?;
+    for file in absent {
+        let path = file.path.unwrap_or_else(|| name.clone());
+        missing.push((path, Error::no_files(&file.reason)));
+    }
     files.sort_by(|one, other| one.path.cmp(&other.path));
     answer(&api, caller, &name, files, &missing).await
 }
@@ -440,9 +494,14 @@ impl File {
             let only = entry(self.path.clone(), self.size_bytes);
             return Box::new(std::iter::once((only, None)));
         };
+        // On a card, the path ends in the pattern, and several shots can share its folder.
+        let folder = match self.path.rsplit_once('/') {
+            Some((folder, _)) if self.card.is_some() => folder,
+            _ => self.path.as_str(),
+        };
         Box::new(frames.files().map(move |frame| {
             let name = portable_name(&frames.list.pattern.filename(frame.number));
-            let path = format!("{}/{name}", self.path);
+            let path = format!("{folder}/{name}");
             (entry(path, frame.size_bytes), Some(*frame))
         }))
     }

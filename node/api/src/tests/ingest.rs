@@ -9,7 +9,7 @@ use protocol::id::{BlobHash, ProjectId};
 use serde_json::{Value, json};
 use testkit::commands;
 
-use super::access::users::test_project;
+use super::access::users::{test_project, user};
 use super::*;
 
 /// A request for the folder `/mnt/Coast`, with the samples and hashes of its files.
@@ -29,6 +29,16 @@ fn request(files: &[(&str, &str)]) -> Value {
         "listing": {"name": "Coast", "source_folder": "/mnt/Coast", "files": files},
         "options": {"detect": "all"},
     })
+}
+
+/// A node whose cards are safe with one copy.
+async fn single_copy_node() -> Node {
+    let node = Node::new().await;
+    let mut settings = node.catalog.read(|all| all.settings().clone());
+    settings.copies = 1;
+    let command = catalog::Command::SetSettings { settings };
+    node.catalog.propose(Caller::Node, command).await.unwrap();
+    node
 }
 
 async fn post(node: &Node, step: &str, body: &Value) -> Answer {
@@ -60,7 +70,7 @@ async fn store_content(node: &Node, number: u128, name: &str, content: &str) -> 
 
 #[tokio::test]
 async fn a_duplicate_is_sampled_hashed_and_then_put_on_the_card() {
-    let node = Node::new().await;
+    let node = single_copy_node().await;
     let video = store(&node, 2, "a.mov").await;
     let body = request(&[("a.mov", "a.mov"), ("empty", "")]);
     for (missing, action) in [
@@ -122,8 +132,26 @@ async fn a_file_in_another_project_is_no_duplicate() {
 }
 
 #[tokio::test]
+async fn an_editor_of_several_projects_has_to_name_one() {
+    let (node, _) = Node::studio().await;
+    let body = request(&[("a.mov", "a.mov")]).to_string();
+    let plan = async || {
+        node.by("editor", "POST", "/api/v1/ingest/plan", &body)
+            .await
+    };
+    assert_eq!(plan().await.json::<IngestPlan>().project, test_project());
+
+    let other = ProjectId::derived(protocol::time::Timestamp::from_millis(1), 7, 2);
+    let role = Some(protocol::role::AccessLevel::Editor);
+    node.users(commands::create_project(other, "Other")).await;
+    node.users(commands::set_member(other, user("editor"), role))
+        .await;
+    plan().await.check_problem(422, "project_required");
+}
+
+#[tokio::test]
 async fn a_card_is_safe_only_while_its_confirmed_shot_is_in_the_library() {
-    let node = Node::new().await;
+    let node = single_copy_node().await;
     store(&node, 2, "a.mov").await;
     let body = request(&[
         ("a.mov", "a.mov"),
@@ -239,7 +267,7 @@ async fn a_folder_at_another_path_has_the_same_card_and_shot_only_if_its_frames_
 
 #[tokio::test]
 async fn a_shared_wav_file_does_not_let_another_folder_complete_a_card() {
-    let node = Node::new().await;
+    let node = single_copy_node().await;
     store(&node, 2, "tone.wav").await;
     let mut body = request(&[
         ("tone.wav", "tone.wav"),
@@ -259,7 +287,7 @@ async fn a_shared_wav_file_does_not_let_another_folder_complete_a_card() {
 
 #[tokio::test]
 async fn a_count_that_includes_a_shot_stays_until_the_card_is_removed() {
-    let node = Node::new().await;
+    let node = single_copy_node().await;
     let video = store(&node, 2, "a.mov").await;
     let body = request(&[("a.mov", "a.mov"), ("sh010.1001.exr", "frame 1001, take 1")]);
     let plan: IngestPlan = post(&node, "plan", &body).await.json();
@@ -319,8 +347,7 @@ async fn files_and_frames_that_only_a_checksum_file_lists_are_reported() {
         let plan: IngestPlan = post(&node, "prepare", &request(&files[..count]))
             .await
             .json();
-        let route = format!("/api/v1/cards/{}?checksums=true", plan.card.unwrap().id);
-        let shown: CardContents = node.get(&route).await.json();
+        let shown = card(&node, &plan).await;
         assert_eq!(
             shown.warnings,
             [format!(
@@ -328,6 +355,48 @@ async fn files_and_frames_that_only_a_checksum_file_lists_are_reported() {
             )]
         );
     }
+}
+
+#[tokio::test]
+async fn a_card_is_unsafe_unless_it_has_all_that_its_checksum_file_lists() {
+    let list =
+        |name: &str| format!("<hashlist><hash><file>{name}</file><size>5</size></hash></hashlist>");
+    for (list, problem) in [
+        (list("a.mov"), None),
+        (list("b.mov"), Some("are missing (1): b.mov")),
+        (list("empty"), Some("are missing (1): empty")),
+        ("<hashlist><hash><fi".to_owned(), Some("cannot be used")),
+    ] {
+        let node = single_copy_node().await;
+        store(&node, 2, "a.mov").await;
+        store_content(&node, 3, "day.mhl", &list).await;
+        let mut body = request(&[("a.mov", "a.mov"), ("day.mhl", &list), ("empty", "")]);
+        // No service verifies the files here.
+        body["options"]["detect"] = json!("duplicates");
+        post(&node, "prepare", &body).await;
+
+        let cards: Value = node.get("/api/v1/cards").await.json();
+        let shown = &cards["items"][0];
+        assert_eq!(shown["safe_to_erase"], problem.is_none(), "{shown}");
+        assert_eq!(shown["is_partial"], problem.is_some(), "{shown}");
+        assert!(
+            shown["safety_detail"]
+                .to_string()
+                .contains(problem.unwrap_or_default())
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_card_with_one_of_two_configured_copies_is_unsafe() {
+    let node = Node::new().await;
+    store(&node, 2, "a.mov").await;
+    let plan: IngestPlan = post(&node, "prepare", &request(&[("a.mov", "a.mov")]))
+        .await
+        .json();
+
+    let shown = card(&node, &plan).await.card;
+    assert!(!shown.safe_to_erase && shown.is_single_copy, "{shown:?}");
 }
 
 #[tokio::test]
@@ -374,7 +443,7 @@ async fn frames_are_files_below_format_level_3() {
 
 #[tokio::test]
 async fn a_disconnected_node_records_the_manifest_and_asks_for_duplicates_and_frames_as_files() {
-    let mut node = Node::new().await;
+    let mut node = single_copy_node().await;
     store(&node, 2, "a.mov").await;
     node.api.catalog = node.catalog.with_local_view();
     node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);

@@ -10,6 +10,7 @@ use catalog::access::users::Permission;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command};
 use coordinator::raft::Exclusion;
+use futures::StreamExt as _;
 use node_base::card_manifest::id_of_key;
 use node_base::runtime::now;
 use node_cluster::node_status::Table;
@@ -31,6 +32,8 @@ use crate::view;
 
 /// Maximum length of a card's key in bytes.
 const KEY_MAX: usize = 4096;
+/// Number of cards whose checksum files one request reads concurrently.
+const PARALLEL: usize = 4;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -59,78 +62,85 @@ pub(crate) async fn list(
         .as_deref()
         .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
         .transpose()?;
-    let estimator = Estimator::of(&api).await;
-    let reports = Table::clone(&api.live.vitals.borrow());
-    let is_online = reachable(&api.catalog, &reports, now());
-    let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
-    Ok(Json(api.catalog.read(|catalog| {
-        let mut cards = catalog.newest_cards(usize::MAX);
-        if let Some(folder) = list.in_folder {
-            let project = catalog.project_of_folder(folder);
-            let is_visible = project.is_some_and(|project| access.0.sees(project));
-            let below = catalog.cards_below_folder(folder);
-            cards.retain(|card| is_visible && below.contains(&card.id));
-        }
-        if !access.0.sees_all() {
-            cards.retain(|card| sees(catalog, &access, card.id));
-        }
-        let before = after.and_then(|after| cards.iter().position(|card| card.id == after));
-        let rest = &cards[before.map_or(0, |before| before + 1)..];
-        let shown = &rest[..limit.min(rest.len())];
-        Page {
-            items: shown
-                .iter()
-                .map(|card| view::card(catalog, &access.0, card, &is_online))
-                .map(|card| with_node_state(&live, exclusion, catalog, card))
-                .map(|card| Card {
-                    progress: Some(card_progress::of(catalog, &access, &estimator, card.id)),
-                    ..card
-                })
-                .collect(),
-            next_cursor: shown
-                .last()
-                .filter(|_| rest.len() > limit)
-                .map(|card| card.id.to_string()),
-            total: cards.len() as u64,
-        }
-    })))
-}
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-pub(crate) struct CardQuery {
-    /// Read the card's checksum files (MHL), and report missing files in `warnings`.
-    checksums: Option<bool>,
+    let catalog = api.catalog.read(Catalog::clone);
+    let mut cards = catalog.newest_cards(usize::MAX);
+    if let Some(folder) = list.in_folder {
+        let project = catalog.project_of_folder(folder);
+        let is_visible = project.is_some_and(|project| access.0.sees(project));
+        let below = catalog.cards_below_folder(folder);
+        cards.retain(|card| is_visible && below.contains(&card.id));
+    }
+    if !access.0.sees_all() {
+        cards.retain(|card| sees(&catalog, &access, card.id));
+    }
+    let before = after.and_then(|after| cards.iter().position(|card| card.id == after));
+    let rest = &cards[before.map_or(0, |before| before + 1)..];
+    let shown: Vec<CardId> = rest.iter().take(limit).map(|card| card.id).collect();
+
+    Ok(Json(Page {
+        items: Box::pin(statuses(&api, &access, &catalog, shown.clone()))
+            .await
+            .into_iter()
+            .map(|(card, _)| card)
+            .collect(),
+        next_cursor: shown
+            .last()
+            .filter(|_| rest.len() > limit)
+            .map(CardId::to_string),
+        total: cards.len() as u64,
+    }))
 }
 
 /// Get a card with its files, grouped by the clip they belong to
 #[utoipa::path(get, path = "/api/v1/cards/{id}", tag = "cards",
-    params(("id" = CardId, Path), CardQuery),
+    params(("id" = CardId, Path)),
     responses((status = 200, body = CardContents), (status = 404, body = Problem)))]
 pub(crate) async fn one(
     State(api): State<Api>,
     access: Access,
     Id(id): Id<CardId>,
-    Query(query): Query<CardQuery>,
 ) -> Result<Json<CardContents>, Error> {
-    let warnings = if query.checksums == Some(true) {
-        card_checksums::warnings(&api, &access, id).await
-    } else {
-        Vec::new()
-    };
+    let catalog = api.catalog.read(Catalog::clone);
+    let status = Box::pin(statuses(&api, &access, &catalog, vec![id]))
+        .await
+        .pop();
+    let (card, (shown, warnings)) = catalog
+        .card(id)
+        .zip(status)
+        .ok_or_else(|| Error::card_not_found(id))?;
+    Ok(Json(view::contents(
+        &catalog, &access.0, card, shown, warnings,
+    )))
+}
 
-    let estimator = Estimator::of(&api).await;
+/// The status of each card that exists, with the warnings about its checksum files. Every response
+/// gets `safe_to_erase` from here.
+async fn statuses(
+    api: &Api,
+    access: &Access,
+    catalog: &Catalog,
+    ids: Vec<CardId>,
+) -> Vec<(Card, Vec<String>)> {
+    let deadline = card_checksums::deadline();
+    let gaps: Vec<_> = futures::stream::iter(ids.clone())
+        .map(|id| card_checksums::gaps(api, catalog, id, deadline))
+        .buffered(PARALLEL)
+        .collect()
+        .await;
+
+    let estimator = Estimator::of(api).await;
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
     let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
-    api.catalog.read(|catalog| {
-        let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
-        let mut contents = view::contents(catalog, &access.0, card, &is_online);
-        contents.card = with_node_state(&live, exclusion, catalog, contents.card);
-        contents.card.progress = Some(card_progress::of(catalog, &access, &estimator, id));
-        contents.warnings = warnings;
-        Ok(Json(contents))
-    })
+    let statuses = ids.into_iter().zip(gaps).filter_map(|(id, gaps)| {
+        let card = catalog.card(id)?;
+        let (mut card, warnings) =
+            view::card(catalog, &access.0, card, gaps.as_deref(), &is_online);
+        card.progress = Some(card_progress::of(catalog, access, &estimator, id));
+        Some((with_node_state(&live, exclusion, catalog, card), warnings))
+    });
+    statuses.collect()
 }
 
 /// Adjusts a card's safety to this node's state. A removed node reports no card as safe, because the
@@ -151,6 +161,7 @@ fn with_node_state(
             safe_to_erase: false,
             shortfall: None,
             is_single_copy: false,
+            is_partial: false,
             safety_detail: format!("{state}, so check the card on another node."),
             ..card
         };
@@ -194,7 +205,7 @@ pub(crate) async fn file(
                 .ok_or_else(|| Error::video_not_found(id))?;
             Ok::<_, Error>(video.project)
         })?,
-        None => access.project(&api.catalog, request.project)?,
+        None => access.upload_project(&api.catalog, request.project)?,
     };
     let caller = caller.in_project(api.catalog.node(), project);
     let location = CardLocation {
@@ -211,18 +222,13 @@ pub(crate) async fn file(
         let added = offline::add_to_card(&api.catalog, &api.blobs, caller, file).await;
         added.map_err(from_upload_error)?;
     }
-    let estimator = Estimator::of(&api).await;
-    let reports = Table::clone(&api.live.vitals.borrow());
-    let is_online = reachable(&api.catalog, &reports, now());
-    let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
-    api.catalog.read(|catalog| {
-        let card = catalog
-            .card(card)
-            .ok_or_else(|| Error::card_not_found(card))?;
-        let mut card = view::card(catalog, &access.0, card, &is_online);
-        card.progress = Some(card_progress::of(catalog, &access, &estimator, card.id));
-        Ok(Json(with_node_state(&live, exclusion, catalog, card)))
-    })
+
+    let catalog = api.catalog.read(Catalog::clone);
+    let status = Box::pin(statuses(&api, &access, &catalog, vec![card]))
+        .await
+        .pop();
+    let (shown, _) = status.ok_or_else(|| Error::card_not_found(card))?;
+    Ok(Json(shown))
 }
 
 /// Delete a card

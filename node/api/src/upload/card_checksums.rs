@@ -1,18 +1,17 @@
 //! Finds the files that a card's checksum files (MHL) list, but that its folder didn't have.
 //!
-//! Nothing is stored, so a warning disappears as soon as its files arrive. Files in the manifest are
+//! Nothing is stored, so a card becomes safe as soon as these files arrive. Files in the manifest are
 //! left out: they may still be uploading, and the card is unsafe without them anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Catalog;
-use catalog::upload::manifest::ManifestEntry;
-use ingest_plan::is_system_file;
 use media::checksum::mhl;
-use node_base::checksum_files::{ChecksumFiles, base};
+use node_base::checksum_files::{ChecksumFiles, Presence, base, unusable};
 use node_base::listing::frames::split;
 use node_base::runtime::blocking;
 use node_render::sidecar;
@@ -21,124 +20,150 @@ use protocol::id::{BlobHash, CardId};
 use protocol::name::composed;
 use protocol::sequence::list::{Frame, FrameList};
 use protocol::sequence::name::Pattern;
-use protocol::upload::Detect;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
+use tracing::debug;
 
-use crate::access::permissions::Access;
 use crate::state::Api;
 
 /// The checksum files and frame lists may be on a node that doesn't respond.
 const READ_WITHIN: Duration = Duration::from_secs(10);
+/// Number of cards whose results are cached.
+pub(crate) const CACHED_CARDS: usize = 10_000;
+
+/// A sentence for each checksum file of a card that lists missing files or can't be used.
+pub(crate) type Gaps = Arc<[String]>;
+
+/// The path, hash and size of a checksum file.
+type Source = (PathBuf, BlobHash, u64);
 
 /// The paths that a card has or expects, in Unicode NFC.
 #[derive(Default)]
 struct Paths {
     files: BTreeSet<String>,
+    empty: BTreeSet<String>,
     /// By directory.
     shots: BTreeMap<String, Vec<Shot>>,
 }
 
 struct Shot {
     pattern: Pattern,
-    /// `None` until the shot is confirmed, or if the caller can't see it.
+    /// `None` until the shot is confirmed.
     frames: Option<Arc<FrameList>>,
 }
 
-pub(super) async fn warnings(api: &Api, access: &Access, card: CardId) -> Vec<String> {
-    let reason = match timeout(READ_WITHIN, Box::pin(missing(api, access, card))).await {
-        Ok(Ok(warnings)) => return warnings,
-        Ok(Err(reason)) => reason,
-        Err(_) => "reading them took too long".to_owned(),
-    };
-    vec![format!(
-        "The checksum files couldn't be checked for missing files: {reason}."
-    )]
+/// The time at which a request stops reading checksum files.
+pub(super) fn deadline() -> Instant {
+    Instant::now() + READ_WITHIN
 }
 
-/// An error is a clause.
-async fn missing(api: &Api, access: &Access, card: CardId) -> Result<Vec<String>, String> {
-    let sources = api.catalog.read(|all| checksum_files(all, access, card));
-    if sources.is_empty() {
-        return Ok(Vec::new());
-    }
-    if sources
-        .iter()
-        .map(|(.., size_bytes)| size_bytes)
-        .sum::<u64>()
-        > mhl::BYTES_MAX as u64
-    {
-        return Err("they are too large".to_owned());
-    }
-
-    let mut contents = Vec::new();
-    for (path, blob, size_bytes) in sources {
-        let bytes = Box::pin(sidecar::read(&api.originals, blob, size_bytes)).await;
-        contents.push((path, bytes.map_err(|error| error.to_string())?));
-    }
-    let paths = Paths::of(api, access, card).await?;
-
-    let compare = move || {
-        let mut lists = ChecksumFiles::default();
-        let mut warnings = Vec::new();
-        for (path, bytes) in contents {
-            if let Err(clause) = lists.insert(&path, &bytes) {
-                warnings.push(format!(
-                    "The checksum file {} cannot be used: {clause}.",
-                    path.display()
-                ));
-            }
-        }
-
-        warnings.extend(lists.missing(&|path| paths.contains(&composed(path))));
-        warnings
-    };
-    Ok(blocking(compare).await)
-}
-
-/// The path, hash and size of each checksum file that can be read without restoring it.
-fn checksum_files(
+/// `None` if the checksum files can't be read at the moment.
+pub(super) async fn gaps(
+    api: &Api,
     catalog: &Catalog,
-    access: &Access,
     card: CardId,
-) -> Vec<(PathBuf, BlobHash, u64)> {
+    deadline: Instant,
+) -> Option<Gaps> {
+    let sources = checksum_files(catalog, card);
+    if sources.is_empty() {
+        return Some(Gaps::default());
+    }
+
+    let key = (card, digest(catalog, card));
+    let cache = &api.transient.checksum_gaps;
+    if let Some(gaps) = cache.get(&key) {
+        return Some(gaps);
+    }
+
+    let compared = timeout_at(deadline, Box::pin(compare(api, catalog, card, sources))).await;
+    match compared.unwrap_or_else(|elapsed| Err(elapsed.to_string())) {
+        Ok(sentences) => {
+            let gaps = Gaps::from(sentences);
+            cache.insert(key, Arc::clone(&gaps));
+            Some(gaps)
+        }
+        Err(error) => {
+            debug!(%card, error, "cannot read the checksum files of a card");
+            None
+        }
+    }
+}
+
+/// The checksum files that can be read without restoring them.
+fn checksum_files(catalog: &Catalog, card: CardId) -> Vec<Source> {
     catalog
         .files_of_card(card)
-        .filter(|(path, file)| {
-            base(Path::new(path)).is_some()
-                && file.detects(Detect::CHECKSUMS)
-                && access.0.sees(file.project)
-                && !file.is_only_in_archives()
-        })
+        .filter(|(path, file)| base(Path::new(path)).is_some() && !file.is_only_in_archives())
         .filter_map(|(path, file)| Some((PathBuf::from(path), file.blob?, file.size_bytes)))
         .collect()
 }
 
+/// Identifies everything that a comparison depends on.
+fn digest(catalog: &Catalog, card: CardId) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    for (path, file) in catalog.files_of_card(card) {
+        (path, file.blob).hash(&mut hasher);
+    }
+    catalog.card(card).map(|card| &card.empty).hash(&mut hasher);
+    for record in catalog.manifest(card) {
+        let sequence = catalog.confirmed_sequence(&record.entry);
+        (&record.entry.path, sequence.map(|video| video.blob)).hash(&mut hasher);
+    }
+    hasher.finish()
+}
+
+async fn compare(
+    api: &Api,
+    catalog: &Catalog,
+    card: CardId,
+    sources: Vec<Source>,
+) -> Result<Vec<String>, String> {
+    let paths = Paths::of(api, catalog, card).await?;
+    let mut lists = ChecksumFiles::default();
+    let mut sentences = Vec::new();
+    let mut left_bytes = mhl::BYTES_MAX as u64;
+
+    for (path, blob, size_bytes) in sources {
+        if size_bytes > left_bytes {
+            sentences.push(unusable(&path, "the checksum files are too large"));
+            break;
+        }
+        left_bytes -= size_bytes;
+
+        let bytes = Box::pin(sidecar::read(&api.originals, blob, size_bytes)).await;
+        let bytes = bytes.map_err(|error| error.to_string())?;
+        let problem;
+        (problem, lists) = blocking(move || {
+            let problem = lists.insert(&path, &bytes).err();
+            (problem.map(|clause| unusable(&path, &clause)), lists)
+        })
+        .await;
+        sentences.extend(problem);
+    }
+
+    let missing = blocking(move || lists.missing(&|path| paths.presence(&composed(path))));
+    sentences.extend(missing.await);
+    Ok(sentences)
+}
+
 impl Paths {
-    async fn of(api: &Api, access: &Access, card: CardId) -> Result<Self, String> {
+    async fn of(api: &Api, catalog: &Catalog, card: CardId) -> Result<Self, String> {
         let mut paths = Self::default();
-        let entries: Vec<ManifestEntry> = api.catalog.read(|all| {
-            let stored = all.files_of_card(card).map(|(path, _)| path);
-            let empty = all.card(card).into_iter().flat_map(|card| &card.empty);
-            let files = stored.chain(empty.map(String::as_str));
-            paths
-                .files
-                .extend(files.map(|path| composed(path).into_owned()));
-            all.manifest(card)
-                .map(|record| record.entry.clone())
-                .collect()
-        });
+        for (path, _) in catalog.files_of_card(card) {
+            paths.files.insert(composed(path).into_owned());
+        }
+        for path in catalog.card(card).into_iter().flat_map(|card| &card.empty) {
+            paths.empty.insert(composed(path).into_owned());
+        }
 
         let reader = Reader::new(api.originals.clone());
-        for mut entry in entries {
+        let records: Vec<_> = catalog.manifest(card).collect();
+        for record in records {
+            let mut entry = record.entry.clone();
             entry.path = composed(&entry.path).into_owned();
             if let Some(pattern) = entry.pattern() {
-                let visible = api.catalog.read(|all| {
-                    let video = all.confirmed_sequence(&entry)?;
-                    access.0.sees(video.project).then_some(video.id)
-                });
-                let frames = match visible {
+                let frames = match catalog.confirmed_sequence(&entry) {
                     Some(video) => Some(
-                        Box::pin(reader.list(video))
+                        Box::pin(reader.list(video.id))
                             .await
                             .map_err(|error| error.to_string())?,
                     ),
@@ -157,13 +182,17 @@ impl Paths {
         Ok(paths)
     }
 
-    fn contains(&self, path: &str) -> bool {
+    fn presence(&self, path: &str) -> Presence {
         let (directory, name) = split(path);
         let mut shots = self.shots.get(directory).into_iter().flatten();
 
-        self.files.contains(path)
-            || path.split('/').any(is_system_file)
-            || shots.any(|shot| shot.contains(name))
+        if self.empty.contains(path) {
+            Presence::Empty
+        } else if self.files.contains(path) || shots.any(|shot| shot.contains(name)) {
+            Presence::Present
+        } else {
+            Presence::Missing
+        }
     }
 }
 

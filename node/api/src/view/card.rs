@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api_types as body;
+use api_types::upload::card::{CardShot, MissingCardFile};
 use catalog::Catalog;
 use catalog::access::users::Permissions;
 use catalog::library::video::Video;
@@ -15,21 +16,29 @@ use protocol::id::{CardId, NodeId};
 use protocol::safety::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::upload::card::{File, Rules, camera_root_in};
 
-use super::video::status;
-
+/// A card with its safety, and those of the `checksum_gaps` that the client can see. They are `None`
+/// if its checksum files can't be read at the moment.
 pub(crate) fn card(
     catalog: &Catalog,
     permissions: &Permissions,
     card: &Card,
+    checksum_gaps: Option<&[String]>,
     is_online: &impl Fn(NodeId) -> bool,
-) -> body::upload::card::Card {
+) -> (body::upload::card::Card, Vec<String>) {
     let files: Vec<_> = catalog.files_of_card(card.id).collect();
-    let tally = Tally {
-        hides_counts: has_hidden_files(catalog, permissions, card.id),
-        ..Tally::of(catalog, card, &files, is_online)
-    };
+    let mut tally = Tally::of(catalog, card, &files, is_online);
+    tally.hides_counts = has_hidden_files(catalog, permissions, card.id);
+    tally.unverified += u32::from(checksum_gaps.is_none());
+
+    let mut warnings = checksum_gaps.unwrap_or_default().to_vec();
+    if tally.hides_counts && !warnings.is_empty() {
+        warnings =
+            vec!["A checksum file lists files that are missing, or cannot be used.".to_owned()];
+    }
+
     let count_max = if tally.hides_counts { 1 } else { u32::MAX };
-    let (safe_to_erase, safety_detail) = tally.assess();
+    let is_stored = tally.obstacle().is_none();
+    let (safe_to_erase, safety_detail) = tally.assess(warnings.first().map(String::as_str));
     let mut shown = body::upload::card::Card {
         id: card.id,
         name: card.name.clone(),
@@ -38,8 +47,9 @@ pub(crate) fn card(
         other_files: card.empty.len() as u64,
         size_bytes: 0,
         safe_to_erase,
-        shortfall: tally.shortfall.filter(|_| safe_to_erase),
-        is_single_copy: safe_to_erase && tally.is_single_copy,
+        shortfall: tally.shortfall.filter(|_| is_stored),
+        is_single_copy: is_stored && tally.is_single_copy,
+        is_partial: !safe_to_erase && tally.assess(None).0,
         safety_detail,
         archive: super::archive::of_card(catalog, permissions, card.id, &files),
         is_camera_card: false,
@@ -59,7 +69,7 @@ pub(crate) fn card(
         }
         shown.size_bytes += file.size_bytes;
     }
-    shown
+    (shown, warnings)
 }
 
 /// The files of a card, grouped by the clip they belong to.
@@ -67,7 +77,8 @@ pub(crate) fn contents(
     catalog: &Catalog,
     permissions: &Permissions,
     card: &Card,
-    is_online: &impl Fn(NodeId) -> bool,
+    status: body::upload::card::Card,
+    warnings: Vec<String>,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
     let stored: Vec<_> = catalog.files_of_card(card.id).collect();
@@ -94,7 +105,7 @@ pub(crate) fn contents(
                 path: path.to_owned(),
                 size_bytes: shapes[index].size_bytes,
                 id: video.map(|video| video.id),
-                status: video.map(|video| status(video.status)),
+                status: video.map(|video| super::video::status(video.status)),
                 blake3: video.and_then(|video| Some(video.blob?.to_string())),
                 is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
                 is_outdated: gaps.outdated.contains(path),
@@ -103,13 +114,13 @@ pub(crate) fn contents(
         shown.collect()
     };
     let all_files = (catalog.count_paths(card.id) as u64).max(gaps.expected.unwrap_or(0).into());
-    // The download of a card has no frames, even if they are stored.
-    let shots = catalog.shots_of_card(card.id).count() as u64;
+    let all_shots = catalog.shots_of_card(card.id).count() as u64;
+    let shots = shots(catalog, permissions, card.id);
     let sorted = protocol::upload::card::sort(&shapes);
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
     body::upload::card::CardContents {
-        card: self::card(catalog, permissions, card, is_online),
+        card: status,
         recordings: recordings
             .into_iter()
             .map(|recording| body::upload::card::Recording {
@@ -118,14 +129,75 @@ pub(crate) fn contents(
             })
             .collect(),
         others: shown(sorted.others),
-        missing_files: all_files.saturating_sub(files.len() as u64) + shots,
-        image_sequences: catalog
-            .shots_of_card(card.id)
-            .filter(|shot| permissions.sees(shot.project))
-            .count() as u64,
+        missing_files: all_files.saturating_sub(files.len() as u64) + all_shots,
+        image_sequences: shots.len() as u64,
         empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
-        warnings: Vec::new(),
+        warnings,
+        shots,
+        missing: missing_files(catalog, permissions, card),
     }
+}
+
+/// The stored image sequences of a card that the client can see.
+pub(crate) fn shots(catalog: &Catalog, permissions: &Permissions, card: CardId) -> Vec<CardShot> {
+    let shots = catalog.manifest(card).filter_map(|record| {
+        let video = catalog.confirmed_sequence(&record.entry)?;
+        permissions.sees(video.project).then(|| CardShot {
+            path: record.entry.path.clone(),
+            video: video.id,
+        })
+    });
+    shots.collect()
+}
+
+/// What a download of the card lacks of the uploaded folder.
+pub(crate) fn missing_files(
+    catalog: &Catalog,
+    permissions: &Permissions,
+    card: &Card,
+) -> Vec<MissingCardFile> {
+    let stored: Vec<_> = catalog.files_of_card(card.id).collect();
+    let mut gaps = Gaps::of(catalog, card, &stored);
+    if has_hidden_files(catalog, permissions, card.id) {
+        gaps.missing.clear();
+    }
+
+    let mut unnamed = (gaps.expected.unwrap_or(0) as usize)
+        .saturating_sub(catalog.count_paths(card.id) + gaps.missing.len());
+    for (path, _) in stored
+        .iter()
+        .filter(|(_, file)| !permissions.sees(file.project))
+    {
+        gaps.outdated.remove(*path);
+        unnamed += 1;
+    }
+    unnamed += catalog
+        .shots_of_card(card.id)
+        .filter(|shot| !permissions.sees(shot.project))
+        .count();
+
+    let mut missing = Vec::new();
+    for (paths, reason) in [
+        (
+            gaps.missing,
+            "It wasn't uploaded, or was deleted or replaced.",
+        ),
+        (gaps.outdated, "Its latest version hasn't been uploaded."),
+    ] {
+        missing.extend(paths.into_iter().map(|path| MissingCardFile {
+            path: Some(path.to_owned()),
+            reason: reason.to_owned(),
+        }));
+    }
+    if unnamed > 0 {
+        missing.push(MissingCardFile {
+            path: None,
+            reason: format!(
+                "Other files ({unnamed}) were skipped or deleted, or are in a project that you can't see."
+            ),
+        });
+    }
+    missing
 }
 
 fn has_hidden_files(catalog: &Catalog, permissions: &Permissions, card: CardId) -> bool {
@@ -153,7 +225,8 @@ struct Gaps<'a> {
     expected: Option<u32>,
     /// The paths at which the folder has other content.
     outdated: BTreeSet<&'a str>,
-    lacks_listed_files: bool,
+    /// The paths in its manifest that the card doesn't have.
+    missing: BTreeSet<&'a str>,
 }
 
 impl<'a> Gaps<'a> {
@@ -177,7 +250,7 @@ impl<'a> Gaps<'a> {
         Self {
             expected,
             outdated,
-            lacks_listed_files: !missing.is_empty(),
+            missing,
         }
     }
 }
@@ -248,7 +321,7 @@ impl Tally {
         }
         // A shot counts as one file, which is as safe as its least safe pack.
         for shot in catalog.shots_of_card(card.id) {
-            tally.may_count_shots = !gaps.lacks_listed_files;
+            tally.may_count_shots = gaps.missing.is_empty();
             tally.expected = tally.expected.map(|files| files.saturating_add(1));
             tally.add(catalog, shot, catalog.safety(shot, is_online).as_ref());
         }
@@ -287,13 +360,13 @@ impl Tally {
         self.unverifiable += u32::from(catalog.is_checksum_blocked(file));
     }
 
-    /// Number of unverified files, if the card is otherwise safe to erase.
+    /// Number of unverified files, if the card is otherwise stored.
     fn verifying_files(&self) -> u32 {
         let verified = Self {
             unverified: 0,
             ..*self
         };
-        if verified.assess().0 {
+        if verified.obstacle().is_none() {
             self.unverified
         } else {
             0
@@ -302,13 +375,50 @@ impl Tally {
 
     /// Whether the card is safe to erase, and the reason in full sentences. They avoid the word
     /// "card", because they are also shown for ordinary folders.
-    fn assess(&self) -> (bool, String) {
-        let (complete, stored) = (self.complete, self.complete + self.uploading);
-        let total = self.expected.map_or(stored, |files| files.max(stored));
-        let copies = match self.copies.unwrap_or(0) {
+    fn assess(&self, checksum_gap: Option<&str>) -> (bool, String) {
+        let problem = self.obstacle().or_else(|| self.too_few_copies());
+        let problems: Vec<&str> = checksum_gap.into_iter().chain(problem.as_deref()).collect();
+
+        let mut detail = if !problems.is_empty() {
+            problems.join(" ")
+        } else if self.copies.is_none() {
+            "It has only empty files.".to_owned()
+        } else {
+            format!(
+                "Every file is stored, with at least {}.",
+                self.fewest_copies()
+            )
+        };
+        if self.waiting_to_sync > 0 && self.obstacle().is_none() {
+            detail.push_str(" The upload is waiting to sync.");
+        }
+        (problems.is_empty(), detail)
+    }
+
+    fn fewest_copies(&self) -> String {
+        match self.copies.unwrap_or(0) {
             1 => "1 verified copy".to_owned(),
             copies => format!("{copies} verified copies"),
-        };
+        }
+    }
+
+    /// Says so if the files have all the copies that they will get, but fewer than configured.
+    fn too_few_copies(&self) -> Option<String> {
+        let single = || self.is_single_copy.then(|| "only 1 copy".to_owned());
+        let copies = self
+            .shortfall
+            .map(CopyShortfall::with_reason)
+            .or_else(single)?;
+        Some(format!(
+            "Every uploaded file is stored, but with {copies}. Keep the source or another backup."
+        ))
+    }
+
+    /// Why the uploaded folder isn't stored and verified yet.
+    fn obstacle(&self) -> Option<String> {
+        let (complete, stored) = (self.complete, self.complete + self.uploading);
+        let total = self.expected.map_or(stored, |files| files.max(stored));
+        let copies = self.fewest_copies();
         let share = |files: u32| {
             if self.hides_counts {
                 "some of its files".to_owned()
@@ -367,25 +477,10 @@ impl Tally {
             )
         } else if self.unverified > 0 {
             "Its files are still being verified with a checksum file.".to_owned()
-        } else if self.copies.is_none() {
-            return (true, "It has only empty files.".to_owned());
         } else {
-            let mut detail = match self.shortfall.map(CopyShortfall::with_reason) {
-                Some(copies) => format!(
-                    "Every file is stored, but with {copies}. Keep the source or another backup."
-                ),
-                None if self.is_single_copy => {
-                    "Every file is stored, but with only 1 copy. Keep the source or another backup."
-                        .to_owned()
-                }
-                None => format!("Every file is stored, with at least {copies}."),
-            };
-            if self.waiting_to_sync > 0 {
-                detail.push_str(" The upload is waiting to sync.");
-            }
-            return (true, detail);
+            return None;
         };
-        (false, problem)
+        Some(problem)
     }
 }
 
@@ -401,7 +496,7 @@ mod tests {
             ..Tally::default()
         };
         change(&mut tally);
-        tally.assess()
+        tally.assess(None)
     }
 
     #[test]
@@ -413,22 +508,21 @@ mod tests {
     }
 
     #[test]
-    fn a_card_with_fewer_copies_than_configured_says_so() {
+    fn a_card_with_fewer_copies_than_configured_is_unsafe() {
         let shortfall = Some(CopyShortfall {
             copies: 1,
             configured_copies: 2,
         });
-        let detail = "Every file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the source or another backup.";
+        let detail = "Every uploaded file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the source or another backup.";
         let found = assess(|tally| tally.shortfall = shortfall);
-        assert_eq!(found, (true, detail.to_owned()));
+        assert_eq!(found, (false, detail.to_owned()));
     }
 
     #[test]
-    fn a_card_with_one_copy_in_an_archive_says_so() {
-        let detail =
-            "Every file is stored, but with only 1 copy. Keep the source or another backup.";
+    fn a_card_with_one_copy_in_an_archive_is_unsafe() {
+        let detail = "Every uploaded file is stored, but with only 1 copy. Keep the source or another backup.";
         let found = assess(|tally| tally.is_single_copy = true);
-        assert_eq!(found, (true, detail.to_owned()));
+        assert_eq!(found, (false, detail.to_owned()));
     }
 
     #[test]

@@ -92,7 +92,16 @@ pub(super) fn warnings(catalog: &Catalog, video: &Video) -> Vec<String> {
     let pending = previous.and_then(|id| catalog.video(id)).map(|previous| {
         format!("A review link would show this as the next version of {}, so a manager has to stack the versions.", previous.filename)
     });
+    // Scans have a real frame rate, on which their timecode depends. Renders rarely record one.
+    let is_assumed = sequence.pattern.format() == Some(protocol::sequence::Format::Dpx)
+        && sequence.applied().is_some_and(|applied| {
+            applied.frame_rate_source == protocol::sequence::Source::Assumed
+        });
+    let rate = is_assumed.then(|| {
+        "The frames have no frame rate, so they play at 24 fps. Set it in the settings of the sequence or its project.".to_owned()
+    });
     let all = [
+        rate,
         missing.filter(|_| has_frames),
         bad,
         refused,

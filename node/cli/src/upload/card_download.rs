@@ -5,16 +5,19 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use api_types::upload::card::{CardContents, CardFile};
+use api_types::upload::card::CardContents;
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
+use node_base::listing::frames::{join, split};
 use protocol::id::VideoId;
 use protocol::name::{composed, fitted};
 use protocol::safety::{OriginalSafety, SafetyState};
 
 use super::cards::{files, say};
 use crate::client::Client;
+use crate::library::sequence::frames;
+use crate::missing::Missing;
 use crate::output::{self, Folder};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
@@ -25,31 +28,32 @@ const LISTS: &str = "ascmhl";
 /// The ASC MHL chain file, to which every download appends its checksum file.
 const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 
-/// An error names at most this many unavailable files.
-const NAMED_FILES: usize = 20;
+/// A file or a frame to download.
+struct Entry {
+    path: String,
+    size_bytes: u64,
+    blake3: String,
+    /// Its video and its route; `None` for an empty file.
+    source: Option<(VideoId, String)>,
+}
 
 /// Downloads a card into `folder`. Verified files stay after a failure, so that the next run resumes.
-/// A file that the cluster can't provide doesn't stop the others, but no checksum file is written.
+/// A missing file doesn't stop the others, but a checksum file is then written only with `--partial`.
 pub(super) async fn fetch(
     shared: &Shared,
     client: &Client,
     card: &CardContents,
     folder: &Path,
     force: bool,
+    missing: &mut Missing,
 ) -> Result<(), Error> {
     let bars = Bars::new(shared);
     let lists = folder.join(LISTS);
     let earlier = ExistingChecksums::read(&lists)?;
     let mut target = Folder::new(folder, force);
-    let (mut inspected, mut unavailable) = (Vec::new(), Vec::new());
-    for file in files(card) {
-        let blake3 = match blake3_of(file) {
-            Ok(blake3) => blake3,
-            Err(error) => {
-                unavailable.push((file, error));
-                continue;
-            }
-        };
+    let entries = entries(client, card, missing).await?;
+    let mut inspected = Vec::new();
+    for file in &entries {
         if file.path == CHAIN && is_chain_continued(client, file, folder).await? {
             continue;
         }
@@ -60,14 +64,14 @@ pub(super) async fn fetch(
             progress.advance(bytes.len() as u64);
         };
         let is_same = target
-            .inspect(&file.path, file.size_bytes, &blake3, &mut see)
+            .inspect(&file.path, file.size_bytes, &file.blake3, &mut see)
             .await?;
         progress.clear();
-        inspected.push((file, blake3, is_same.then(|| hashes.listed())));
+        inspected.push((file, is_same.then(|| hashes.listed())));
     }
     target.check()?;
     let mut listed = Vec::new();
-    for (file, blake3, known) in inspected {
+    for (file, known) in inspected {
         let hashes = if let Some(known) = known {
             known
         } else {
@@ -75,32 +79,31 @@ pub(super) async fn fetch(
                 Progress::new(&bars, &folder.join(&file.path), &file.path, file.size_bytes);
             let mut hashes = Hashes::new(&earlier.kinds(&file.path));
             let mut part = target.stage(&file.path)?;
-            if let Some(id) = file.id {
+            if let Some((id, source)) = &file.source {
                 // A node takes a second to give up on each file of an offline node.
-                if !unavailable.is_empty()
-                    && let Some(error) = known_problem(client, id).await
+                if missing.count() > 0
+                    && let Some(problem) = known_problem(client, *id).await
                 {
                     progress.clear();
-                    unavailable.push((file, error));
+                    missing.add(&file.path, &problem);
                     continue;
                 }
                 let mut see = |bytes: &[u8]| {
                     hashes.update(bytes);
                     progress.advance(bytes.len() as u64);
                 };
-                let source = format!("/videos/{id}/original");
-                match client.download_observed(&source, &mut part, &mut see).await {
+                match client.download_observed(source, &mut part, &mut see).await {
                     Ok(_) => {}
                     Err(error) if error.code().starts_with("original_") => {
                         progress.clear();
-                        unavailable.push((file, error));
+                        missing.add(&file.path, &error.to_string());
                         continue;
                     }
                     Err(error) => return Err(error),
                 }
             }
             progress.clear();
-            part.verify(&blake3)?;
+            part.verify(&file.blake3)?;
             target.place(part)?;
             hashes.listed()
         };
@@ -115,7 +118,7 @@ pub(super) async fn fetch(
         }
     }
     create_empty_folders(&bars, &target, card);
-    check_available(unavailable, files(card).count())?;
+    missing.check("download", "file")?;
     listed.sort_by(|one, other| one.path.cmp(&other.path));
     let changed = earlier.changed(&listed);
     let list = earlier.write_next(&lists, &card.card.name, &listed)?;
@@ -128,7 +131,7 @@ pub(super) async fn fetch(
     }
     say(
         shared,
-        &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed, "missing_files": card.missing_files }),
+        &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed, "missing_files": missing.count() }),
         &format!(
             "Downloaded {} to {}. Their checksums are in {}.",
             table::count(listed.len() as u64, "file"),
@@ -137,6 +140,56 @@ pub(super) async fn fetch(
         ),
     );
     Ok(())
+}
+
+/// The files of a card, and the frames of its shots.
+async fn entries(
+    client: &Client,
+    card: &CardContents,
+    missing: &mut Missing,
+) -> Result<Vec<Entry>, Error> {
+    let mut entries = Vec::new();
+    let mut add = |missing: &mut Missing, path: String, size_bytes, blake3, source| match blake3 {
+        Some(blake3) => entries.push(Entry {
+            path,
+            size_bytes,
+            blake3,
+            source,
+        }),
+        None => missing.add(&path, "it has not been uploaded completely"),
+    };
+
+    for file in files(card) {
+        let blake3 = match file.id {
+            Some(_) => file.blake3.clone(),
+            None => Some(blake3::hash(b"").to_hex().to_string()),
+        };
+        let source = file.id.map(|id| (id, format!("/videos/{id}/original")));
+        add(missing, file.path.clone(), file.size_bytes, blake3, source);
+    }
+
+    for shot in &card.shots {
+        let frames = match frames::list(client, shot.video, None).await {
+            Err(error) if error.code().starts_with("original_") => {
+                missing.add(&shot.path, &error.to_string());
+                continue;
+            }
+            listed => listed?,
+        };
+        let directory = split(&shot.path).0;
+        for frame in frames {
+            let route = format!("/videos/{}/frames/{}", shot.video, frame.number);
+            let path = join(directory, &frame.filename);
+            add(
+                missing,
+                path,
+                frame.size_bytes,
+                frame.blake3,
+                Some((shot.video, route)),
+            );
+        }
+    }
+    Ok(entries)
 }
 
 /// A failure is only a warning, because all footage can be downloaded without these folders.
@@ -151,59 +204,24 @@ fn create_empty_folders(bars: &Bars, target: &Folder, card: &CardContents) {
     }
 }
 
-/// The error for a file that the cluster already knows to be unreachable or lost.
-async fn known_problem(client: &Client, id: VideoId) -> Option<Error> {
+/// Why a file is unreachable or lost, if the cluster already knows that.
+async fn known_problem(client: &Client, id: VideoId) -> Option<String> {
     #[derive(serde::Deserialize)]
     struct Stored {
         original: OriginalSafety,
     }
     let Stored { original } = client.fetch(&format!("/videos/{id}"), &[]).await.ok()?;
     let is_away = matches!(original.state, SafetyState::Unreachable | SafetyState::Lost);
-    is_away.then(|| Error::new(Kind::Failed, original.detail))
-}
-
-/// Fails with a list of the `unavailable` files, and with the exit code and the hints of the first.
-fn check_available(unavailable: Vec<(&CardFile, Error)>, all: usize) -> Result<(), Error> {
-    let count = unavailable.len();
-    let named = unavailable.iter().take(NAMED_FILES);
-    let mut lines: Vec<String> = named
-        .map(|(file, error)| format!("{}: {error}", table::printable(&file.path)))
-        .collect();
-    if count > NAMED_FILES {
-        lines.push(format!("and {} more", count - NAMED_FILES));
-    }
-    let Some((_, first)) = unavailable.into_iter().next() else {
-        return Ok(());
-    };
-    let lines = lines.join("\n  ");
-    let message = format!("{count} of {all} files could not be downloaded:\n  {lines}");
-    Err(first
-        .reworded(message)
-        .hint("when they are available, run the command again to add them and the checksum file"))
-}
-
-fn blake3_of(file: &CardFile) -> Result<String, Error> {
-    match (&file.id, &file.blake3) {
-        (None, _) => Ok(blake3::hash(b"").to_hex().to_string()),
-        (Some(_), Some(blake3)) => Ok(blake3.clone()),
-        (Some(_), None) => {
-            let message = "it has not been uploaded completely";
-            Err(Error::new(Kind::Failed, message).hint("upload the card again to resume"))
-        }
-    }
+    is_away.then_some(original.detail)
 }
 
 /// Whether the chain in `folder` starts with all entries of the card's own chain. If so, an earlier
 /// download has appended to it, and the difference is not a conflict.
-async fn is_chain_continued(
-    client: &Client,
-    file: &CardFile,
-    folder: &Path,
-) -> Result<bool, Error> {
-    let (Some(id), Ok(local)) = (file.id, fs::read(folder.join(CHAIN))) else {
+async fn is_chain_continued(client: &Client, file: &Entry, folder: &Path) -> Result<bool, Error> {
+    let (Some((_, source)), Ok(local)) = (&file.source, fs::read(folder.join(CHAIN))) else {
         return Ok(false);
     };
-    let own = client.bytes(&format!("/videos/{id}/original"), &[]).await?;
+    let own = client.bytes(source, &[]).await?;
     let entries = |chain: &[u8]| -> Vec<String> {
         let text = decode_xml(chain).unwrap_or_default();
         let hashes = text.split("<c4>").skip(1);

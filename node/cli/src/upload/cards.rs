@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use api_types::Page;
 use api_types::library::folder::Folders;
 use api_types::library::trash::TrashedVideo;
+use api_types::library::video::MISSING_FILES_HEADER;
 use api_types::upload::card::{Card, CardContents, CardFile, Recording};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use protocol::id::CardId;
@@ -15,6 +16,7 @@ use serde::de::DeserializeOwned;
 use super::card_download;
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::missing::{self, Missing};
 use crate::output::{self, Part};
 use crate::progress::{Bars, Progress};
 use crate::render::estimate::card_line;
@@ -46,7 +48,7 @@ enum Action {
         #[arg(long)]
         subfolders: bool,
     },
-    /// Download all files on a card, keeping their paths, along with a checksum file (ASC MHL).
+    /// Download all files and frames of a card, keeping their paths, along with a checksum file (ASC MHL).
     ///
     /// Files that are already in the folder are skipped. If one of them has different content,
     /// nothing is written unless you add --force.
@@ -63,6 +65,8 @@ enum Action {
         /// Replace existing files that have different content.
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        partial: missing::Args,
     },
     /// Remove a card, but keep its videos in the library.
     ///
@@ -90,6 +94,8 @@ struct CardArgs {
     folder: Option<String>,
     #[arg(skip)]
     subfolders: bool,
+    #[arg(skip)]
+    partial: missing::Args,
 }
 
 impl TryFrom<Args> for CardArgs {
@@ -121,10 +127,12 @@ impl TryFrom<Args> for CardArgs {
                 output,
                 folder,
                 force,
+                partial,
             }) => Self {
                 output: Some(output),
                 folder,
                 force,
+                partial,
                 ..of(card)
             },
             Some(Action::Rm { card }) => Self {
@@ -153,40 +161,29 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.forget {
         return forget(shared, &client, &card).await;
     }
-    if args.output.is_some() {
-        warn_if_incomplete(&Bars::new(shared), &card);
-    }
-    if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
-        return archive(shared, &client, &card, within, file, args.force).await;
-    }
-    if let Some(folder) = &args.output {
-        return card_download::fetch(shared, &client, &card, folder, args.force).await;
-    }
-    show(shared, &card);
-    Ok(())
-}
+    let Some(output) = &args.output else {
+        show(shared, &card);
+        return Ok(());
+    };
 
-/// Says how a download will differ from the folder that was uploaded.
-fn warn_if_incomplete(bars: &Bars, card: &CardContents) {
-    if card.image_sequences > 0 {
-        bars.say(&format!(
-            "Warning: the download leaves out {} of the uploaded folder. To get a sequence's frames, run `reelmesh download VIDEO`.",
-            table::count(card.image_sequences, "image sequence")
-        ));
+    let bars = Bars::new(shared);
+    let mut missing = Missing::new(&bars, args.partial);
+    for file in &card.missing {
+        missing.add(file.path.as_ref().unwrap_or(&card.card.name), &file.reason);
     }
-
-    let missing = card.missing_files.saturating_sub(card.image_sequences);
-    if missing > 0 {
-        bars.say(&format!(
-            "Warning: the card lacks {} of the uploaded folder. Files are missing if they weren't uploaded, were deleted, or are in a project that you can't see.",
-            table::count(missing, "file")
-        ));
-    }
-    for file in files(card).filter(|file| file.is_outdated) {
-        bars.say(&format!(
-            "Warning: the latest version of {} hasn't been uploaded, so you get an earlier one.",
-            table::printable(&file.path)
-        ));
+    if is_archive(output) {
+        archive(shared, &client, &card, &args, output, &mut missing).await?;
+        missing.check("download", "file")
+    } else {
+        Box::pin(card_download::fetch(
+            shared,
+            &client,
+            &card,
+            output,
+            args.force,
+            &mut missing,
+        ))
+        .await
     }
 }
 
@@ -195,6 +192,12 @@ fn keep_folder(card: &mut CardContents, folder: &str) -> Result<(), Error> {
     let is_inside = |file: &CardFile| is_in_folder(&file.path, folder);
     card.others.retain(is_inside);
     card.empty_folders.retain(|path| is_in_folder(path, folder));
+    card.shots.retain(|shot| is_in_folder(&shot.path, folder));
+    card.missing.retain(|file| {
+        file.path
+            .as_ref()
+            .is_none_or(|path| is_in_folder(path, folder))
+    });
     card.recordings.retain_mut(|recording| {
         recording.parts.retain(is_inside);
         recording.sidecars.retain(is_inside);
@@ -203,7 +206,7 @@ fn keep_folder(card: &mut CardContents, folder: &str) -> Result<(), Error> {
         }
         !recording.parts.is_empty()
     });
-    if files(card).next().is_none() {
+    if files(card).next().is_none() && card.shots.is_empty() {
         let message = format!("{} has no folder {folder:?}", card.card.name);
         return Err(Error::new(Kind::NotFound, message)
             .hint("run `reelmesh cards show CARD --subfolders` to list its folders"));
@@ -311,16 +314,12 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     }
     let with_safety = |card: &Card| {
         let [id, videos, others, size, name] = row(card);
-        let safe = if card.is_single_copy {
-            "only 1 copy"
-        } else if card.safe_to_erase {
-            "yes"
-        } else {
-            "no"
+        let safe = match card.shortfall {
+            _ if card.safe_to_erase => "yes".to_owned(),
+            Some(shortfall) => format!("no, {shortfall}"),
+            None if card.is_single_copy => "no, only 1 copy".to_owned(),
+            None => "no".to_owned(),
         };
-        let safe = card
-            .shortfall
-            .map_or_else(|| safe.to_owned(), |it| it.to_string());
         // The reason for a missing estimate is too long for a column.
         let mut progress = card.progress.clone().unwrap_or_default();
         if let Some(estimate) = &mut progress.estimate {
@@ -393,9 +392,7 @@ pub(super) fn progress_line(card: &Card) -> Option<String> {
 
 /// Says whether a card is safe to erase, and why.
 pub(super) fn erase_advice(card: &Card) -> String {
-    let state = if card.shortfall.is_some() || card.is_single_copy {
-        "has too few copies"
-    } else if card.safe_to_erase {
+    let state = if card.safe_to_erase {
         "is safe to erase"
     } else {
         "is not safe to erase"
@@ -422,14 +419,14 @@ async fn archive(
     shared: &Shared,
     client: &Client,
     contents: &CardContents,
-    folder: Option<&str>,
+    args: &CardArgs,
     file: &Path,
-    force: bool,
+    missing: &mut Missing,
 ) -> Result<(), Error> {
     let card = &contents.card;
     let mut from = format!("/cards/{}/archive", card.id);
     let (mut count, mut size_bytes) = (card.videos + card.other_files, card.size_bytes);
-    if let Some(folder) = folder {
+    if let Some(folder) = &args.folder {
         from.push_str("?folder=");
         from.extend(utf8_percent_encode(folder, NON_ALPHANUMERIC));
         count = files(contents).count() as u64;
@@ -437,7 +434,7 @@ async fn archive(
     }
     let bars = Bars::new(shared);
     let progress = Progress::new(&bars, file, &card.name, size_bytes);
-    let mut part = Part::replacing(file)?.asking(force);
+    let mut part = Part::named(file, args.force)?;
     let headers = client
         .download_observed(&from, &mut part, &mut |bytes| {
             progress.advance(bytes.len() as u64);
@@ -445,12 +442,21 @@ async fn archive(
         .await?;
     progress.clear();
     part.commit()?;
-    crate::library::download::check_complete(&headers)?;
+
+    let shots = match contents.shots.len() as u64 {
+        0 => String::new(),
+        shots => format!(" and {}", table::count(shots, "image sequence")),
+    };
+    let listed = headers.get(MISSING_FILES_HEADER);
+    let listed = listed.and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    let unreadable = listed.unwrap_or(0).saturating_sub(missing.count());
+    let reason = "they can't be read; see MISSING FILES.txt in the ZIP file";
+    missing.add_several(unreadable, "file", reason);
     say(
         shared,
-        &serde_json::json!({ "card": card.id, "file": file, "files": count, "missing_files": contents.missing_files }),
+        &serde_json::json!({ "card": card.id, "file": file, "files": count, "missing_files": listed.unwrap_or(0) }),
         &format!(
-            "Downloaded {} to {}.",
+            "Downloaded {}{shots} to {}.",
             table::count(count, "file"),
             file.display()
         ),

@@ -36,7 +36,7 @@ pub(super) async fn run(client: &Client, bars: &Bars, choices: &Choices<'_>) -> 
                 println!("  {}", table::printable(&line));
             }
         }
-        for warning in &folder.warnings {
+        for warning in folder.warnings.iter().chain(&folder.checksum_gaps) {
             bars.warn(warning);
         }
         if let Some(notice) = folder.system_files_notice() {

@@ -33,19 +33,14 @@ impl Failures {
 
     /// Returns whether the message is new.
     fn add(&mut self, error: &Error, files: usize) -> bool {
-        self.add_reported(error.kind(), files);
+        self.kind.get_or_insert_with(|| error.kind());
+        self.count += files;
         if error.has_hint(STORED_HINT) {
             self.stored += files;
         }
         let count = self.messages.entry(error.to_string()).or_default();
         *count += files;
         *count == files
-    }
-
-    /// Counts `files` whose failure the caller has reported.
-    pub(super) fn add_reported(&mut self, kind: Kind, files: usize) {
-        self.kind.get_or_insert(kind);
-        self.count += files;
     }
 
     pub(super) fn result(self, all: usize) -> Result<(), Error> {
@@ -77,7 +72,7 @@ mod tests {
         for missing in [0, 1] {
             let mut failures = Failures::default();
             failures.add(&Error::new(Kind::Failed, "truncated").hint(STORED_HINT), 1);
-            failures.add_reported(Kind::Failed, missing);
+            failures.add(&Error::new(Kind::Failed, "unreadable"), missing);
             let error = failures.result(3).unwrap_err();
             let hint = "run the command again to upload only the missing files";
             assert_eq!(error.has_hint(hint), missing > 0);

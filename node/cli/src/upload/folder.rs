@@ -18,7 +18,7 @@ use super::choices::Choices;
 use super::events::ExpectedVideo;
 use super::grade::Grading;
 use super::listing::{Listed, Scope};
-use super::plan::{self, Planned};
+use super::plan::Planned;
 use super::sequence::planned::{self as shots, ShotPlan};
 use super::subtitles;
 use crate::{Error, Kind, table};
@@ -94,7 +94,6 @@ pub(super) struct Skipped {
     /// A clause, such as `it is hidden`.
     pub(super) detail: String,
     pub(super) may_hold_data: bool,
-    pub(super) is_unreadable: bool,
 }
 
 impl Skipped {
@@ -109,7 +108,6 @@ impl From<Reason> for Skipped {
             reason: json!(reason),
             detail: reason.text().to_owned(),
             may_hold_data: reason.may_hold_data(),
-            is_unreadable: reason == Reason::Unreadable,
         }
     }
 }
@@ -128,6 +126,8 @@ pub(super) struct Folder {
     pub(super) empty: Vec<CardLocation>,
     /// Complete sentences.
     pub(super) warnings: Vec<String>,
+    /// A sentence for each checksum file that lists missing files or can't be used.
+    pub(super) checksum_gaps: Vec<String>,
     pub(super) skipped: BTreeMap<PathBuf, Skipped>,
     /// The operating system files that are left out. They don't make a card unsafe to erase.
     pub(super) system_files: BTreeSet<PathBuf>,
@@ -149,7 +149,8 @@ impl Folder {
             is_camera_card: plan.camera_cards.iter().any(String::is_empty),
             is_prepared: !planned.is_local,
             name: listed.listing.name.clone().unwrap_or_default(),
-            warnings: listed.warnings.clone(),
+            warnings: listed.findings.warnings.clone(),
+            checksum_gaps: listed.findings.gaps.clone(),
             skipped: skipped
                 .map(|(path, reason)| (listed.root.join(path), Skipped::from(*reason)))
                 .collect(),
@@ -165,7 +166,6 @@ impl Folder {
         for warning in &plan.warnings {
             folder.warnings.push(format!("Warning: {warning}"));
         }
-        folder.warnings.extend(suggest_sequences(choices, listed));
 
         for (index, file) in plan.files.iter().enumerate() {
             if file.shot.is_some() {
@@ -175,8 +175,7 @@ impl Folder {
             let item = item(choices, listed, planned, index);
             let reason = file.reason.as_deref().unwrap_or_default();
             // The upload of such a file fails, with its own message and exit code.
-            let must_fail =
-                matches!(listed.scope, Scope::Files | Scope::Renders) || reason == "too_large";
+            let must_fail = matches!(listed.scope, Scope::Files) || reason == "too_large";
             match file.action {
                 IngestAction::Empty => folder.empty.extend(item.location),
                 IngestAction::Skip if !must_fail => {
@@ -249,7 +248,6 @@ impl Folder {
                     reason: json!(reason),
                     detail: detail.unwrap_or_default(),
                     may_hold_data: true,
-                    is_unreadable: false,
                 };
                 self.skipped.insert(path, skipped);
             }
@@ -299,21 +297,4 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
         });
     }
     item
-}
-
-/// A warning for a script whose folder has frames that `--sequences` would upload as a video.
-fn suggest_sequences(choices: &Choices<'_>, listed: &Listed) -> Option<String> {
-    let options = &choices.args.sequence;
-    let has_chosen = choices.detect.is_some() || options.is_explicit() || options.no_sequences;
-    if has_chosen || !listed.is_folder() {
-        return None;
-    }
-
-    let mut request = choices.request(listed);
-    request.options.detect = Detect::SEQUENCES;
-    let shots = plan::local(listed, request).ok()?.plan.shots;
-    Some(format!(
-        "The frames of {} are stored as separate files of the card. To upload image sequences as videos, add --sequences.",
-        listed.root.join(&shots.first()?.path).display()
-    ))
 }

@@ -40,7 +40,7 @@ impl Grading {
     pub(super) fn of(choices: &Choices<'_>, listed: &Listed, plan: &IngestPlan) -> Self {
         if !choices.allows(Detect::GRADES) {
             Self::Off
-        } else if choices.detect.is_some() && listed.is_folder() && plan.uses_intake {
+        } else if listed.is_folder() && plan.uses_intake {
             Self::Node
         } else {
             Self::Client

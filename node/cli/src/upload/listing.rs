@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api_types::upload::ingest::{IngestFile, IngestListing};
-use node_base::checksum_files::ChecksumFiles;
+use node_base::checksum_files::{ChecksumFiles, Findings};
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::listing::{finished, stamp};
 use node_base::platform::slash_path;
 use node_base::runtime::blocking;
-use protocol::sequence::Format;
-use protocol::sequence::name::{Arrival, Pattern, format_of, group};
+use protocol::sequence::name::{Arrival, Pattern, group};
 use protocol::sequence::set::FrameSet;
 use protocol::upload::Detect;
 use protocol::upload::card::{self, check_path};
@@ -27,8 +26,6 @@ pub(super) enum Scope {
     Folder,
     /// Files of one folder that were named one by one.
     Files,
-    /// EXR and DPX files that a script named, and its WAV files beside them.
-    Renders,
     /// One sequence, with the frame lists that selected its frames.
     Pattern(Pattern, Vec<FrameSet>),
 }
@@ -47,8 +44,7 @@ pub(super) struct Listed {
     /// Like `skipped`, for the entries that operating systems create.
     pub(super) system_files: Vec<PathBuf>,
     pub(super) checksums: ChecksumFiles,
-    /// Warnings about its checksum files, as complete sentences.
-    pub(super) warnings: Vec<String>,
+    pub(super) findings: Findings,
 }
 
 impl Listed {
@@ -68,7 +64,7 @@ impl Listed {
             skipped: BTreeMap::new(),
             system_files: Vec::new(),
             checksums: ChecksumFiles::default(),
-            warnings: Vec::new(),
+            findings: Findings::default(),
         }
     }
 
@@ -91,26 +87,9 @@ pub(super) struct Listings {
     pub(super) unlisted: Vec<PathBuf>,
 }
 
-/// Which of the files that were named one by one can be frames.
-#[derive(Debug, Clone, Copy)]
-enum Grouping {
-    /// The plan decides.
-    Planned,
-    /// Only EXR and DPX files, because the other formats are also used for stills.
-    Renders,
-    /// An option says that they are frames, however few there are.
-    Explicit,
-}
-
 pub(super) async fn list(choices: &Choices<'_>) -> Result<Listings, Error> {
     let options = &choices.args.sequence;
-    let grouping = if options.is_explicit() {
-        Grouping::Explicit
-    } else if choices.detect.is_none() {
-        Grouping::Renders
-    } else {
-        Grouping::Planned
-    };
+    let are_frames = options.is_explicit();
     let paths = choices.args.paths.clone();
     let frames = options.frames.clone();
     let takes_patterns = !options.no_sequences;
@@ -133,7 +112,7 @@ pub(super) async fn list(choices: &Choices<'_>) -> Result<Listings, Error> {
         }
 
         for (dir, files) in named {
-            let listed = of_named(&dir, files, grouping, frames.as_ref());
+            let listed = of_named(&dir, files, are_frames, frames.as_ref());
             all.listed.extend(listed);
         }
         Ok(all)
@@ -173,7 +152,7 @@ fn of_folder(root: &Path, verifies: bool) -> Result<Listed, Error> {
         .collect();
 
     if verifies {
-        listed.warnings = listed.checksums.refresh(root, &found.files);
+        listed.findings = listed.checksums.refresh(root, &found.files);
     }
     listed.skipped = found.skipped;
     listed.system_files = found.system_files;
@@ -202,43 +181,29 @@ fn of_shot(shot: Shot, audio: &[PathBuf], frames: Option<&FrameSet>) -> Option<L
     of_files(&shot.dir, scope, files)
 }
 
+/// With `are_frames`, numbered images are a sequence however few there are. Otherwise the plan decides.
 fn of_named(
     dir: &Path,
     mut files: BTreeSet<PathBuf>,
-    grouping: Grouping,
+    are_frames: bool,
     frames: Option<&FrameSet>,
 ) -> Vec<Listed> {
     let mut all = Vec::new();
-    match grouping {
-        Grouping::Explicit => {
-            let audio: Vec<PathBuf> = files.iter().filter(|path| is_wav(path)).cloned().collect();
-            let names = files.iter().filter_map(|path| path.file_name()?.to_str());
-            let sequences = group(&folder_name(dir), names, &[], Arrival::Live).sequences;
-            for sequence in sequences {
-                let shot = Shot::new(dir, sequence.pattern, sequence.numbers);
-                for frame in shot.frames() {
-                    files.remove(&frame);
-                }
-                all.extend(of_shot(shot, &audio, frames));
+    if are_frames {
+        let audio: Vec<PathBuf> = files.iter().filter(|path| is_wav(path)).cloned().collect();
+        let names = files.iter().filter_map(|path| path.file_name()?.to_str());
+        let sequences = group(&folder_name(dir), names, &[], Arrival::Live).sequences;
+        for sequence in sequences {
+            let shot = Shot::new(dir, sequence.pattern, sequence.numbers);
+            for frame in shot.frames() {
+                files.remove(&frame);
             }
+            all.extend(of_shot(shot, &audio, frames));
         }
-        Grouping::Renders if files.iter().any(|path| is_render(path)) => {
-            let (renders, others): (BTreeSet<PathBuf>, BTreeSet<PathBuf>) = files
-                .into_iter()
-                .partition(|path| is_render(path) || is_wav(path));
-            all.extend(of_files(dir, Scope::Renders, renders));
-            files = others;
-        }
-        Grouping::Planned | Grouping::Renders => {}
     }
 
     all.extend(of_files(dir, Scope::Files, files));
     all
-}
-
-fn is_render(path: &Path) -> bool {
-    let format = format_of(&path.to_string_lossy());
-    matches!(format, Some(Format::Exr | Format::Dpx))
 }
 
 /// `None` if there are no `files`.

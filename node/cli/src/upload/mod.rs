@@ -7,7 +7,6 @@ mod card_download;
 pub(crate) mod cards;
 mod choices;
 mod clients;
-mod default_project;
 mod dry_run;
 pub(crate) mod events;
 mod failures;
@@ -32,7 +31,6 @@ mod verify;
 mod wait;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -43,7 +41,7 @@ use choices::Choices;
 use clients::Clients;
 use events::ExpectedVideo;
 use failures::Failures;
-use folder::{Folder, Item, Skipped};
+use folder::{Folder, Item};
 use futures::{FutureExt, StreamExt};
 use known_nodes::KnownNodes;
 use node_base::checksum_files;
@@ -63,6 +61,7 @@ use tokio::sync::{Mutex, OnceCell, OwnedMutexGuard, Semaphore};
 use wait::Waiter;
 
 use super::client::{Client, SIGN_IN_HINT};
+use super::missing::{self, Missing};
 use super::progress::{Bars, Progress};
 use super::{Error, Kind, Shared, table};
 use crate::access::login;
@@ -98,7 +97,7 @@ pub(crate) struct Args {
     /// Wait until every file, including sidecar files, has all the copies that its project
     /// requires. There is no time limit, also if a node or a site is unreachable. Files that were
     /// already uploaded are verified first, as with `--verify`, but a copy that can't be read is
-    /// only a warning. With `--detect`, fails unless every folder is then safe to erase.
+    /// only a warning. Fails unless everything that you named is then safe to erase.
     #[arg(long)]
     wait_safe: bool,
     /// Read the stored copies of the files that were already uploaded, and upload a file again if
@@ -106,18 +105,18 @@ pub(crate) struct Args {
     #[arg(long)]
     verify: bool,
     /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
-    /// upload to it, otherwise one of your projects, which the command names.
+    /// upload to it, and otherwise to your only project.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
     /// Folder of the project to upload into, such as "Day 2/Drone". It is created if necessary.
     #[arg(long, value_name = "PATH", value_parser = choices::parse_into)]
     into: Option<String>,
     /// What to detect: `all`, `none`, or a comma-separated list of `sequences`, `spans`, `takes`,
-    /// `audio`, `subtitles`, `grades`, `checksums` and `duplicates`. The default is `all` on a
-    /// terminal. Without a terminal or with `--json`, the frames in a folder are stored as files, and
-    /// most duplicates are added again.
-    #[arg(long, value_name = "LIST")]
-    detect: Option<Detect>,
+    /// `audio`, `subtitles`, `grades`, `checksums` and `duplicates`.
+    #[arg(long, value_name = "LIST", default_value = "all")]
+    detect: Detect,
+    #[command(flatten)]
+    partial: missing::Args,
     /// Show what would be sent and what is already there, without changing anything.
     #[arg(long)]
     dry_run: bool,
@@ -169,10 +168,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         Some(_) => Client::of(statuses.http(), shared)?,
         None => Client::new(shared)?,
     };
-    if project.is_none() && login::token(shared).is_some() {
-        Box::pin(default_project::announce(&api, &bars)).await;
-    }
-    let choices = Choices::new(shared, args, project);
+    let choices = Choices { args, project };
     if args.dry_run {
         return Box::pin(dry_run::run(&api, &bars, &choices)).await;
     }
@@ -236,9 +232,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             &api, &bars, args, &stored,
         ))
         .await;
-        if choices.detect.is_some() {
-            Box::pin(sequences.settle(&bars)).await;
-        }
+        Box::pin(sequences.settle(&bars)).await;
     }
     let mut shots = Vec::new();
     for (path, end) in Box::pin(sequences.upload(&bars)).await {
@@ -248,14 +242,14 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             Err(error) => failures.report(&bars, &path, &error, 1),
         }
     }
-    // Report skipped files last, so that the upload output doesn't scroll them out of view.
-    for (path, skipped) in folders.iter().flat_map(|folder| &folder.skipped) {
-        report_skipped(&bars, path, skipped);
-        if skipped.is_unreadable {
-            failures.add_reported(Kind::Failed, 1);
-        }
+    // Report these last, so that the upload output doesn't scroll them out of view.
+    let mut missing = Missing::new(&bars, args.partial);
+    sequences.report_absent(&mut missing);
+    for folder in &folders {
+        report_left_out(&bars, folder, &mut missing);
     }
-    failures.result(count + folders.iter().map(files_without_item).sum::<usize>())?;
+    let empty: usize = folders.iter().map(|folder| folder.empty.len()).sum();
+    failures.result(count + empty)?;
     let checked = reupload_damaged(shared, statuses, &bars, stored, project, args);
     let files = Box::pin(checked).await?;
     let mut uploaded: Vec<(&Path, VideoId)> = files
@@ -268,22 +262,29 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         Box::pin(subtitles::report(&client, &bars, &uploaded)).await;
     }
     Box::pin(grade::of_files(&client, &bars, &files)).await;
+    let mut result = Ok(());
     if args.wait_safe {
         // The node that has listed the new frames also knows their packs.
         let first = if shots.is_empty() { &client } else { &api };
         // Any of the configured nodes can answer while the first one restarts.
-        safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
+        let copies = safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
+        result = copies.check(&bars);
     }
 
-    let mut result = Ok(());
     for folder in &folders {
         // Another node may not know the new manifest yet, and call the card safe.
-        let card = Box::pin(safety::final_card(&api, &bars, &choices, folder, &uploaded)).await;
-        report_folder(&bars, folder, card.as_ref(), args.wait_safe);
-        result =
-            result.and_then(|()| safety::Requirement::of(&choices).check(folder, card.as_ref()));
+        let card = Box::pin(safety::final_card(&api, &bars, args, folder, &uploaded)).await;
+        report_folder(&bars, folder, card.as_ref());
+        if args.wait_safe {
+            result = result.and_then(|()| safety::check(folder, card.as_ref()));
+        }
+        // The card can have checksum files from an earlier upload.
+        if let Some(card) = card.filter(|card| card.is_partial && folder.checksum_gaps.is_empty()) {
+            missing.add(&folder.name, &card.safety_detail);
+        }
     }
-    result
+    result?;
+    missing.check("upload", "item")
 }
 
 /// A stored file with its video, and whether it was sent now.
@@ -355,8 +356,9 @@ async fn reupload_damaged<'a>(
     Ok(videos)
 }
 
-fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>, has_waited: bool) {
-    if let Some(notice) = folder.system_files_notice() {
+fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>) {
+    // With `--json`, the event for the card says the same as the notices.
+    if let Some(notice) = folder.system_files_notice().filter(|_| !bars.is_json()) {
         bars.say(&notice);
     }
 
@@ -377,18 +379,29 @@ fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>, has_waited: 
         bars.say(
             "The image sequences are stored separately, so the folder is listed as incomplete.",
         );
-    } else if let Some(card) = card
-        && (has_waited || std::io::stderr().is_terminal())
-    {
+    } else if let Some(card) = card.filter(|_| !bars.is_json()) {
         bars.say(&cards::erase_advice(card));
     }
 }
 
-fn report_skipped(bars: &Bars, path: &Path, skipped: &Skipped) {
-    let (reason, message) = (&skipped.reason, skipped.message(path));
-    bars.say(&message);
-    let fields = json!({ "path": path.to_string_lossy(), "reason": reason, "message": message });
-    bars.event("skipped", fields);
+/// Reports the skipped entries of a folder, and the files that only its checksum files list.
+fn report_left_out(bars: &Bars, folder: &Folder, missing: &mut Missing) {
+    for (path, skipped) in &folder.skipped {
+        let (name, message) = (path.to_string_lossy(), skipped.message(path));
+        let fields = json!({ "path": name, "reason": skipped.reason, "message": message });
+        if skipped.may_hold_data {
+            bars.event("skipped", fields);
+            missing.add(
+                &name,
+                &format!("it was skipped, because {}", skipped.detail),
+            );
+        } else {
+            bars.report(&message, "skipped", fields);
+        }
+    }
+    for gap in &folder.checksum_gaps {
+        missing.add(&folder.name, gap);
+    }
 }
 
 /// Reports that a card is complete. `card` is `None` if the node doesn't say whether it is safe.
@@ -400,39 +413,31 @@ fn report_card(bars: &Bars, folder: &Folder, id: CardId, card: Option<&Card>) {
         0 => String::new(),
         _ => format!("; {skipped} skipped"),
     };
-    bars.event(
-        "card",
-        json!({
-            "card": id, "name": folder.name, "videos": videos, "other_files": others,
-            "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
-            "safety_detail": card.map(|card| &card.safety_detail),
-            "shortfall": card.and_then(|card| card.shortfall),
-            "is_single_copy": card.is_some_and(|card| card.is_single_copy),
-            "system_files": system_files(folder),
-        }),
-    );
+    let fields = json!({
+        "card": id, "name": folder.name, "videos": videos, "other_files": others,
+        "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
+        "safety_detail": card.map(|card| &card.safety_detail),
+        "shortfall": card.and_then(|card| card.shortfall),
+        "is_single_copy": card.is_some_and(|card| card.is_single_copy),
+        "system_files": system_files(folder),
+    });
 
     let name = if folder.is_camera_card || !table::is_terminal() {
         format!("{} as card {id}", folder.name)
     } else {
         format!("the folder {}", folder.name)
     };
-    bars.say(&format!(
+    let text = format!(
         "Uploaded {name}: {} and {}{but}",
         table::count(videos as u64, "video"),
         table::count(others as u64, "other file"),
-    ));
+    );
+    bars.report(&text, "card", fields);
 }
 
 fn system_files(folder: &Folder) -> Vec<String> {
     let paths = folder.system_files.iter();
     paths.map(|path| path.display().to_string()).collect()
-}
-
-/// Counts the empty and the unreadable files, which can fail although they aren't sent.
-fn files_without_item(folder: &Folder) -> usize {
-    let skipped = folder.skipped.values();
-    folder.empty.len() + skipped.filter(|skipped| skipped.is_unreadable).count()
 }
 
 /// Limits how many files are sent at a time, and how many are polled.

@@ -177,9 +177,7 @@ pub(super) fn local(listed: &Listed, request: IngestRequest) -> Result<Planned, 
         if let ingest_plan::Error::TooManyCardFiles(count) = error {
             let limit = protocol::upload::card::FILES_MAX;
             let message = format!("{root} has {count} files, but the limit is {limit}");
-            Error::new(Kind::Usage, message).hint(
-                "upload its subfolders separately, or add --sequences if it has image sequences",
-            )
+            Error::new(Kind::Usage, message).hint("upload its subfolders separately")
         } else {
             Error::new(Kind::Usage, format!("cannot plan the upload: {error}"))
         }
@@ -249,11 +247,11 @@ async fn add_hashes(
     bars.finish();
 }
 
-/// Whether `--frames` excludes this frame, and no duplicate of its shot is searched for. Otherwise
-/// each task of a render farm would read all the frames in the folder.
+/// Whether `--frames` excludes this frame. Each task of a render farm would otherwise read all the
+/// frames in the folder.
 fn is_irrelevant(choices: &Choices<'_>, file: &PlannedFile) -> bool {
     let frame = choices.args.sequence.frames.as_ref().zip(file.frame_number);
-    choices.detect.is_none() && frame.is_some_and(|(frames, number)| !frames.contains(number))
+    frame.is_some_and(|(frames, number)| !frames.contains(number))
 }
 
 /// `None` if the file can't be read.

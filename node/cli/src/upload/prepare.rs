@@ -75,13 +75,6 @@ pub(super) async fn all(
             .flat_map(|folder| folder.items.iter().cloned()),
     );
 
-    // These uploads look up each file by its hash without sending it, and scripts read the events
-    // of that lookup.
-    if choices.ignores_source() {
-        for item in items.iter_mut().filter(|item| !item.is_shot_audio) {
-            item.stored = None;
-        }
-    }
     mark_possible_duplicates(&mut items);
     Ok((items, folders))
 }
@@ -151,7 +144,7 @@ async fn one(
             &mut folder,
         ))
         .await?;
-    } else if choices.detect.is_some() && listed.is_folder() {
+    } else if listed.is_folder() {
         bars.detail(&dry_run::summary(listed, &planned, &folder));
     }
     Ok(folder)

@@ -10,9 +10,8 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
-use super::RetryTimer;
-use super::choices::Choices;
 use super::folder::Folder;
+use super::{Args, RetryTimer};
 use crate::client::Client;
 use crate::cluster::findings;
 use crate::progress::Bars;
@@ -96,50 +95,58 @@ impl Polled {
     }
 }
 
-/// What an uploaded folder must be for the command to succeed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Requirement {
-    /// Nothing more than uploaded, as scripts without `--detect` expect.
-    Uploaded,
-    /// It doesn't fail or await its verification with checksum files.
-    Verified,
-    SafeToErase,
+/// The copies of the uploaded files, once no more are expected.
+#[derive(Debug, Default)]
+pub(super) struct Copies {
+    files: usize,
+    shortfall: Option<CopyShortfall>,
+    is_single_copy: bool,
 }
 
-impl Requirement {
-    pub(super) const fn of(choices: &Choices<'_>) -> Self {
-        match (choices.args.wait_safe, choices.args.detect, choices.detect) {
-            (true, Some(_), _) => Self::SafeToErase,
-            (true, None, Some(_)) => Self::Verified,
-            _ => Self::Uploaded,
+impl Copies {
+    /// Fails if a file has fewer copies than configured.
+    pub(super) fn check(&self, bars: &Bars) -> Result<(), Error> {
+        let single = || self.is_single_copy.then(|| "only 1 copy".to_owned());
+        if let Some(copies) = self
+            .shortfall
+            .map(CopyShortfall::with_reason)
+            .or_else(single)
+        {
+            let message = format!("every uploaded file is stored, but with {copies}");
+            return Err(Error::new(Kind::Failed, message).hint(
+                "keep the files, and add a node or a backup policy; to accept one copy, set `copies = 1` under [cluster] in cluster.toml",
+            ));
         }
-    }
 
-    /// `card` is `None` if the folder has none, or it can't be fetched.
-    pub(super) fn check(self, folder: &Folder, card: Option<&Card>) -> Result<(), Error> {
-        let (kind, detail) = match card {
-            _ if self == Self::Uploaded => return Ok(()),
-            Some(card) if card.mismatched_files > 0 => (Kind::Refused, card.safety_detail.as_str()),
-            Some(card)
-                if card.verifying_files > 0
-                    || (self == Self::SafeToErase && !card.safe_to_erase) =>
-            {
-                (Kind::Failed, card.safety_detail.as_str())
-            }
-            _ if self == Self::Verified => return Ok(()),
-            None if folder.card.is_some() => (Kind::Failed, "The node didn't report its status."),
-            None if folder.skipped.values().any(|skipped| skipped.may_hold_data) => {
-                (Kind::Failed, "Some of its files were skipped.")
-            }
-            _ => return Ok(()),
-        };
-
-        let message = format!(
-            "{} was uploaded, but is not safe to erase. {detail}",
-            folder.name
+        let fields = json!({ "files": self.files, "shortfall": null, "is_single_copy": false });
+        bars.report(
+            "Every uploaded file has its required copies.",
+            "safe",
+            fields,
         );
-        Err(Error::new(kind, message).hint("keep the files; run the command again to check them"))
+        Ok(())
     }
+}
+
+/// Fails unless the folder is safe to erase, apart from the missing files that `--partial` can accept.
+/// `card` is `None` if the folder has none, or it can't be fetched.
+pub(super) fn check(folder: &Folder, card: Option<&Card>) -> Result<(), Error> {
+    let (kind, detail) = match card {
+        Some(card) if card.safe_to_erase || card.is_partial => return Ok(()),
+        Some(card) if card.mismatched_files > 0 => (Kind::Refused, card.safety_detail.as_str()),
+        Some(card) => (Kind::Failed, card.safety_detail.as_str()),
+        None if folder.card.is_some() => (Kind::Failed, "The node didn't report its status."),
+        None if folder.skipped.values().any(|skipped| skipped.may_hold_data) => {
+            (Kind::Failed, "Some of its files were skipped.")
+        }
+        None => return Ok(()),
+    };
+
+    let message = format!(
+        "{} was uploaded, but is not safe to erase. {detail}",
+        folder.name
+    );
+    Err(Error::new(kind, message).hint("keep the files; run the command again to check them"))
 }
 
 /// Fetches the card of a folder. With `--wait` or `--wait-safe`, this waits for its verification with
@@ -147,18 +154,12 @@ impl Requirement {
 pub(super) async fn final_card(
     client: &Client,
     bars: &Bars,
-    choices: &Choices<'_>,
+    args: &Args,
     folder: &Folder,
     files: &[(&Path, VideoId)],
 ) -> Option<Card> {
     let path = format!("/cards/{}", folder.card?);
-    let waits = choices.args.wait || choices.args.wait_safe;
-    // The card's status is printed even if the exit status doesn't depend on it.
-    let expected = if choices.args.wait_safe {
-        Requirement::SafeToErase
-    } else {
-        Requirement::of(choices)
-    };
+    let waits = args.wait || args.wait_safe;
     let began = Instant::now();
     let mut limit = None;
     let mut card: Option<Card> = None;
@@ -170,9 +171,13 @@ pub(super) async fn final_card(
             .filter(|card| !card.safety_detail.is_empty())
             .or(card);
 
+        let is_final = check(folder, card.as_ref()).is_ok()
+            || card
+                .as_ref()
+                .is_some_and(|card| card.shortfall.is_some() || card.is_single_copy);
         let wait = if waits && card.as_ref().is_some_and(|card| card.verifying_files > 0) {
             *limit.get_or_insert_with(|| backup_time(files))
-        } else if expected.check(folder, card.as_ref()).is_err() {
+        } else if args.wait_safe && !is_final {
             LAG_MAX
         } else {
             return card;
@@ -193,9 +198,12 @@ pub(super) async fn wait(
     clients: &[&Client; 2],
     bars: &Bars,
     files: &[(&Path, VideoId)],
-) -> Result<(), Error> {
-    let (mut reported, mut shortfall) = (None, None);
-    let mut is_single_copy = false;
+) -> Result<Copies, Error> {
+    let mut reported = None;
+    let mut copies = Copies {
+        files: files.len(),
+        ..Copies::default()
+    };
     let backup_deadline = Instant::now() + backup_time(files);
 
     for (done, &(path, video)) in files.iter().enumerate() {
@@ -216,8 +224,9 @@ pub(super) async fn wait(
                     let awaits_backup = Instant::now() < backup_deadline;
                     let Some(reason) = polled.waiting_for(path, awaits_backup)? else {
                         if let Some(original) = original {
-                            shortfall = CopyShortfall::worst(shortfall, original.shortfall);
-                            is_single_copy |= original.is_single_copy;
+                            copies.shortfall =
+                                CopyShortfall::worst(copies.shortfall, original.shortfall);
+                            copies.is_single_copy |= original.is_single_copy;
                         }
                         break;
                     };
@@ -243,11 +252,9 @@ pub(super) async fn wait(
                 let (left, name) = (files.len() - done, path.to_string_lossy());
                 let fields =
                     json!({ "path": name, "video": video, "files_left": left, "detail": reason });
-                bars.event("waiting_for_copies", fields);
                 let left = table::count(left as u64, "file");
-                bars.say(&format!(
-                    "Waiting for copies ({left} left). {name}: {reason}"
-                ));
+                let text = format!("Waiting for copies ({left} left). {name}: {reason}");
+                bars.report(&text, "waiting_for_copies", fields);
                 reported = Some(reason);
             }
             tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
@@ -256,16 +263,7 @@ pub(super) async fn wait(
     if let Some((path, _)) = files.first() {
         check_member(clients[0], path).await?;
     }
-
-    let fields =
-        json!({ "files": files.len(), "shortfall": shortfall, "is_single_copy": is_single_copy });
-    bars.event("safe", fields);
-    bars.say(&match shortfall.map(CopyShortfall::with_reason) {
-        Some(copies) => format!("Every uploaded file is stored, but with {copies}."),
-        None if is_single_copy => "Every uploaded file is stored, but with only 1 copy.".to_owned(),
-        None => "Every uploaded file has its required copies.".to_owned(),
-    });
-    Ok(())
+    Ok(copies)
 }
 
 fn backup_time(files: &[(&Path, VideoId)]) -> Duration {
@@ -352,32 +350,18 @@ mod tests {
     }
 
     #[test]
-    fn an_unverified_card_fails_except_in_a_script_without_detect() {
+    fn a_card_that_is_not_safe_to_erase_fails() {
         let folder = Folder {
             card: Some(protocol::id::CardId::of_key("A001")),
             ..Folder::default()
         };
-        let kinds = |card: Option<&Card>| {
-            [
-                Requirement::Uploaded,
-                Requirement::Verified,
-                Requirement::SafeToErase,
-            ]
-            .map(|required| {
-                required
-                    .check(&folder, card)
-                    .err()
-                    .map(|error| error.kind())
-            })
-        };
-        let failed = Some(Kind::Failed);
-        let refused = Some(Kind::Refused);
+        let kind = |card: Option<&Card>| check(&folder, card).err().map(|error| error.kind());
 
         for (field, value, expected) in [
-            ("safe_to_erase", json!(true), [None, None, None]),
-            ("safe_to_erase", json!(false), [None, None, failed]),
-            ("verifying_files", json!(1), [None, failed, failed]),
-            ("mismatched_files", json!(1), [None, refused, refused]),
+            ("safe_to_erase", json!(true), None),
+            ("safe_to_erase", json!(false), Some(Kind::Failed)),
+            ("verifying_files", json!(1), Some(Kind::Failed)),
+            ("mismatched_files", json!(1), Some(Kind::Refused)),
         ] {
             let mut card = json!({
                 "id": folder.card, "name": "A001", "created_at": protocol::time::Timestamp::default(),
@@ -385,9 +369,9 @@ mod tests {
             });
             card[field] = value;
             let card: Card = serde_json::from_value(card).unwrap();
-            assert_eq!(kinds(Some(&card)), expected, "{field}");
+            assert_eq!(kind(Some(&card)), expected, "{field}");
         }
-        assert_eq!(kinds(None), [None, None, failed]);
+        assert_eq!(kind(None), Some(Kind::Failed));
     }
 
     #[test]

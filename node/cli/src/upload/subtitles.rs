@@ -65,7 +65,12 @@ pub(super) async fn report(client: &Client, bars: &Bars, uploaded: &[(&Path, Vid
             }
             (None, None) => format!("was uploaded as file {file}"),
         };
-        bars.say(&table::printable(&format!("{} {result}", path.display())));
+        let text = table::printable(&format!("{} {result}", path.display()));
+        let fields = json!({
+            "path": path.to_string_lossy(), "file": file, "video": video.as_ref().map(|it| it.id),
+            "reason": reason,
+        });
+        bars.report(&text, "subtitles", fields);
         if let Some(video) = &video {
             let warnings = transcripts::warnings(client, video.id, TranscriptId::File(file));
             for warning in Box::pin(warnings).await {
@@ -73,8 +78,6 @@ pub(super) async fn report(client: &Client, bars: &Bars, uploaded: &[(&Path, Vid
                 bars.warn(&table::printable(&text));
             }
         }
-        let fields = json!({ "file": file, "video": video.map(|it| it.id), "reason": reason });
-        bars.file_event(path, "subtitles", fields);
     }
 }
 

@@ -43,12 +43,10 @@ fn parse(root: &Path, paths: &[&str], options: &str) -> Args {
     Line::try_parse_from(words).unwrap().args
 }
 
-fn script(args: &Args) -> Choices<'_> {
+const fn script(args: &Args) -> Choices<'_> {
     Choices {
         args,
         project: None,
-        detect: args.detect,
-        has_token: true,
     }
 }
 
@@ -96,9 +94,12 @@ async fn the_system_files_that_are_left_out_are_named() {
     let root = dir.path().display();
 
     for (options, expected) in [
-        ("", format!("1 operating system file: {root}/.DS_Store")),
         (
-            "--detect all",
+            "--detect none",
+            format!("1 operating system file: {root}/.DS_Store"),
+        ),
+        (
+            "",
             format!("2 operating system files: {root}/CLIP/Thumbs.db, {root}/.DS_Store"),
         ),
     ] {
@@ -150,7 +151,7 @@ async fn a_camera_card_hides_only_its_own_frames() {
     let on_card = "A001/PRIVATE/M4ROOT/b.1001.dpx";
     let dir = tree(&[on_card, "v1/a.1001.exr", "v1/a.1002.exr"]);
 
-    for options in ["--sequences", "--detect all", "--detect none --fps 24"] {
+    for options in ["", "--sequences", "--detect none --fps 24"] {
         let mut folder = plan_all(dir.path(), &[""], options).await.remove(0);
         assert_eq!(card_paths(&folder), [on_card]);
         assert_eq!(
@@ -161,24 +162,23 @@ async fn a_camera_card_hides_only_its_own_frames() {
         assert_eq!(count_files(&mut folder, &[]), 2);
     }
 
-    for (options, warnings) in [("", 1), ("--detect all --no-sequences", 0)] {
-        let folder = plan_all(dir.path(), &[""], options).await.remove(0);
-        assert_eq!((folder.items.len(), folder.warnings.len()), (3, warnings));
-    }
+    let folder = plan_all(dir.path(), &[""], "--no-sequences")
+        .await
+        .remove(0);
+    assert_eq!(folder.items.len(), 3);
 }
 
 #[tokio::test]
-async fn named_files_are_grouped_as_in_earlier_releases() {
+async fn named_files_are_grouped_as_in_a_folder() {
     let names = ["a.1001.exr", "b.1001.png", "b.1002.png", "c.1001.png"];
     let dir = tree(&names);
 
     for (options, expected) in [
-        ("", (1, 3)),
+        ("", (2, 1)),
         ("--sequences", (3, 0)),
         ("--frames 1002", (1, 0)),
         ("--no-sequences", (0, 4)),
         ("--detect none", (0, 4)),
-        ("--detect all", (2, 1)),
     ] {
         let all = plan_all(dir.path(), &names, options).await;
         let shots: usize = all.iter().map(|folder| folder.shots.len()).sum();
@@ -198,10 +198,7 @@ async fn a_pattern_sends_its_new_frames_and_its_own_audio() {
     let choices = script(&args);
     let listed = listing::list(&choices).await.unwrap().listed.remove(0);
     let mut planned = plan::local(&listed, choices.request(&listed)).unwrap();
-    assert_eq!(
-        planned.request.options.detect,
-        Detect::FILE.with(Detect::SEQUENCES)
-    );
+    assert_eq!(planned.request.options.detect, Detect::ALL);
 
     let video: VideoId = "01a2c3be-5d9f-71e3-87a3-872e938b9ea1".parse().unwrap();
     planned.plan.shots[0].video = Some(video);

@@ -15,7 +15,7 @@ import { Icon } from "../../ui/Icon";
 import { Chip } from "../../ui/StateChip";
 import { CardHeader, type ListedItems } from "../cards/CardHeader";
 import { sourcesQuery, useCardOfFolder } from "../cards/queries";
-import { EraseStatus, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
+import { EraseStatus, isSettled, SAFE_POLL_MS, UNSAFE_POLL_MS } from "../originals/CardSafety";
 import { urlOf } from "../search/viewUrl";
 import { DRAGGED_VIDEOS, type Drop } from "../sidebar/drag";
 import { FOLDER_QUERIES, moveItems, useHasFolders } from "./api";
@@ -80,7 +80,7 @@ function Sources({ folder }: { folder: string }) {
     refetchInterval: ({ state }) => {
       const loaded = state.data?.pages.flatMap(({ items }) => items) ?? [];
       const isShown = isOpen || loaded.length <= SOURCES_SHOWN_MAX;
-      const canChange = loaded.some((card) => !card.safe_to_erase || isCardUnfinished(card.progress));
+      const canChange = loaded.some((card) => !isSettled(card) || isCardUnfinished(card.progress));
       return isShown && canChange ? UNSAFE_POLL_MS : SAFE_POLL_MS;
     },
   });
@@ -103,7 +103,7 @@ function Sources({ folder }: { folder: string }) {
   );
   if (total <= SOURCES_SHOWN_MAX) return <div className="folders">{list}</div>;
 
-  const unsafe = cards.filter((card) => !card.safe_to_erase || card.is_single_copy || card.shortfall).length;
+  const unsafe = cards.filter((card) => !card.safe_to_erase).length;
   return (
     <div className="folders">
       <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>

@@ -49,8 +49,9 @@ async fn an_archive_has_the_originals_of_several_videos() {
     let name = answer.header("content-disposition");
     assert!(name.contains("\"Day 4_ harbour.zip\""), "{name}");
     let content = ORIGINAL.to_vec();
+    assert_eq!(answer.header("reelmesh-missing-files"), "1");
     assert_eq!(
-        files(&answer.body),
+        files(&answer.body)[..2],
         [
             ("Reel é.mov".to_owned(), content.clone()),
             ("Reel é-2.mov".to_owned(), content)
@@ -108,10 +109,14 @@ async fn a_card_is_downloaded_without_its_files_in_hidden_projects() {
     let contents: serde_json::Value = node.by("editor", "GET", &path, "").await.json();
     assert_eq!(contents["missing_files"], 1);
     let answer = node.by("editor", "GET", &(path + "/archive"), "").await;
-    assert_eq!(
-        files(&answer.body),
-        [("A001/A.MOV".to_owned(), ORIGINAL.to_vec())]
+    let files = files(&answer.body);
+    assert_eq!(files[0], ("A001/A.MOV".to_owned(), ORIGINAL.to_vec()));
+    let list = String::from_utf8_lossy(&files[1].1);
+    assert!(
+        list.contains("Other files (1)") && !list.contains("B.MOV"),
+        "{list}"
     );
+    assert_eq!((files.len(), files[1].0.as_str()), (2, "MISSING FILES.txt"));
 }
 
 #[tokio::test]
@@ -163,13 +168,13 @@ async fn a_card_is_downloaded_with_its_empty_folders() {
 }
 
 #[tokio::test]
-async fn equal_names_get_separate_folders_on_request() {
+async fn equal_names_get_separate_folders() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let (other, _) = fixture::probed(&node.catalog, 2, "Reel é.mov", b"never stored").await;
 
     let form = format!("videos={video},{other}");
-    let path = "/api/v1/archive?separate_names=true";
+    let path = "/api/v1/archive";
     let answer = node.call(Method::POST, path, &FORM, &form).await;
 
     let expected = (format!("{video}/Reel é.mov"), ORIGINAL.to_vec());

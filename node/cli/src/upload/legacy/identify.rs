@@ -123,9 +123,8 @@ pub(in crate::upload) async fn identify(
     }
     stored.retain(|path, _| !is_recording(path) || matched.contains(path));
 
-    // A node that requires a token does not look up files by hash, so it would store each file of a
-    // known card as a duplicate video.
-    if choices.has_token && !found.stored_paths.is_empty() {
+    // The node would otherwise store each file of a known card as a duplicate video.
+    if !found.stored_paths.is_empty() {
         for item in &mut folder.items {
             let known = item.card_path().and_then(|path| stored.get(path).copied());
             let same = known.filter(|(_, hash)| item.hash == Some(*hash));

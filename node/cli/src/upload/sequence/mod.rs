@@ -24,6 +24,7 @@ use super::known_nodes::KnownNodes;
 use super::{Args, RetryTimer, patch, source_folder};
 use crate::client::Client;
 use crate::library::sequence::settings::SettingOptions;
+use crate::missing::Missing;
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, table};
 use find::Shot;
@@ -53,8 +54,8 @@ pub(super) struct SequenceOptions {
     /// With `--folder`, let these frames replace those that were uploaded from another folder.
     #[arg(long, requires = "folder")]
     merge_folders: bool,
-    /// Upload the image sequences in a folder as videos, instead of storing their frames with the
-    /// card. The other options for sequences, such as `--fps`, imply it.
+    /// Fail unless there is an image sequence, and take numbered images that you name as frames,
+    /// however few there are. The other options for sequences, such as `--fps`, imply it.
     #[arg(long)]
     sequences: bool,
     /// Upload numbered images as separate files instead of as image sequences.
@@ -94,8 +95,7 @@ pub(super) struct Sequences<'a> {
     project: Option<ProjectId>,
     settings: Settings,
     opened: Vec<(ShotPlan, OpenedSequence)>,
-    /// `None` if frames that may be partly written only cause a warning.
-    settled: Option<Arc<Settled>>,
+    settled: Arc<Settled>,
 }
 
 impl<'a> Sequences<'a> {
@@ -114,7 +114,7 @@ impl<'a> Sequences<'a> {
             project,
             settings: args.sequence.settings.resolve(client).await?,
             opened: Vec::new(),
-            settled: None,
+            settled: Arc::default(),
         })
     }
 
@@ -254,21 +254,23 @@ impl<'a> Sequences<'a> {
             let new = numbers.filter(|number| plan.stored_frame(*number).is_none());
             frames.extend(new.map(|number| plan.shot.frame(number)));
         }
-        self.settled = Some(Arc::new(Settled::wait(bars, frames).await));
+        self.settled = Arc::new(Settled::wait(bars, frames).await);
+    }
+
+    /// Lists the frames that were selected, but have no file.
+    pub(super) fn report_absent(&self, missing: &mut Missing) {
+        for (plan, _) in &self.opened {
+            if let Some(absent) = plan.shot.absent(self.args.sequence.expect.as_ref()) {
+                let reason = format!("it has no files for frames {absent}");
+                missing.add(&plan.shot.path().to_string_lossy(), &reason);
+            }
+        }
     }
 
     /// Sends all sequences, and then waits for them. Returns the path and the result of each.
     pub(super) async fn upload(&self, bars: &Bars) -> Vec<(PathBuf, Result<VideoId, Error>)> {
         let mut results = Vec::new();
         for (plan, opened) in &self.opened {
-            let shot = &plan.shot;
-            if let Some(absent) = shot.absent(self.args.sequence.expect.as_ref()) {
-                let path = shot.path();
-                let path = path.display();
-                bars.warn(&format!(
-                    "Warning: {path} has no files for frames {absent}."
-                ));
-            }
             // Set the grade first, so that the frames are rendered only once.
             Box::pin(super::grade::of_shot(self.client, bars, plan, opened.video)).await;
             let sent = Box::pin(send::send(self, bars, plan, opened)).await;

@@ -75,10 +75,7 @@ pub(in crate::upload) fn of(
             continue;
         };
 
-        // Without `--detect`, each folder has its own sequence.
-        let video = planned
-            .video
-            .filter(|_| !planned.is_duplicate || choices.detect.is_some());
+        let video = planned.video;
         let mut stored = Vec::new();
         let mut checksums = BTreeMap::new();
         for &number in &shot.numbers {
@@ -103,10 +100,7 @@ pub(in crate::upload) fn of(
         let intake = plan.intakes.get(planned.intake);
         shots.push(ShotPlan {
             shot,
-            planned: PlannedShot {
-                video,
-                ..planned.clone()
-            },
+            planned: planned.clone(),
             intake: intake.filter(|_| plan.uses_intake).cloned(),
             duplicate: video.filter(|_| planned.is_duplicate),
             stored,

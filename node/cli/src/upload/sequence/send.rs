@@ -105,10 +105,9 @@ impl Skipped {
             }
         };
         let message = format!("{} was skipped: {text}", path.display());
-        bars.say(&message);
         let path = path.to_string_lossy();
         let fields = json!({ "path": path, "reason": reason, "message": message });
-        bars.event("skipped", fields);
+        bars.report(&message, "skipped", fields);
     }
 }
 
@@ -159,7 +158,8 @@ pub(super) async fn send(
             shot.frame(frame.number).display()
         ));
     }
-    if !sent.frames.is_empty() {
+    // With `--json`, the event above says the same.
+    if !sent.frames.is_empty() && !bars.is_json() {
         bars.say(&format!(
             "{} was uploaded as video {video}: {} sent, {unchanged} unchanged",
             path.display(),
@@ -206,7 +206,7 @@ struct Checks {
     checksum: Option<ChecksumEntry>,
     /// The stored frame that the plan found equal to it, which saves hashing it again.
     stored: Option<FrameFile>,
-    settled: Option<Arc<Settled>>,
+    settled: Arc<Settled>,
 }
 
 /// Checks and hashes a frame. Blocks on the disk.
@@ -246,9 +246,7 @@ fn read(path: &Path, number: FrameNumber, checks: Checks) -> Result<Frame, Skipp
     file.rewind()?;
     let hash = BlobHash::of_reader(&mut file)?;
     let size_bytes = file.stream_position()?;
-    if let Some(settled) = &checks.settled
-        && !settled.accepts(path, hash, ends_in_zeros)
-    {
+    if !checks.settled.accepts(path, hash, ends_in_zeros) {
         return Err(Skipped::Incomplete);
     }
 
@@ -276,7 +274,7 @@ async fn send_batch(
         let checks = Checks {
             checksum: plan.checksums.get(&number).cloned(),
             stored: plan.stored_frame(number).cloned(),
-            settled: all.settled.clone(),
+            settled: Arc::clone(&all.settled),
         };
         match blocking(move || read(&path, number, checks)).await {
             Ok(frame) => sent.frames.push(frame),

@@ -20,7 +20,7 @@ const SETTLE_TIME: Duration = Duration::from_mins(1);
 
 /// The hashes that doubtful frames had before the wait. Over SMB, a write may change neither a
 /// file's size nor its time.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Settled(BTreeMap<PathBuf, BlobHash>);
 
 impl Settled {
