@@ -178,15 +178,24 @@ fn row(named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]) -> St
     fields.join(",")
 }
 
+/// Each start of a formula after a semicolon, and its disabled form. Excel splits a line at
+/// semicolons in many locales, whatever the quotes.
+pub(super) const INNER_FORMULAS: [(&str, &str); 4] =
+    [(";=", ";'="), (";+", ";'+"), (";-", ";'-"), (";@", ";'@")];
+
 /// Quotes a field if needed. Text that a spreadsheet would run as a formula gets a leading
 /// apostrophe, which spreadsheets hide.
 pub fn quoted(field: &str) -> String {
     let formula = field.starts_with(['=', '+', '-', '@', '\t', '\r']);
-    let field = if formula {
+    let mut field = if formula {
         format!("'{field}")
     } else {
         field.to_owned()
     };
+    for (active, disabled) in INNER_FORMULAS {
+        field = field.replace(active, disabled);
+    }
+
     if field.contains(['"', ',', '\r', '\n']) {
         format!("\"{}\"", field.replace('"', "\"\""))
     } else {

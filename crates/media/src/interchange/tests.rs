@@ -291,6 +291,15 @@ fn csv_fields_are_quoted_and_formulas_disabled() {
 }
 
 #[test]
+fn a_formula_after_a_semicolon_is_disabled_and_read_back() {
+    let field = csv::quoted("ok;=1+1;");
+    assert_eq!(field, "ok;'=1+1;");
+
+    let splitter = read::rows::Splitter::new(',', read::rows::Quotes::Enclosing);
+    assert_eq!(splitter.numbered(&field).unwrap()[0].0, ["ok;=1+1;"]);
+}
+
+#[test]
 fn otio_counts_from_the_sources_own_timecode() {
     let text = text(Format::Otio, &[source(30000, 1001, true)]);
     let value: serde_json::Value = serde_json::from_str(&text).unwrap();

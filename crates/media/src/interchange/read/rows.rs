@@ -105,7 +105,7 @@ impl Splitter {
                 Limit::check(width + 1, COLUMNS_MAX, "columns")?;
                 Limit::check(cell.len(), VALUE_MAX_BYTES, "bytes in one cell")?;
                 row.resize(width, String::new());
-                row.push(cell.into_owned());
+                row.push(without_inner_apostrophes(cell.into_owned()));
             }
 
             width += usize::from(!start.is_empty());
@@ -218,6 +218,16 @@ fn without_apostrophe(cell: &str) -> &str {
     let formula = cell.strip_prefix('\'');
     let formula = formula.filter(|rest| rest.starts_with(['=', '+', '-', '@']));
     formula.unwrap_or(cell)
+}
+
+/// Removes the apostrophes that our CSV export adds after semicolons.
+fn without_inner_apostrophes(mut cell: String) -> String {
+    for (active, disabled) in crate::interchange::csv::INNER_FORMULAS {
+        if cell.contains(disabled) {
+            cell = cell.replace(disabled, active);
+        }
+    }
+    cell
 }
 
 /// Detects the separator, and strips Excel's `sep=` line if there is one.
