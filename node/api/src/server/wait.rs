@@ -6,15 +6,16 @@
 use std::time::Duration;
 
 use axum::Extension;
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::Catalog;
-use catalog::editing::{proxy, subclip};
+use catalog::editing::{proxy, pull, subclip};
 use catalog::library::video::Status;
-use protocol::id::{ProxyId, SubclipId, VideoId};
+use catalog::render::generation::Stage;
+use protocol::id::{GenerationId, ProxyId, SubclipId, VideoId};
 use serde::Deserialize;
 
 use crate::error::Error;
@@ -44,18 +45,22 @@ pub(crate) struct Wait {
 }
 
 /// What a request waits for.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) enum Subject {
     Video(VideoId),
     Subclip(SubclipId),
     Proxy(ProxyId),
+    /// The first of these pulled files to finish.
+    Pull(Vec<GenerationId>),
 }
 
 /// Response extension: the render has not finished, and the client wants to wait for it.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) struct Hold {
-    subject: Subject,
-    limit: Duration,
+    pub(crate) subject: Subject,
+    pub(crate) limit: Duration,
+    /// The body of the request. The middleware can't keep it, because it runs before authentication.
+    pub(crate) body: Bytes,
 }
 
 /// The response of a handler that has the parameter [`Wait`].
@@ -77,14 +82,18 @@ impl Wait {
         }
         let limit = Duration::from_secs(seconds);
         let is_pending = api.catalog.read(|catalog| subject.is_pending(catalog));
-        Ok(is_pending.then_some(Extension(Hold { subject, limit })))
+        Ok(is_pending.then_some(Extension(Hold {
+            subject,
+            limit,
+            body: Bytes::new(),
+        })))
     }
 }
 
 impl Subject {
     /// An object that has been deleted is not pending.
-    fn is_pending(self, catalog: &Catalog) -> bool {
-        match self {
+    fn is_pending(&self, catalog: &Catalog) -> bool {
+        match *self {
             Self::Video(id) => {
                 let file = catalog.video(catalog.merged_into(id).unwrap_or(id));
                 file.is_some_and(|file| {
@@ -103,30 +112,49 @@ impl Subject {
                 catalog.proxy(id).map(|it| catalog.status_of_proxy(it)),
                 Some(proxy::Status::Queued | proxy::Status::Rendering)
             ),
+            Self::Pull(ref files) => files.iter().all(|id| {
+                let file = catalog
+                    .generation(*id)
+                    .filter(|it| it.stage != Stage::Retired);
+                matches!(
+                    file.map(|it| catalog.status_of_pulled_file(it)),
+                    Some(pull::Status::Queued | pull::Status::Rendering)
+                )
+            }),
         }
     }
 }
 
 /// Middleware that runs before authentication.
 pub(crate) async fn hold(State(api): State<Api>, request: Request, next: Next) -> Response {
-    let has_wait = request.uri().query().is_some_and(|it| it.contains("wait="));
-    if !has_wait || request.method() != Method::GET {
+    let can_wait = match *request.method() {
+        Method::GET => request.uri().query().is_some_and(|it| it.contains("wait=")),
+        Method::POST => request.uri().path().ends_with("/pulls"),
+        _ => false,
+    };
+    if !can_wait {
         return next.run(request).await;
     }
-    let (parts, _) = request.into_parts();
-    let request = || Request::from_parts(parts.clone(), Body::empty());
-    let mut response = next.clone().run(request()).await;
-    let hold = response.extensions().get::<Hold>().copied();
-    if let Some(Hold { subject, limit }) = hold.filter(|hold| !hold.limit.is_zero()) {
+
+    let (parts, body) = request.into_parts();
+    let request = |body: Body| Request::from_parts(parts.clone(), body);
+    let mut response = next.clone().run(request(body)).await;
+    let hold = response.extensions().get::<Hold>().cloned();
+    if let Some(Hold {
+        subject,
+        limit,
+        body,
+    }) = hold.filter(|hold| !hold.limit.is_zero())
+    {
         let Ok(_slot) = api.transient.held_requests.try_acquire() else {
             return Error::too_many_connections().into_response();
         };
         tokio::select! {
-            () = finished(&api, subject) => {}
+            () = finished(&api, &subject) => {}
             () = tokio::time::sleep(limit) => {}
             () = api.transient.events.stopped() => {}
         }
-        response = next.run(request()).await;
+        response = next.run(request(body.into())).await;
     }
     if response.extensions().get::<Hold>().is_some() {
         let value = HeaderValue::from_static("true");
@@ -135,7 +163,7 @@ pub(crate) async fn hold(State(api): State<Api>, request: Request, next: Next) -
     response
 }
 
-async fn finished(api: &Api, subject: Subject) {
+async fn finished(api: &Api, subject: &Subject) {
     let mut changes = api.catalog.changes();
     while api.catalog.read(|catalog| subject.is_pending(catalog)) {
         tokio::time::sleep(CHECK_EVERY).await;

@@ -20,11 +20,12 @@ use std::time::Duration;
 use api_types::editing::pull::{NewPull, Pull, PullFileStatus};
 use api_types::estimate::Estimate;
 use api_types::problem::Problem;
+use axum::Extension;
 use axum::extract::State;
+use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::editing::pull::{PullCommand, RequestPull, Status};
+use catalog::editing::pull::{PullCommand, RequestPull};
 use catalog::render::scheduler::publishing_failure;
-use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::GenerationId;
 
@@ -37,14 +38,13 @@ use crate::error::Error;
 use crate::render::estimate::Estimator;
 use crate::render::stalled;
 use crate::server::extract::Json;
+use crate::server::wait::{Held, Hold, Subject};
 use crate::state::Api;
 use crate::view::job::unpublished_on;
 
 /// Longest time for which a request waits until another file has finished. A client then
 /// learns why none has.
 const WAIT: Duration = Duration::from_secs(10);
-/// Shortest time between two checks, because a busy catalogue changes all the time.
-const CHECK_EVERY: Duration = Duration::from_millis(20);
 
 /// Pull the frames that a cut uses
 ///
@@ -62,30 +62,37 @@ pub(crate) async fn create(
     caller: Caller,
     access: Access,
     Json(request): Json<NewPull>,
-) -> Result<Json<Pull>, Error> {
+) -> Result<Held<Pull>, Error> {
     require_level(&api, FormatLevel::has_pulls, "A pull")?;
     let cut = Cut::of(&api, &access, &request).await?;
     let mut snapshot = Snapshot::take(&api, &access, &request, &cut).await?;
     if request.dry_run {
-        return Ok(Json(snapshot.report(&api, &request, &cut)));
+        return Ok((None, Json(snapshot.report(&api, &request, &cut))));
     }
 
     let commands = snapshot.commands(&api, request.finished_files.is_none());
     let has_news = request.finished_files != Some(snapshot.finished_files());
+    let mut hold = None;
     if !commands.is_empty() {
         api.catalog.propose_all(caller, commands).await?;
         api.transient.outlook.clear().await;
         snapshot = Snapshot::take(&api, &access, &request, &cut).await?;
-    } else if !has_news && snapshot.wait(&api).await? {
-        snapshot = Snapshot::take(&api, &access, &request, &cut).await?;
+    } else if !has_news && !snapshot.pending().is_empty() {
+        let body = serde_json::to_vec(&request).expect("a parsed request can be written");
+        hold = Some(Extension(Hold {
+            subject: Subject::Pull(snapshot.pending()),
+            limit: WAIT,
+            body: body.into(),
+        }));
     }
 
     let estimate = snapshot.estimate(&api).await;
-    Ok(Json(Pull {
+    let pull = Pull {
         estimate,
         waiting_because: stalled::explain_files(&api, &snapshot.pending()),
         ..snapshot.report(&api, &request, &cut)
-    }))
+    };
+    Ok((hold, Json(pull)))
 }
 
 /// A pull at one moment.
@@ -173,30 +180,6 @@ impl Snapshot {
         });
         estimator.body(finish)
     }
-
-    /// Waits for a while until another file has finished. Returns `false` if all have.
-    async fn wait(&self, api: &Api) -> Result<bool, Error> {
-        let pending = self.pending();
-        if pending.is_empty() {
-            return Ok(false);
-        }
-
-        let slot = api.transient.held_requests.try_acquire();
-        let _slot = slot.map_err(|_| Error::too_many_connections())?;
-        let all_pending = |catalog: &Catalog| pending.iter().all(|id| is_pending(catalog, *id));
-        let changed = async {
-            let mut changes = api.catalog.changes();
-            while api.catalog.read(all_pending) && changes.changed().await.is_ok() {
-                tokio::time::sleep(CHECK_EVERY).await;
-            }
-        };
-        tokio::select! {
-            () = changed => {}
-            () = tokio::time::sleep(WAIT) => {}
-            () = api.transient.events.stopped() => {}
-        }
-        Ok(true)
-    }
 }
 
 /// Why one of `files` has been rendered, but can't reach the origin, from which it is downloaded.
@@ -219,14 +202,6 @@ fn publishing_problem(api: &Api, files: &[GenerationId]) -> Option<String> {
             problem.trim_end_matches('.')
         ))
     })
-}
-
-fn is_pending(catalog: &Catalog, id: GenerationId) -> bool {
-    let generation = catalog.generation(id);
-    let generation =
-        generation.filter(|it| it.stage != catalog::render::generation::Stage::Retired);
-    let status = generation.map(|generation| catalog.status_of_pulled_file(generation));
-    matches!(status, Some(Status::Queued | Status::Rendering))
 }
 
 fn invalid(detail: impl Into<String>) -> Error {
