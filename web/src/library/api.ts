@@ -37,7 +37,7 @@ export async function downloadArchive(
   const body = new URLSearchParams({ ...fields, summary: "true" });
   const response = await send("POST", "/archive", {}, { body });
   const summary = (await response.json()) as ArchiveSummary;
-  downloadPosted(at(`${BASE}/archive?separate_names=true`), fields);
+  downloadPosted(at(`${BASE}/archive`), fields);
   return summary;
 }
 

@@ -225,10 +225,7 @@ mod tests {
         };
 
         assert!(is_forwarded("/api/v1/proxies/1/download", None));
-        assert!(is_forwarded(
-            "/api/v1/archive?separate_names=true",
-            Some("")
-        ));
+        assert!(is_forwarded("/api/v1/archive", Some("")));
         assert!(!is_forwarded("/api/v1/tokens", Some("")));
         assert!(!is_forwarded("/metrics", None) && !is_forwarded("not a path", None));
     }

@@ -34,9 +34,9 @@ pub struct DeliveryFolder {
 #[serde(rename_all = "kebab-case")]
 pub enum NameConflicts {
     /// `C0001-3fa9c2d1.mov`
-    #[default]
     Suffix,
     /// `C0001-3fa9c2d1/C0001.mov`, which keeps the name that NLEs relink by.
+    #[default]
     Folder,
 }
 

@@ -163,10 +163,19 @@ fn assign_stems<'a>(
         let copies = copies.get(&subject).map_or(&[][..], Vec::as_slice);
         let is_at = |target: &str| copies.iter().any(|(path, _)| path_stem(path) == target);
 
+        let (must_yield, inherits) = match file.original {
+            OriginalState::Uploaded => (false, false),
+            OriginalState::InPlace => (false, vacated.contains(&key)),
+            OriginalState::Gone => (present.contains(&key), false),
+            OriginalState::Replaced => (true, false),
+        };
+
         let suffixed = format!("{base}{}", names::distinct(&file.stem, &id(&subject)));
         let in_folder = format!("{suffixed}/{}", file.stem);
-        let prefers_folder =
-            conflicts == NameConflicts::Folder && matches!(subject, Subject::Proxy { .. });
+        // An obsolete proxy must lose its name, because NLEs search subfolders too.
+        let prefers_folder = conflicts == NameConflicts::Folder
+            && matches!(subject, Subject::Proxy { .. })
+            && !must_yield;
         // A change of the setting moves no delivered file.
         let other = if is_at(&in_folder) || (prefers_folder && !is_at(&suffixed)) {
             in_folder
@@ -174,12 +183,6 @@ fn assign_stems<'a>(
             suffixed
         };
 
-        let (must_yield, inherits) = match file.original {
-            OriginalState::Uploaded => (false, false),
-            OriginalState::InPlace => (false, vacated.contains(&key)),
-            OriginalState::Gone => (present.contains(&key), false),
-            OriginalState::Replaced => (true, false),
-        };
         let is_plain = !must_yield
             && (is_at(&own)
                 || ((inherits || !is_at(&other))
@@ -291,7 +294,7 @@ mod tests {
             Self {
                 desired: DesiredFiles::default(),
                 delivered: Delivered::default(),
-                conflicts: NameConflicts::default(),
+                conflicts: NameConflicts::Suffix,
             }
         }
 
@@ -504,13 +507,13 @@ mod tests {
     }
 
     #[test]
-    fn equal_names_can_get_folders_and_delivered_files_stay() {
+    fn equal_names_get_folders_by_default_and_delivered_files_stay() {
         let mut world = World::new();
         world.add_file(1, None, "C1", 1);
         world.add_file(2, None, "C1", 2);
         world.settle();
 
-        world.conflicts = NameConflicts::Folder;
+        world.conflicts = NameConflicts::default();
         world.check(&[], &[]);
         world.add_file(3, None, "C1", 3);
         let folder = names::distinct("C1", &VideoId::from_uuid(uuid(3)).to_string());

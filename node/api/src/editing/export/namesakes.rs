@@ -1,6 +1,6 @@
 //! Pure: warns if a file that isn't in an export could be at the path of one that is.
 //!
-//! Most downloads number equal names, so the file that keeps the name can be the wrong one. Videos
+//! A download separates only its own files, so an earlier one can have the wrong file. Videos
 //! in the trash count too, because a download can be older than their deletion.
 
 #![deny(

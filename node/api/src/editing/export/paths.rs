@@ -14,7 +14,7 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use media::interchange::{Format, Location};
 use protocol::id::{BlobHash, VideoId};
-use protocol::name::folded;
+use protocol::name::{folded, portable};
 
 use super::model::Exported;
 use super::zip_paths::ZipPaths;
@@ -248,7 +248,10 @@ fn move_apart(
 fn conflicts<'a>(links: &[&Link], paths: impl Iterator<Item = &'a str>) -> Vec<usize> {
     let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (index, path) in paths.enumerate() {
-        groups.entry(folded(path)).or_default().push(index);
+        groups
+            .entry(folded(&portable(path)))
+            .or_default()
+            .push(index);
     }
 
     groups
