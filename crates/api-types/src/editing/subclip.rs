@@ -30,7 +30,8 @@ pub struct Subclip {
     pub id: SubclipId,
     pub video_id: VideoId,
     pub name: String,
-    /// How the file is rendered, unless `original_quality` or `preset` is set.
+    /// How the file is rendered, unless `original_quality` or `preset` is set. A subclip that was
+    /// saved without a format has `smart` until it is rendered.
     pub mode: Mode,
     /// Whether the file has the original's quality. For an image sequence, it is then a ZIP archive of
     /// the original frames.
@@ -130,8 +131,11 @@ pub struct NewSubclip {
     /// Out point as a timecode of the source.
     #[serde(rename = "out", skip_serializing_if = "Option::is_none")]
     pub out_timecode: Option<String>,
-    #[serde(default)]
-    pub mode: Mode,
+    /// Without `mode`, `original_quality` and `preset`, the file has the original's quality. If you
+    /// can't download originals, it is encoded instead, and `warnings` says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub mode: Option<Mode>,
     /// Keep the original's quality, whatever `mode` is: copy the frames where possible, and
     /// otherwise encode them with the original's bit depth, chroma, alpha and fields.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

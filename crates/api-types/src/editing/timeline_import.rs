@@ -141,8 +141,10 @@ pub struct ImportCuts {
     #[serde(default)]
     pub files: bool,
     /// How the files are rendered. A subclip that has a file of another kind is rendered again.
-    #[serde(default)]
-    pub mode: Mode,
+    /// The default is the original's quality, or `encode` if you can't download originals.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub mode: Option<Mode>,
     /// Render the files at the original's quality, whatever `mode` is.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub original_quality: bool,
@@ -186,6 +188,9 @@ pub struct ImportedSubclips {
     /// The results, in the same order as `cuts` in the request.
     #[serde(rename = "clips")]
     pub subclips: Vec<ImportedSubclip>,
+    /// Why files don't have the original's quality although no format was chosen, in full sentences.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The result for one event.

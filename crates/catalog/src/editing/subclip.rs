@@ -44,6 +44,9 @@ pub struct Subclip {
     /// Decides the file's format instead of `mode`.
     #[since(6)]
     pub quality: Option<Quality>,
+    /// Whether a user chose `mode`, which is `smart` otherwise too.
+    #[since(7)]
+    pub has_chosen_mode: bool,
 }
 
 impl Subclip {
@@ -110,9 +113,6 @@ impl Catalog {
 
     /// Whether the file of `subclip` counts as an original: it then needs the permission to download
     /// originals, and its downloads are audited.
-    ///
-    /// The copies that released versions made in `smart` and `instant` mode don't, because scripts
-    /// download them without that permission.
     pub fn counts_as_original(&self, subclip: &Subclip) -> bool {
         match &subclip.quality {
             Some(Quality::Original) => true,
@@ -124,7 +124,34 @@ impl Catalog {
     /// Like [`Self::counts_as_original`], for a subclip of `video` that has no quality.
     pub fn mode_counts_as_original(&self, video: VideoId, mode: Mode) -> bool {
         let probe = self.video(video).and_then(|video| video.probe.as_deref());
-        mode == Mode::Instant && self.level.has_pulls() && probe.is_some_and(is_newly_copied)
+        let Some(probe) = probe else {
+            return false;
+        };
+        if !self.level.counts_copied_subclips() {
+            return mode == Mode::Instant && self.level.has_pulls() && is_newly_copied(probe);
+        }
+
+        let is_video_file = !probe.is_audio() && probe.sequence().is_none();
+        match mode {
+            Mode::Instant => is_video_file,
+            Mode::Smart => is_video_file && !is_newly_copied(probe),
+            Mode::Encode => false,
+        }
+    }
+
+    /// Whether `subclip` was saved without a format, and so gets the default when it is rendered.
+    pub fn awaits_format(&self, subclip: &Subclip) -> bool {
+        let has_format =
+            subclip.has_chosen_mode || subclip.mode != Mode::Smart || subclip.quality.is_some();
+        self.level.records_chosen_modes()
+            && !has_format
+            && self.status_of_subclip(subclip) == Status::Virtual
+    }
+
+    /// Whether `generation` is the file of a subclip in `smart` mode.
+    pub fn is_smart_subclip(&self, generation: GenerationId) -> bool {
+        let subclip = self.subclip_of_generation(generation);
+        subclip.is_some_and(|it| it.quality.is_none() && it.mode == Mode::Smart)
     }
 
     /// Whether a subclip's download is the original frames of an image sequence, which need no
@@ -214,6 +241,7 @@ impl Catalog {
         }
         if let Some(mode) = mode {
             (subclip.mode, subclip.quality) = (mode, None);
+            subclip.has_chosen_mode = self.level.records_chosen_modes();
         }
         Ok(self.replace_subclip(context, &old, subclip))
     }

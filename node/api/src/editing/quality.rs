@@ -26,6 +26,9 @@ use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 use crate::view;
 
+const ENCODED_INSTEAD: &str =
+    "The file is encoded, because you don't have permission to download originals.";
+
 /// The format that a request asks for a subclip's file to have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Choice {
@@ -36,15 +39,16 @@ pub(crate) enum Choice {
 }
 
 impl Choice {
-    /// Reads the fields of a request. Original quality and a preset replace the mode.
+    /// Reads the fields of a request; `None` if it has no choice. Original quality and a preset
+    /// replace the mode.
     pub(crate) fn parse(
         api: &Api,
-        mode: Mode,
+        mode: Option<Mode>,
         original_quality: bool,
         preset: Option<&str>,
-    ) -> Result<Self, Error> {
+    ) -> Result<Option<Self>, Error> {
         let choice = match (original_quality, preset) {
-            (false, None) => return Ok(Self::Mode(mode)),
+            (false, None) => return Ok(mode.map(Self::Mode)),
             (true, None) => Self::Original,
             (false, Some(name)) => Self::Preset(name.to_owned()),
             (true, Some(_)) => {
@@ -54,7 +58,31 @@ impl Choice {
         };
         let action = "A subclip at original quality or with a preset";
         require_level(api, FormatLevel::has_pulls, action)?;
-        Ok(choice)
+        Ok(Some(choice))
+    }
+
+    /// The format of a file for which the caller chose none. Also returns a warning if the caller's
+    /// permissions prevent the original's quality.
+    pub(crate) fn default_for(
+        catalog: &Catalog,
+        access: &Access,
+        video: VideoId,
+    ) -> (Self, Option<String>) {
+        if access
+            .check(catalog, Permission::DownloadOriginal, video)
+            .is_err()
+        {
+            return (Self::Mode(Mode::Encode), Some(ENCODED_INSTEAD.to_owned()));
+        }
+
+        let has_original = catalog
+            .video(video)
+            .is_some_and(|it| it.shown_from.is_none());
+        if has_original && catalog.level().has_pulls() {
+            (Self::Original, None)
+        } else {
+            (Self::Mode(Mode::Smart), None)
+        }
     }
 
     /// Checks that the caller can have the subclips of `video` rendered like this.
@@ -85,7 +113,7 @@ impl Choice {
         };
 
         if counts_as_original {
-            access.check(catalog, Permission::DownloadOriginal, video)?;
+            check_original(catalog, access, video)?;
         }
         Ok(())
     }
@@ -113,6 +141,21 @@ impl Choice {
             Self::Preset(name) => subclip.preset() == catalog.preset(name).as_ref(),
         }
     }
+}
+
+/// Checks that the caller can have a subclip of `video` that counts as an original.
+pub(super) fn check_original(
+    catalog: &Catalog,
+    access: &Access,
+    video: VideoId,
+) -> Result<(), Error> {
+    access.check(catalog, Permission::Watch, video)?;
+    let checked = access.check(catalog, Permission::DownloadOriginal, video);
+    checked.map_err(|error| {
+        error.followed_by(
+            "A subclip that is encoded as H.264 (`--mode encode`) doesn't need that permission.",
+        )
+    })
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

@@ -9,7 +9,6 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::Permission;
 use catalog::command::{ChangeSubclip, CreateSubclip};
 use catalog::expectation::Subject;
 use node_storage::origin::key_of;
@@ -17,10 +16,9 @@ use protocol::id::{SubclipId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::name::portable_name;
-use protocol::subclip::Mode;
 
 use super::pull;
-use super::quality::Choice;
+use super::quality::{Choice, check_original};
 use super::source::checked_name;
 pub(crate) use super::source::{Point, Source};
 use crate::access::permissions::Access;
@@ -52,7 +50,7 @@ pub(crate) async fn mark(
     Id(video): Id<VideoId>,
     Json(new): Json<NewSubclip>,
 ) -> Result<(StatusCode, Json<Subclip>), Error> {
-    let choice = Choice::parse(&api, new.mode, new.original_quality, new.preset.as_deref())?;
+    let chosen = Choice::parse(&api, new.mode, new.original_quality, new.preset.as_deref())?;
     let source = Source::of(&api, video)?;
     let start = source.point(
         Point::In,
@@ -84,21 +82,32 @@ pub(crate) async fn mark(
         video,
         name,
         frames,
-        mode: new.mode,
+        mode: new.mode.unwrap_or_default(),
     })];
-    let has_quality = choice != Choice::Mode(new.mode);
-    if new.render || has_quality {
-        api.catalog
-            .read(|catalog| choice.check(catalog, &access, video))?;
-    }
-    if has_quality {
+
+    let (choice, warning) = api.catalog.read(|catalog| match chosen {
+        None if new.render => {
+            let (choice, warning) = Choice::default_for(catalog, &access, video);
+            (Some(choice), warning)
+        }
+        chosen => (chosen, None),
+    });
+    if let Some(choice) = choice {
+        // A subclip plays in any mode, so that is only checked for a file.
+        if new.render || !matches!(choice, Choice::Mode(_)) {
+            api.catalog
+                .read(|catalog| choice.check(catalog, &access, video))?;
+        }
         commands.push(choice.command(id));
     }
     if new.render {
         commands.push(Command::RenderSubclip { subclip: id });
     }
     api.catalog.propose_all(caller, commands).await?;
-    shown(&api, id).map(|subclip| (StatusCode::CREATED, Json(subclip)))
+
+    let mut subclip = shown(&api, id)?;
+    subclip.warnings.extend(warning);
+    Ok((StatusCode::CREATED, Json(subclip)))
 }
 
 /// Get a subclip
@@ -157,8 +166,7 @@ pub(crate) async fn change(
         })?),
     };
     let preset = change.preset.as_deref();
-    let choice = Choice::parse(&api, Mode::default(), change.original_quality, preset)?;
-    let quality = Some(choice).filter(|choice| !matches!(choice, Choice::Mode(_)));
+    let quality = Choice::parse(&api, None, change.original_quality, preset)?;
     let mut commands = vec![Command::ChangeSubclip(ChangeSubclip {
         subclip: id,
         name: change.name.as_deref().map(checked_name).transpose()?,
@@ -192,6 +200,9 @@ pub(crate) async fn remove(
 }
 
 /// Render a subclip to a file
+///
+/// A subclip that was saved without a format gets the original's quality. If you can't download
+/// originals, it is encoded instead, and `warnings` says so.
 #[utoipa::path(post, path = "/api/v1/clips/{id}/render", tag = "clips",
     params(("id" = SubclipId, Path)),
     responses(
@@ -201,22 +212,33 @@ pub(crate) async fn remove(
 pub(crate) async fn render(
     State(api): State<Api>,
     caller: Caller,
+    access: Access,
     Id(id): Id<SubclipId>,
 ) -> Result<(StatusCode, Json<Subclip>), Error> {
-    let (video, mode) = api.catalog.read(|catalog| {
+    let (mut commands, warning) = api.catalog.read(|catalog| {
         let subclip = catalog
             .subclip(id)
             .ok_or_else(|| Error::subclip_not_found(id))?;
-        let mode = subclip.quality.is_none().then_some(subclip.mode);
-        Ok::<_, Error>((subclip.video, mode))
+        if catalog.awaits_format(subclip) {
+            let (choice, warning) = Choice::default_for(catalog, &access, subclip.video);
+            choice.check(catalog, &access, subclip.video)?;
+            return Ok((vec![choice.command(id)], warning));
+        }
+
+        if subclip.quality.is_none() {
+            Source::in_catalog(catalog, subclip.video)?.check_mode(subclip.mode)?;
+        }
+        if catalog.counts_as_original(subclip) {
+            check_original(catalog, &access, subclip.video)?;
+        }
+        Ok::<_, Error>((Vec::new(), None))
     })?;
-    if let Some(mode) = mode {
-        Source::of(&api, video)?.check_mode(mode)?;
-    }
-    api.catalog
-        .propose(caller, Command::RenderSubclip { subclip: id })
-        .await?;
-    shown(&api, id).map(|subclip| (StatusCode::ACCEPTED, Json(subclip)))
+    commands.push(Command::RenderSubclip { subclip: id });
+    api.catalog.propose_all(caller, commands).await?;
+
+    let mut subclip = shown(&api, id)?;
+    subclip.warnings.extend(warning);
+    Ok((StatusCode::ACCEPTED, Json(subclip)))
 }
 
 /// Download a rendered subclip
@@ -244,7 +266,7 @@ pub(crate) async fn download(
             .ok_or_else(|| Error::subclip_not_found(id))?;
         let is_original = catalog.counts_as_original(subclip);
         if is_original {
-            access.check(catalog, Permission::DownloadOriginal, subclip.video)?;
+            check_original(catalog, &access, subclip.video)?;
         }
         let is_frames = catalog.is_original_frames(subclip);
         Ok::<_, Error>((Arc::clone(subclip), is_original, is_frames))

@@ -35,7 +35,13 @@ pub(crate) fn subclip(
         .rendering
         .and_then(|id| catalog.job_of_subclip(subclip.video, id));
 
-    let format = video.and_then(|video| output_format(video, subclip, files));
+    let has_original = video.is_some_and(|video| video.shown_from.is_none());
+    let by_default = (has_original && catalog.awaits_format(subclip)).then(|| Subclip {
+        quality: Some(Quality::Original),
+        ..subclip.clone()
+    });
+    let predicted = by_default.as_ref().unwrap_or(subclip);
+    let format = video.and_then(|video| output_format(video, predicted, files));
     let mut warnings = video.map_or_else(Vec::new, |video| {
         damage::of_output(catalog, video, subclip.frames, files.as_slice())
     });
@@ -53,7 +59,7 @@ pub(crate) fn subclip(
         original_quality: subclip.has_original_quality(),
         needs_original_permission: catalog.counts_as_original(subclip),
         preset: subclip.preset().map(|preset| preset.name.clone()),
-        made_by: video.map_or_else(String::new, |video| made_by(video, subclip, files)),
+        made_by: video.map_or_else(String::new, |video| made_by(video, predicted, files)),
         format,
         status: subclip_status(status),
         progress_permille: match status {

@@ -4,12 +4,10 @@ use api_types::editing::subclip::Subclip;
 use clap::ValueEnum;
 use protocol::subclip::Mode;
 
-use crate::Error;
-
 /// `--mode` and `--preset`, and the fields of a request that they stand for.
 #[derive(Debug, clap::Args)]
 pub(crate) struct QualityArgs {
-    /// How to render the file. New subclips use smart by default.
+    /// How to render the file [default: original, or encode if you can't download originals].
     #[arg(long, value_enum)]
     mode: Option<ModeArg>,
     /// Encode the file with this preset from `reelmesh proxies presets`, such as prores-hq.
@@ -31,7 +29,7 @@ enum ModeArg {
 }
 
 impl QualityArgs {
-    /// The released mode that the user chose, if any.
+    /// The value of `mode` in a request.
     pub(crate) fn mode(&self) -> Option<Mode> {
         match self.mode? {
             ModeArg::Smart => Some(Mode::Smart),
@@ -72,21 +70,6 @@ pub(super) fn name(subclip: &Subclip) -> String {
     }
 }
 
-/// Rewords the error of a node that doesn't know the fields of [`QualityArgs`].
-pub(crate) fn explain_older_node(error: Error) -> Error {
-    let message = error.to_string();
-    let option = if message.contains("unknown field `original_quality`") {
-        "--mode original"
-    } else if message.contains("unknown field `preset`") {
-        "--preset"
-    } else {
-        return error;
-    };
-    error
-        .reworded(format!("this node's version doesn't support {option}"))
-        .hint("upgrade all nodes, then run `reelmesh cluster finalise`")
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
@@ -94,7 +77,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::Kind;
 
     #[derive(Parser)]
     struct Line {
@@ -138,15 +120,5 @@ mod tests {
         assert_eq!(accepted("--preset prores-hq"), ["preset prores-hq"]);
         assert!(accepted("--preset dnxhr-hqx").is_empty());
         assert!(parse("--mode smart --preset prores-hq").is_none());
-    }
-
-    #[test]
-    fn an_unknown_field_is_explained_by_its_option() {
-        let explained = |text: &str| explain_older_node(Error::new(Kind::Usage, text)).to_string();
-        assert_eq!(
-            explained("preset: unknown field `preset`, expected `name`"),
-            "this node's version doesn't support --preset"
-        );
-        assert_eq!(explained("no such preset"), "no such preset");
     }
 }

@@ -15,7 +15,7 @@ use catalog::{Command, Reply};
 use coordinator::raft::Handle;
 use media::hls::names;
 use node_storage::blob;
-use node_storage::origin::Origin;
+use node_storage::origin::{Origin, key_of};
 use protocol::id::{BlobHash, CardId, NodeId, ProxyId, SubclipId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -197,7 +197,11 @@ impl Cluster {
         };
         let ending = if unit == Unit::Proxy { "mov" } else { "mp4" };
         let object = samples::hashed_object("file", ending, content.as_bytes());
-        let key = names::key(video, generation, &object.name);
+        let record = self
+            .catalog
+            .read(|all| all.generation(generation).cloned())
+            .unwrap();
+        let key = key_of(&record, &object.name);
         let content = Bytes::from(content.to_owned());
         self.origin.put(&key, content).await.unwrap();
         let mut manifest = Manifest {
@@ -215,7 +219,7 @@ impl Cluster {
         } else {
             manifest.subclip = Some(object);
         }
-        let key = names::key(video, generation, &names::unit_manifest(unit));
+        let key = key_of(&record, &names::unit_manifest(unit));
         let manifest = serde_json::to_vec(&manifest).unwrap();
         self.origin.put(&key, manifest.into()).await.unwrap();
         let publish = commands::publish_unit(generation, unit, epoch);

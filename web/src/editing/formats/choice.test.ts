@@ -35,8 +35,11 @@ test("original quality and a preset override a subclip's mode", () => {
   expect(keyOf(choice("preset:dnxhr-hq", { mode: "encode" }))).toBe("preset:dnxhr-hq");
 });
 
-test("the default is original quality, or smart where that is unavailable", () => {
-  expect([PRORES, FORBIDDEN, []].map(defaultKey)).toEqual(["original", "smart", "smart"]);
+test("the default is the best format that is available", () => {
+  const noCopies = (["original", "smart"] as const).map((key) =>
+    choice(key, { unavailable: "No permission." }),
+  );
+  expect([PRORES, FORBIDDEN, noCopies].map(defaultKey)).toEqual(["original", "smart", "encode"]);
 });
 
 test("a subclip that was only saved has no chosen format", () => {

@@ -25,14 +25,14 @@ export function findChoice(choices: readonly OutputChoice[], key: FormatKey): Ou
   return choices.find((choice) => keyOf(choice) === key);
 }
 
-/** Original quality, or `smart` where that is unavailable. */
+/** The first available of original quality, `smart` and `encode`. Only the last never copies frames. */
 export function defaultKey(choices: readonly OutputChoice[]): FormatKey {
-  return choices.some(({ original_quality, unavailable }) => original_quality && !unavailable)
-    ? "original"
-    : "smart";
+  const isAvailable = (key: FormatKey) =>
+    choices.some((choice) => keyOf(choice) === key && !choice.unavailable);
+  return (["original", "smart"] as const).find(isAvailable) ?? "encode";
 }
 
-/** A subclip that was saved without a file has the API's default, which no user chose. */
+/** A subclip that was saved without a file shows `smart`, which no user chose. */
 export function hasChosenFormat(subclip: Chosen & Pick<Clip, "status">): boolean {
   return subclip.status !== "virtual" || keyOf(subclip) !== "smart";
 }

@@ -49,7 +49,7 @@ export function outcomesOf(planned: readonly Planned[], key: FormatKey): Outcome
   return [...outcomes.values()].sort((a, b) => hasProblem(b) - hasProblem(a));
 }
 
-/** The distinct reasons why subclips get `smart` instead of original quality. */
+/** The distinct reasons why subclips don't get original quality. */
 export function fallbacksOf(planned: readonly Planned[], key: FormatKey): string[] {
   if (key !== "original") return [];
   return [...new Set(planned.flatMap(({ choices }) => findChoice(choices, key)?.unavailable ?? []))];

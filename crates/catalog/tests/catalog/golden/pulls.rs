@@ -67,7 +67,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ..super::video()
     };
 
+    let with_chosen_mode = Subclip {
+        has_chosen_mode: true,
+        ..super::subclip()
+    };
+
     vec![
+        ("subclip_chosen_mode", Record::Subclip(with_chosen_mode)),
         ("subclip_original_quality", subclip(Quality::Original)),
         ("subclip_preset", subclip(Quality::Preset(Box::new(preset)))),
         ("pulled_file", Record::Generation(pulled)),

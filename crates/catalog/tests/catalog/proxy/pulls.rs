@@ -207,7 +207,7 @@ fn another_format_discards_the_file_of_a_subclip() {
         (quality(None), true),
         (quality(Some("dnxhr-hqx")), true),
         (quality(Some("dnxhr-lb")), false),
-        (smart, false),
+        (smart, true),
     ] {
         studio.apply(Command::RenderSubclip { subclip }).unwrap();
         assert_eq!(studio.apply(change), Ok(Reply::Done));

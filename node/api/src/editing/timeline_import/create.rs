@@ -39,8 +39,14 @@ pub(crate) async fn subclips(
     let preset = request.preset.as_deref();
     let choice = Choice::parse(&api, request.mode, request.original_quality, preset)?;
     let request = Arc::new(request);
-    let (report, commands) =
-        prepare(&api, caller, access.clone(), Arc::clone(&request), &choice).await;
+    let (report, commands) = prepare(
+        &api,
+        caller,
+        access.clone(),
+        Arc::clone(&request),
+        choice.clone(),
+    )
+    .await;
     let is_retry = api.catalog.is_retry();
     api.catalog.propose_difference(caller, commands).await?;
 
@@ -56,7 +62,7 @@ pub(crate) async fn subclips(
     }
 
     // Another attempt with the same idempotency key came first, and its subclips have other ids.
-    let (report, _) = prepare(&api, caller, access, request, &choice).await;
+    let (report, _) = prepare(&api, caller, access, request, choice).await;
     Ok(Json(
         api.catalog.read(|catalog| only_existing(catalog, report)),
     ))
@@ -68,12 +74,13 @@ async fn prepare(
     caller: Caller,
     access: Access,
     request: Arc<ImportCuts>,
-    choice: &Choice,
+    choice: Option<Choice>,
 ) -> (ImportedSubclips, Vec<Command>) {
     let mut draft = Draft {
         catalog: api.catalog.without_local_view().read(Catalog::clone),
         caller,
-        choice: choice.clone(),
+        choice,
+        warning: None,
         applied: 0,
         additions: Vec::new(),
         renders: Vec::new(),
@@ -112,8 +119,10 @@ fn only_existing(catalog: &Catalog, mut report: ImportedSubclips) -> ImportedSub
 struct Draft {
     catalog: Catalog,
     caller: Caller,
-    /// The format of the files.
-    choice: Choice,
+    /// The format of the files; `None` for the default.
+    choice: Option<Choice>,
+    /// Why a file doesn't get the original's quality by default.
+    warning: Option<String>,
     /// Number of commands that were applied to the copy.
     applied: u64,
     additions: Vec<Addition>,
@@ -126,6 +135,7 @@ impl Draft {
             new_subclips: 0,
             new_markers: 0,
             subclips: Vec::with_capacity(request.cuts.len()),
+            warnings: Vec::new(),
         };
         for cut in &request.cuts {
             let subclip = match self.add(access, request, cut) {
@@ -142,6 +152,7 @@ impl Draft {
             made.new_subclips += u64::from(subclip.outcome == ImportOutcome::New);
             made.subclips.push(subclip);
         }
+        made.warnings.extend(self.warning.take());
         made
     }
 
@@ -154,7 +165,13 @@ impl Draft {
         access.check(&self.catalog, Permission::Edit, cut.video_id)?;
         let source = Source::in_catalog(&self.catalog, cut.video_id)?;
         let mut plan = Plan::new(Uuid::now_v7);
-        let event = plan.add_event(&self.catalog, &source, cut, request.handles, request.mode)?;
+        let event = plan.add_event(
+            &self.catalog,
+            &source,
+            cut,
+            request.handles,
+            request.mode.unwrap_or_default(),
+        )?;
         let additions = plan.into_additions();
         self.apply(Command::Add(additions.clone()))?;
         self.additions.extend(additions);
@@ -170,14 +187,20 @@ impl Draft {
 
     /// Queues a render of the subclip unless it already has a file in the requested format.
     fn render(&mut self, access: &Access, video: VideoId, subclip: SubclipId) -> Result<(), Error> {
-        self.choice.check(&self.catalog, access, video)?;
+        let (choice, warning) = match &self.choice {
+            Some(choice) => (choice.clone(), None),
+            None => Choice::default_for(&self.catalog, access, video),
+        };
+        choice.check(&self.catalog, access, video)?;
+        self.warning = self.warning.take().or(warning);
+
         let known = self.catalog.subclip(subclip);
-        let same = known.filter(|it| self.choice.is_of(&self.catalog, it));
+        let same = known.filter(|it| choice.is_of(&self.catalog, it));
         if same.is_some_and(|it| it.failure.is_none() && it.rendered.or(it.rendering).is_some()) {
             return Ok(());
         }
 
-        let change = same.is_none().then(|| self.choice.command(subclip));
+        let change = same.is_none().then(|| choice.command(subclip));
         for command in change
             .into_iter()
             .chain([Command::RenderSubclip { subclip }])

@@ -18,7 +18,7 @@ use protocol::media::probe::{Keyframes, Probe};
 use protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use crate::tests::access::users::{secret, test_project};
+use crate::tests::access::users::{secret, test_project, user};
 use crate::tests::library::zip_downloads::files;
 use crate::tests::*;
 
@@ -407,7 +407,7 @@ async fn masters_count_as_originals_on_every_route() {
 }
 
 #[tokio::test]
-async fn an_instant_copy_that_released_versions_refused_counts_as_an_original() {
+async fn a_smart_subclip_that_is_always_encoded_does_not_count_as_an_original() {
     let node = Node::new().await;
     let video = node.source("A001.mxf", dnxhr()).await;
     let path = format!("/api/v1/videos/{video}/clips");
@@ -417,6 +417,105 @@ async fn an_instant_copy_that_released_versions_refused_counts_as_an_original() 
         let subclip: Subclip = node.json(Method::POST, &path, &body).await.json();
         assert_eq!(subclip.needs_original_permission, is_original, "{mode}");
     }
+}
+
+#[tokio::test]
+async fn every_route_gives_a_subclip_the_best_quality_that_the_user_can_download() {
+    let (node, video) = Node::studio().await;
+    node.stop_editors_from_downloading_originals().await;
+    let subclips = format!("/api/v1/videos/{video}/clips");
+    let post = async |user: &str, path: &str, body: Value| -> Value {
+        node.by(user, "POST", path, &body.to_string()).await.json()
+    };
+
+    for (user, start, is_original) in [("manager", 0, true), ("editor", 1, false)] {
+        let new =
+            |end: u64, render: bool| json!({"in_frame": start, "out_frame": end, "render": render});
+        let created = post(user, &subclips, new(10, true)).await;
+        let saved = post(user, &subclips, new(11, false)).await;
+        let render = format!("/api/v1/clips/{}/render", saved["id"].as_str().unwrap());
+        let rendered = post(user, &render, json!({})).await;
+        let cuts = [json!({"video_id": video, "in_frame": start, "out_frame": 12})];
+        let imported = post(
+            user,
+            "/api/v1/imports/clips",
+            json!({"cuts": cuts, "files": true}),
+        )
+        .await;
+
+        for (answer, id) in [
+            (&created, &created["id"]),
+            (&rendered, &rendered["id"]),
+            (&imported, &imported["clips"][0]["clip_id"]),
+        ] {
+            let path = format!("/api/v1/clips/{}", id.as_str().unwrap());
+            let subclip: Subclip = node.by(user, "GET", &path, "").await.json();
+            assert_eq!(subclip.original_quality, is_original, "{answer}");
+            assert_eq!(subclip.needs_original_permission, is_original, "{answer}");
+            let is_told = answer["warnings"]
+                .to_string()
+                .contains("permission to download originals");
+            assert_eq!(is_told, !is_original, "{answer}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_chosen_mode_is_kept_and_its_copied_frames_count_as_an_original() {
+    let (node, video) = Node::studio().await;
+    node.stop_editors_from_downloading_originals().await;
+    let subclips = format!("/api/v1/videos/{video}/clips");
+
+    for mode in ["smart", "instant"] {
+        let body = json!({"in_frame": 0, "out_frame": 9, "mode": mode}).to_string();
+        let saved: Subclip = node.by("editor", "POST", &subclips, &body).await.json();
+        let path = |action: &str| format!("/api/v1/clips/{}/{action}", saved.id);
+        let refused = node.by("editor", "POST", &path("render"), "").await;
+        refused.check_problem(403, "forbidden");
+
+        let queued: Subclip = node.by("manager", "POST", &path("render"), "").await.json();
+        assert_eq!(
+            (queued.mode.as_str(), queued.original_quality),
+            (mode, false)
+        );
+        node.finish_files(video).await;
+        for (user, status) in [("editor", 403), ("manager", 200)] {
+            let answer = node.by(user, "GET", &path("download"), "").await;
+            assert_eq!(answer.status, status, "{user}, {mode}");
+        }
+    }
+
+    let public = node.api.edge.origin().list("hls").await.unwrap();
+    assert!(public.keys().all(|key| !key.contains("clip")), "{public:?}");
+}
+
+#[tokio::test]
+async fn a_pull_checks_permissions_again_after_its_wait() {
+    let (node, video) = Node::studio().await;
+    let mut request = json!({"events": [event("001", video, 0, 20)]});
+    node.by("editor", "POST", "/api/v1/pulls", &request.to_string())
+        .await;
+    request["finished_files"] = 0.into();
+    let request = request.to_string();
+
+    tokio::time::pause();
+    let began = tokio::time::Instant::now();
+    let pull: Pull = node
+        .by("editor", "POST", "/api/v1/pulls", &request)
+        .await
+        .json();
+    assert!(!pull.is_finished && began.elapsed().as_secs() >= 10);
+
+    let (answer, ()) = tokio::join!(
+        node.by("editor", "POST", "/api/v1/pulls", &request),
+        async {
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            let remove = testkit::commands::set_member(test_project(), user("editor"), None);
+            node.users(remove).await;
+        }
+    );
+    let pull: Pull = answer.json();
+    assert!(pull.files.is_empty() && pull.missing.len() == 1, "{pull:?}");
 }
 
 #[tokio::test]
@@ -500,7 +599,10 @@ async fn pulled_files_and_original_quality_count_as_originals_on_every_route() {
     assert!(public.keys().all(|key| !key.contains("clip")), "{public:?}");
     assert_eq!(origin.list("pulls").await.unwrap().len(), 4);
 
-    let link = json!({"title": "Cut", "items": [{"clip": subclip.id}], "download": ["subclip"]});
+    let link = json!({
+        "title": "Cut", "items": [{"clip": subclip.id}], "download": ["subclip"],
+        "restrict_subclips": false,
+    });
     let link: Value = node
         .by("editor", "POST", "/api/v1/shares", &link.to_string())
         .await
@@ -551,7 +653,7 @@ async fn a_loss_that_the_user_did_not_choose_is_a_warning_before_and_after_the_r
     // An 8-bit preset loses bit depth because the user chose it.
     assert!(formats[4..].iter().all(|format| format.warning.is_none()));
 
-    let body = r#"{"in_frame":10,"out_frame":40,"render":true}"#;
+    let body = r#"{"in_frame":10,"out_frame":40,"mode":"smart","render":true}"#;
     let path = format!("/api/v1/videos/{video}/clips");
     let subclip: Subclip = node.json(Method::POST, &path, body).await.json();
     assert_eq!(subclip.warnings, [WARNING]);
