@@ -51,7 +51,7 @@ enum Action {
         /// Save the LUT as a `.cube` file for an NLE.
         #[arg(short, long, value_name = "FILE")]
         output: Option<PathBuf>,
-        /// Replace an existing file without asking.
+        /// Replace an existing file.
         #[arg(long, requires = "output")]
         force: bool,
     },
@@ -102,7 +102,7 @@ pub(crate) struct LookArgs {
     /// Save the video's colour transform as a `.cube` LUT for an NLE.
     #[arg(short, long, value_name = "FILE", requires = "video")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
 }
@@ -180,8 +180,7 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
     };
     let video = client.video(name).await?;
     let file = args.output.as_deref();
-    let part = file.map(Part::replacing).transpose()?;
-    let part = part.map(|part| part.asking(args.force));
+    let part = file.map(|file| Part::named(file, args.force)).transpose()?;
     let no_lut = || {
         Error::new(Kind::NotFound, format!("{} has no LUT", video.filename))
             .hint("choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`")

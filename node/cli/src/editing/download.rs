@@ -13,7 +13,7 @@ pub(crate) struct Target {
     /// File or folder to download to. A path that ends with `/` is a folder.
     #[arg(short, long, value_name = "PATH", default_value = ".")]
     output: PathBuf,
-    /// Replace an existing file that has different content.
+    /// Replace an existing file.
     #[arg(long)]
     force: bool,
 }
@@ -27,10 +27,10 @@ impl Target {
         name: &str,
     ) -> Result<PathBuf, Error> {
         if !output::is_folder(&self.output) {
-            let mut part = Part::replacing(&self.output)?.asking(self.force);
+            format::check_extension(&self.output, name)?;
+            let mut part = Part::named(&self.output, self.force)?;
             client.download(source, &mut part).await?;
             part.commit()?;
-            format::check_extension(&self.output, name);
             return Ok(self.output.clone());
         }
         let folder = Folder::new(&self.output, self.force);

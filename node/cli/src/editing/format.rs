@@ -8,7 +8,7 @@ use std::path::Path;
 use api_types::editing::format::OutputFormat;
 
 use crate::progress::print_notice;
-use crate::{Shared, table};
+use crate::{Error, Kind, Shared, table};
 
 /// Extensions of containers that players and NLEs don't distinguish.
 const QUICKTIME_FAMILY: [&str; 3] = ["mov", "mp4", "m4v"];
@@ -50,11 +50,20 @@ pub(super) fn warnings(listed: &[String], format: Option<&OutputFormat>) -> Vec<
     listed.iter().chain(unlisted).cloned().collect()
 }
 
-/// Warns if the extension of `file` doesn't fit the content, which the node calls `name`.
-pub(super) fn check_extension(file: &Path, name: &str) {
-    if let Some(warning) = extension_warning(file, name) {
-        print_notice(&table::printable(&warning));
+/// Warns if the extension of `file` doesn't fit the content, which the node calls `name`. Fails if
+/// the content is a ZIP archive of frames, which no player opens.
+pub(super) fn check_extension(file: &Path, name: &str) -> Result<(), Error> {
+    let Some(warning) = extension_warning(file, name) else {
+        return Ok(());
+    };
+    if Path::new(name).extension().is_some_and(|it| it == "zip") {
+        let message = "the original frames of an image sequence are downloaded as a ZIP archive";
+        return Err(Error::new(Kind::Usage, message)
+            .hint("name a .zip file, or add --mode encode or --preset for a video file"));
     }
+
+    print_notice(&table::printable(&warning));
+    Ok(())
 }
 
 fn extension_warning(file: &Path, name: &str) -> Option<String> {
@@ -94,7 +103,7 @@ mod tests {
         for file in ["a.mov", "a.MOV", "a.mp4", "a", "-"] {
             assert_eq!(extension_warning(Path::new(file), "b.mov"), None, "{file}");
         }
-        assert!(extension_warning(Path::new("a.mov"), "b.zip").is_some());
+        assert!(check_extension(Path::new("a.mov"), "b.zip").is_err());
         assert_eq!(
             extension_warning(Path::new("a.mxf"), "b.mov").unwrap(),
             "Warning: a.mxf is in MOV format, although its name ends with .mxf. Rename it to a.mov."

@@ -1,9 +1,9 @@
 //! Writes the CLI's output files. Commands must not write files any other way.
 //!
-//! `xtask` enforces this. A file that the user named is written as a [`Part`], which replaces it
-//! atomically. Files that Reelmesh names go through a [`Folder`], which refuses to replace a
-//! different file. Dropping either removes its temporary files and its new, empty folders. Commands
-//! run under [`interruptible`] so that this also happens on Ctrl-C.
+//! `xtask` enforces this. A file that the user named is written as a [`Part`], and files that
+//! Reelmesh names go through a [`Folder`]. Both write atomically, and replace a file only with
+//! `--force`. Dropping either removes its temporary files and its new, empty folders. Commands run
+//! under [`interruptible`] so that this also happens on Ctrl-C.
 
 mod folder;
 mod interrupt;
@@ -22,8 +22,8 @@ pub(super) use folder::{Folder, plain_name};
 pub use interrupt::{Interrupt, interruptible};
 pub use part::Part;
 
-/// Replaces the file that the user named with `content`. Like a shell redirection, it follows a
-/// symbolic link and respects a read-only file. See [`Part::asking`] for `force`.
+/// Writes `content` to the file that the user named. Like a shell redirection, it follows a
+/// symbolic link and respects a read-only file. See [`Part::named`] for `force`.
 pub(super) fn write(path: &Path, content: &[u8], force: bool) -> Result<(), Error> {
     let mut target = path.to_owned();
     if !is_stdout(path)
@@ -35,7 +35,7 @@ pub(super) fn write(path: &Path, content: &[u8], force: bool) -> Result<(), Erro
         }
         target = fs::canonicalize(path).map_err(cannot_write(path))?;
     }
-    let mut part = Part::replacing(&target)?.asking(force);
+    let mut part = Part::named(&target, force)?;
     part.write(content)?;
     part.commit()
 }

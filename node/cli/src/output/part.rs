@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use durable::sync_file;
-use node_base::file_hash::hash_file;
 use tempfile::TempPath;
 
-use super::super::{Error, Kind, prompt};
+use super::super::{Error, Kind};
 use super::{cannot_write, is_folder, is_stdout, platform};
 
 /// An incomplete output file. Dropping it leaves the disk as it was.
@@ -21,10 +20,8 @@ pub struct Part {
     file: Option<File>,
     /// `None` for a pipe or device, which is written directly.
     temporary: Option<TempPath>,
-    /// Whether the user named the file. Otherwise only a `Folder` can commit it.
-    is_explicit: bool,
-    /// Whether to ask before replacing a different file.
-    should_ask: bool,
+    /// Whether the commit can replace an existing file.
+    can_replace: bool,
     size_bytes: u64,
     hasher: Box<blake3::Hasher>,
     /// Declared after `temporary`, so that the folders are empty when it is dropped.
@@ -32,13 +29,24 @@ pub struct Part {
 }
 
 impl Part {
-    /// Starts writing the file that the user named. Call it before slow work, so that a bad path
-    /// fails early.
-    pub(crate) fn replacing(path: &Path) -> Result<Self, Error> {
-        Self::explicit(path, None)
+    /// Starts writing the file that the user named. Without `force`, it refuses to replace a file
+    /// that has content. Call it before slow work, so that a bad path fails early.
+    pub(crate) fn named(path: &Path, force: bool) -> Result<Self, Error> {
+        let found = fs::metadata(path).ok().filter(|_| !is_stdout(path));
+        let size_bytes = found.filter(fs::Metadata::is_file).map(|file| file.len());
+        if !force && size_bytes.is_some_and(|size| size > 0) {
+            let message = format!("{} already exists", path.display());
+            return Err(Error::new(Kind::Refused, message)
+                .hint("choose another file name, or add --force to replace it"));
+        }
+
+        let mut part = Self::explicit(path, None)?;
+        // Scripts pass an empty file from `mktemp`.
+        part.can_replace = force || size_bytes.is_some();
+        Ok(part)
     }
 
-    /// Like [`Self::replacing`], for a file that only this user can read.
+    /// Starts writing a file that only this user can read. The commit replaces an existing file.
     pub fn private(path: &Path) -> Result<Self, Error> {
         Self::explicit(path, Some(0o600))
     }
@@ -46,13 +54,6 @@ impl Part {
     /// Like [`Self::private`], but the commit fails if the file exists.
     pub fn private_new(path: &Path) -> Result<Self, Error> {
         Self::staged(path, 0o600, Rc::default())
-    }
-
-    /// On a terminal, makes the commit ask before it replaces a different file, unless `force` is
-    /// set.
-    pub(crate) fn asking(mut self, force: bool) -> Self {
-        self.should_ask = !force && prompt::is_interactive();
-        self
     }
 
     fn explicit(path: &Path, mode: Option<u32>) -> Result<Self, Error> {
@@ -70,7 +71,7 @@ impl Part {
             if let Some((file, mode)) = part.file.as_ref().zip(mode) {
                 platform::set_mode(file, mode);
             }
-            part.is_explicit = true;
+            part.can_replace = true;
             return Ok(part);
         };
         let stream = stream.map_err(cannot_write(path))?;
@@ -93,9 +94,8 @@ impl Part {
         Self {
             path: path.to_owned(),
             file: Some(file),
-            is_explicit: temporary.is_none(),
             temporary,
-            should_ask: false,
+            can_replace: false,
             size_bytes: 0,
             hasher: Box::default(),
             folders,
@@ -146,30 +146,8 @@ impl Part {
 
     /// Renames the file to its final name.
     pub fn commit(self) -> Result<(), Error> {
-        if self.should_ask && self.would_replace_other_content() {
-            let path = self.path.display();
-            if !prompt::confirm(&format!(
-                "{path} exists with different content. Replace it?"
-            )) {
-                return Err(
-                    Error::new(Kind::Refused, format!("{path} was not replaced"))
-                        .hint("choose another file name, or add --force"),
-                );
-            }
-        }
-        let can_replace = self.is_explicit;
+        let can_replace = self.can_replace;
         self.rename(can_replace)
-    }
-
-    fn would_replace_other_content(&self) -> bool {
-        let Ok(found) = fs::metadata(&self.path) else {
-            return false;
-        };
-        let is_same =
-            || hash_file(&self.path).is_ok_and(|hash| hash == self.hasher.finalize().into());
-        self.temporary.is_some()
-            && found.len() > 0
-            && (found.len() != self.size_bytes || !is_same())
     }
 
     pub(super) fn rename(mut self, can_replace: bool) -> Result<(), Error> {

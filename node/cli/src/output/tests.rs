@@ -130,22 +130,40 @@ fn the_rename_for_disks_without_hard_links_replaces_nothing() {
 }
 
 #[test]
+fn a_named_file_with_content_is_replaced_only_with_force() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("A001.mov");
+    fs::write(&path, "").unwrap();
+    write(&path, b"original", false).unwrap();
+
+    let error = write(&path, b"proxy", false).unwrap_err();
+    assert_eq!(error.kind(), Kind::Refused);
+    assert_eq!(read(&path), "original");
+
+    let late = dir.path().join("late.mov");
+    let part = Part::named(&late, false).unwrap();
+    fs::write(&late, "theirs").unwrap();
+    part.commit().unwrap_err();
+    assert_eq!(read(&late), "theirs");
+}
+
+#[test]
 fn a_named_file_is_replaced_only_by_the_commit() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("new/cut.edl");
-    drop(Part::replacing(&path).unwrap());
+    drop(Part::named(&path, false).unwrap());
     assert!(names(dir.path()).is_empty());
 
     write(&path, b"old", false).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
-    let mut part = Part::replacing(&path).unwrap();
+    let mut part = Part::named(&path, true).unwrap();
     part.write(b"half").unwrap();
     drop(part);
     assert_eq!(read(&path), "old");
 
     let link = dir.path().join("link");
     symlink(&path, &link).unwrap();
-    write(&link, b"new", false).unwrap();
+    write(&link, b"new", true).unwrap();
     assert_eq!(read(&path), "new");
     assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o660);
     assert_eq!(names(&dir.path().join("new")), ["cut.edl"]);

@@ -40,7 +40,7 @@ pub(crate) struct Args {
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
 }

@@ -161,7 +161,7 @@ const PARTS = {
     async run(studio) {
       const footage = await Footage.create(FOOTAGE.tiny, studio.path("lecture"), Math.round(options.hours * 3600));
       await upload(studio, footage);
-      await studio.render("proxies create lecture.mov -o proxy.mov", IN_PIECES);
+      await studio.render("proxies create lecture.mov -o proxy.mov --force", IN_PIECES);
       await checkProxy(studio, footage, studio.path("proxy.mov"));
     },
   },

@@ -58,7 +58,7 @@ enum Action {
         /// Output file.
         #[arg(short, long, value_name = "FILE")]
         output: PathBuf,
-        /// Replace an existing file without asking.
+        /// Replace an existing file.
         #[arg(long)]
         force: bool,
     },
@@ -162,7 +162,7 @@ async fn download_replaced(
         "/videos/{}/replaced-frames",
         client.sequence(name).await?.id
     );
-    let mut part = Part::replacing(file)?.asking(force);
+    let mut part = Part::named(file, force)?;
     client.download(&source, &mut part).await?;
     part.commit()?;
     if shared.json {

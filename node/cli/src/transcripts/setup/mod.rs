@@ -37,6 +37,9 @@ pub(crate) struct Args {
     /// Only write the converted model to this file, for a cluster without internet access.
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Replace an existing file.
+    #[arg(long, requires = "output")]
+    force: bool,
     /// Only download the engine into this folder, for nodes without internet access.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = [
         "model", "model_only", "output", "engine_only", "engine_from", "engine_dir", "upgrade_engine",
@@ -63,14 +66,11 @@ pub(super) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
 
     interruptible(Box::pin(async {
-        source.write(&bars, Part::replacing(path)?).await
+        source.write(&bars, Part::named(path, args.force)?).await
     }))
     .await?;
-    bars.event(
-        "model",
-        serde_json::json!({ "path": path.to_string_lossy() }),
-    );
-    bars.say(&format!("Wrote {}.", path.display()));
+    let fields = serde_json::json!({ "path": path.to_string_lossy() });
+    bars.report(&format!("Wrote {}.", path.display()), "model", fields);
     Ok(())
 }
 
@@ -143,7 +143,7 @@ async fn add_model(
 ) -> Result<(), Error> {
     let folder = temporary_folder()?;
     let path = folder.path().join(format!("{}.ggml", source.name()));
-    source.write(bars, Part::replacing(&path)?).await?;
+    source.write(bars, Part::named(&path, true)?).await?;
 
     // The cluster's model may have changed during the download.
     let setup: SpeechSetup = client.fetch("/speech", &[]).await?;
