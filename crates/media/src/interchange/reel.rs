@@ -88,6 +88,11 @@ impl Reel {
         names.collect()
     }
 
+    /// Whether only an EDL with long reel names keeps this one.
+    pub fn is_long(&self) -> bool {
+        self.short(LENGTH) != self.short(LONG_LENGTH)
+    }
+
     /// The name for CSV: the file's full reel name, or an empty string.
     pub(super) fn in_table(&self) -> String {
         self.of_file().map(one_line).unwrap_or_default()

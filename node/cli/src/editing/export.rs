@@ -3,16 +3,19 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use api_types::library::video::MISSING_FILES_HEADER;
 use percent_encoding::percent_decode_str;
+use reqwest::header::HeaderMap;
 
 use crate::client::Client;
-use crate::progress::print_notice;
+use crate::missing::{self, Missing};
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, output};
 use media::interchange::Format;
 use media::interchange::ale::VideoFormat;
 
 /// Response header with warnings about data that the format could not represent.
-pub(crate) const WARNINGS_HEADER: &str = "reelmesh-remarks";
+const WARNINGS_HEADER: &str = "reelmesh-remarks";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -39,18 +42,21 @@ pub(super) struct Options {
     /// Format of the Media Composer project that imports the ALE [default: 1080].
     #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
     ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an EDL, instead of 8.
-    #[arg(long)]
-    long_reels: bool,
-    /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
+    /// Keep reel names of up to 32 characters in an EDL. With `=false`, those with more than 8 are
+    /// replaced [default: only if a reel needs it].
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    long_reels: Option<bool>,
+    /// Start a CSV on standard output with the byte-order mark that Excel needs. Files always have it.
     #[arg(long)]
     bom: bool,
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 /// The formats of `comments export`. The first is the default.
@@ -68,13 +74,13 @@ pub(crate) struct CommentArgs {
     /// Export format.
     #[arg(long, value_parser = COMMENT_FORMATS.map(Format::as_str), default_value = COMMENT_FORMATS[0].as_str())]
     format: String,
-    /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
+    /// Start a CSV on standard output with the byte-order mark that Excel needs. Files always have it.
     #[arg(long)]
     bom: bool,
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
 }
@@ -88,10 +94,11 @@ impl From<CommentArgs> for Args {
                 media: "originals".to_owned(),
                 media_folder: None,
                 ale_video_format: None,
-                long_reels: false,
+                long_reels: None,
                 bom: args.bom,
                 output: args.output,
                 force: args.force,
+                partial: missing::Args::default(),
             },
         }
     }
@@ -137,26 +144,42 @@ pub(super) async fn save(
             .clone()
             .map(|name| ("ale_video_format", name)),
     );
-    if args.long_reels {
-        query.push(("long_reels", "true".to_owned()));
-    }
-    if args.bom {
+    query.extend(args.long_reels.map(|it| ("long_reels", it.to_string())));
+    let file = args.output.as_deref();
+    if args.bom || file.is_some_and(|file| !output::is_stdout(file)) {
         query.push(("bom", "true".to_owned()));
     }
-    let (document, warnings) = client.bytes_with(path, &query, WARNINGS_HEADER).await?;
-    let warnings = warnings.map(|warnings| decoded(&warnings));
-    let target = args.output.as_deref().map(|path| (path, args.force));
-    write(shared, &args.format, target, &document, warnings.as_deref())
+    let (document, headers) = client.bytes_with(path, &query).await?;
+    let target = file.map(|file| (file, args.force));
+    write(
+        shared,
+        &args.format,
+        target,
+        &document,
+        warnings(&headers).as_deref(),
+    )?;
+
+    let bars = Bars::for_output(shared, file.unwrap_or_else(|| Path::new(".")));
+    let mut missing = Missing::new(&bars, args.partial);
+    add_missing_proxies(&headers, &mut missing);
+    missing.check("export", "proxy file")
 }
 
 /// Decodes the value of [`WARNINGS_HEADER`].
-pub(crate) fn decoded(warnings: &str) -> String {
-    let warnings = percent_decode_str(warnings);
-    warnings.decode_utf8_lossy().into_owned()
+pub(super) fn warnings(headers: &HeaderMap) -> Option<String> {
+    let warnings = percent_decode_str(headers.get(WARNINGS_HEADER)?.to_str().ok()?);
+    Some(warnings.decode_utf8_lossy().into_owned())
 }
 
-/// Writes an export to standard output, or to `target`: a file, and whether to replace it without
-/// asking.
+/// Reports the videos of an export that lack the requested proxy. Its warnings name them.
+pub(super) fn add_missing_proxies(headers: &HeaderMap, missing: &mut Missing) {
+    let count = headers.get(MISSING_FILES_HEADER);
+    let count = count.and_then(|count| count.to_str().ok()?.parse().ok());
+    let reason = "The export links to the original of a video without a finished proxy.";
+    missing.add_several(count.unwrap_or(0), "proxy file", reason);
+}
+
+/// Writes an export to standard output, or to `target`: a file, and whether to replace it.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) fn write(
     shared: &Shared,

@@ -25,7 +25,7 @@ interface FormatRowsProps {
 
 export function FormatRows({ stem, disabled, request, onDone, onError }: FormatRowsProps) {
   const [aleFormat, setAleFormat] = useState(DEFAULT_ALE_FORMAT);
-  const [longReels, setLongReels] = useState("false");
+  const [longReels, setLongReels] = useState("true");
   const [media, setMedia] = useState("originals");
   // The folder depends on the workstation, so the browser remembers it for every export dialog.
   const [{ folder }, changeSettings] = useSettings();
@@ -38,7 +38,7 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
       const params: ExportParams = { media };
       if (folder.trim()) params.media_folder = folder.trim();
       if (format === "ale") params.ale_video_format = aleFormat;
-      if (format === "edl" && longReels === "true") params.long_reels = longReels;
+      if (format === "edl" && longReels === "false") params.long_reels = longReels;
 
       const { name, blob, remarks } = await request(format, params);
       download(blob, name ?? `${stem}.${format}`);

@@ -8,6 +8,7 @@ mod proxies;
 pub(crate) mod stringout;
 pub(crate) mod zip_paths;
 
+use api_types::library::video::MISSING_FILES_HEADER;
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
@@ -64,9 +65,11 @@ pub(crate) struct ExportQuery {
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
     pub(super) ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8. By default, they
+    /// are kept if a reel needs it.
     #[serde(default)]
-    pub(super) long_reels: bool,
+    #[param(nullable = false)]
+    pub(super) long_reels: Option<bool>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -92,15 +95,18 @@ pub(crate) struct MultiExportQuery {
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
     ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8. By default, they
+    /// are kept if a reel needs it.
     #[serde(default)]
-    long_reels: bool,
+    #[param(nullable = false)]
+    long_reels: Option<bool>,
 }
 
 /// Export the subclips and markers of a video to an NLE
 ///
 /// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
-/// percent-encoded text.
+/// percent-encoded text. `Reelmesh-Missing-Files` has the number of videos without the requested
+/// proxy, if there are any.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/export", tag = "clips",
     params(("id" = VideoId, Path), ExportQuery),
     responses(
@@ -121,7 +127,8 @@ pub(crate) async fn of_one(
 /// Export the subclips and markers of several videos to an NLE
 ///
 /// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
-/// percent-encoded text.
+/// percent-encoded text. `Reelmesh-Missing-Files` has the number of videos without the requested
+/// proxy, if there are any.
 #[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(MultiExportQuery),
     responses(
         (status = 200, content_type = "application/octet-stream"),
@@ -185,6 +192,7 @@ pub(crate) struct Request<'a> {
     media_folder: &'a str,
     fallback: Fallback,
     bom: bool,
+    long_reels: Option<bool>,
     /// A warning from the route, which precedes those of the format.
     warning: Option<String>,
 }
@@ -199,10 +207,7 @@ pub(crate) enum Fallback {
 
 impl<'a> Request<'a> {
     pub(crate) fn parse(query: &'a ExportQuery, fallback: Fallback) -> Result<Self, Error> {
-        let format = match format(&query.format, query.ale_video_format.as_deref())? {
-            Format::Edl if query.long_reels => Format::EdlLongReels,
-            format => format,
-        };
+        let format = format(&query.format, query.ale_video_format.as_deref())?;
 
         Ok(Self {
             format,
@@ -210,6 +215,7 @@ impl<'a> Request<'a> {
             media_folder: folder(query.media_folder.as_deref())?,
             fallback,
             bom: query.bom && format == Format::Csv,
+            long_reels: query.long_reels,
             warning: None,
         })
     }
@@ -236,7 +242,14 @@ impl<'a> Request<'a> {
         delivered::locate(api, self.fallback, &mut exported).await;
         let unread = proxies::describe(api, &mut exported).await;
 
-        let Self { format, media, .. } = *self;
+        let has_long_reel = exported.iter().any(|one| one.source.reel.is_long());
+        let format = match self.format {
+            Format::Edl if self.long_reels.unwrap_or(has_long_reel) => Format::EdlLongReels,
+            format => format,
+        };
+        let media = self.media;
+        let without_proxy = exported.iter().filter(|one| one.lacks_proxy(media)).count();
+
         let name = title.to_owned();
         let media_folder = self.media_folder.to_owned();
         let catalog = Box::new(api.catalog.read(Catalog::clone));
@@ -272,7 +285,13 @@ impl<'a> Request<'a> {
             document.warnings.insert(0, warning);
         }
         document.warnings.extend(unread);
-        Ok(attachment(format, title, document, self.bom))
+
+        let mut response = attachment(format, title, document, self.bom);
+        if without_proxy > 0 {
+            let count = HeaderValue::from(without_proxy);
+            response.headers_mut().insert(MISSING_FILES_HEADER, count);
+        }
+        Ok(response)
     }
 }
 

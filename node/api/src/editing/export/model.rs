@@ -66,6 +66,13 @@ pub(crate) fn title(exported: &[Exported]) -> &str {
     }
 }
 
+impl Exported {
+    /// Whether the export links to its original although `media` asks for a proxy.
+    pub(super) fn lacks_proxy(&self, media: MediaFiles) -> bool {
+        media == MediaFiles::Proxies && self.source.kind == ItemKind::Video && self.proxy.is_none()
+    }
+}
+
 /// Writes the document, with a warning if a requested edit proxy is missing.
 pub(super) fn write(
     format: Format,
@@ -78,8 +85,7 @@ pub(super) fn write(
     let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
         .into_iter()
         .map(|one| {
-            let is_video = one.source.kind == ItemKind::Video;
-            let is_without = media == MediaFiles::Proxies && is_video && one.proxy.is_none();
+            let is_without = one.lacks_proxy(media);
             (one.source, is_without.then_some(one.original))
         })
         .unzip();

@@ -43,9 +43,11 @@ pub(crate) struct ExportQuery {
     /// `pal`, `ntsc` or `custom`.
     #[serde(default)]
     ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8.
+    /// Keep reel names of up to 32 characters in an `edl` export, instead of 8. By default, they
+    /// are kept if a reel needs it.
     #[serde(default)]
-    long_reels: bool,
+    #[param(nullable = false)]
+    long_reels: Option<bool>,
 }
 
 /// Export confirmed events as a new timeline

@@ -232,13 +232,14 @@ async fn with_proxy(node: &Node, number: u8, path: &str) -> VideoId {
 }
 
 /// The path of each video's proxy in a ZIP download, in lower case.
-async fn zip_paths(node: &Node, videos: &[VideoId], is_separate: bool) -> Vec<String> {
+async fn zip_paths(node: &Node, videos: &[VideoId]) -> Vec<String> {
     let ids: Vec<String> = videos.iter().map(ToString::to_string).collect();
     let form = format!("media=proxies&videos={}", ids.join(","));
-    let path = format!("/api/v1/archive?separate_names={is_separate}");
     let headers = [("content-type", "application/x-www-form-urlencoded")];
 
-    let answer = node.call(Method::POST, &path, &headers, &form).await;
+    let answer = node
+        .call(Method::POST, "/api/v1/archive", &headers, &form)
+        .await;
     let files = files(&answer.body).into_iter();
     files.map(|(path, _)| path.to_lowercase()).collect()
 }
@@ -284,24 +285,67 @@ async fn an_export_never_links_to_the_proxy_of_another_video_in_a_zip_download()
 
         let mut downloads = Vec::new();
         for videos in &selections {
-            for is_separate in [false, true] {
-                let paths = zip_paths(&node, videos, is_separate).await;
-                downloads.extend(videos.iter().zip(paths).map(|file| (file, is_separate)));
-            }
+            let paths = zip_paths(&node, videos).await;
+            downloads.extend(videos.iter().zip(paths));
         }
 
         for videos in &selections {
             for folder in ["", "/Proxies", BY_CARD] {
                 for (video, link) in videos.iter().zip(linked_paths(&node, videos, folder).await) {
-                    for ((other, path), is_separate) in &downloads {
+                    for (other, path) in &downloads {
                         assert!(*path != link || *other == video, "{names:?}: {link}");
-                        if *other == video && *is_separate && folder == BY_CARD {
+                        if *other == video && folder == BY_CARD {
                             assert_eq!(*path, protocol::name::portable(&link), "{names:?}");
                         }
                     }
                 }
             }
         }
+    }
+}
+
+#[tokio::test]
+async fn an_export_and_a_zip_download_count_the_missing_proxies() {
+    let node = Node::new().await;
+    let first = Box::pin(with_proxy(&node, 1, "a.mp4")).await;
+    let (second, _) = fixture::probed(&node.catalog, 2, "b.mp4", b"other").await;
+    let subclips = format!("/api/v1/videos/{second}/clips");
+    node.json(Method::POST, &subclips, r#"{"in_frame":0,"out_frame":5}"#)
+        .await;
+    let videos = format!("media=proxies&videos={first},{second}");
+
+    let export = node
+        .get(&format!("/api/v1/export?format=otio&{videos}"))
+        .await;
+    assert_eq!(export.header("reelmesh-missing-files"), "1");
+
+    let headers = [("content-type", "application/x-www-form-urlencoded")];
+    let zip = node
+        .call(Method::POST, "/api/v1/archive", &headers, &videos)
+        .await;
+    assert_eq!(zip.header("reelmesh-missing-files"), "1");
+    let list = String::from_utf8(files(&zip.body).pop().unwrap().1).unwrap();
+    assert!(
+        list.contains("b.mp4\n    It has no finished edit proxy."),
+        "{list}"
+    );
+}
+
+#[tokio::test]
+async fn an_edl_keeps_a_long_reel_unless_short_ones_are_requested() {
+    const REEL: &str = "A001C003_R1AB_XY";
+
+    let node = Node::new().await;
+    let mut probe = fixture::probe();
+    probe.reel = Some(REEL.to_owned());
+    let (video, _) = fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, probe).await;
+    let subclips = format!("/api/v1/videos/{video}/clips");
+    node.json(Method::POST, &subclips, r#"{"in_frame":0,"out_frame":5}"#)
+        .await;
+
+    for (format, reel) in [("edl", REEL), ("edl&long_reels=false", "RM_")] {
+        let (text, _) = exported(&node, &[video], format).await;
+        assert!(text.contains(&format!("001  {reel}")), "{text}");
     }
 }
 
