@@ -207,6 +207,7 @@ section("a project before the first user", () => {
 
 section("a join token has no project", () => {
   assert.match(fails(USAGE, "tokens", "create", "--project", "Library"), /--api/);
+  assert.match(fails(USAGE, "tokens", "create"), /--role worker/);
   fails(USAGE, "tokens", "create", "--expires", "1d", "--valid-for", "1h");
 });
 
@@ -285,14 +286,14 @@ section("approvals by name with sign-in off", () => {
   assert.equal(one("show", "interview").review, "approved");
 });
 
-section("download selects a video by its name or ID, and asks before it replaces a file", () => {
+section("download selects a video by its name or ID, and replaces a file only with --force", () => {
   const content = (name) => readFileSync(join(home, name));
   const comment = one("comments", "create", "interview", "Replaces missing.mp4 and cut_v1.mp4");
   fails(NOT_FOUND, "download", "missing.mp4", "-o", "copy.mp4");
   text("download", "cut_v1.mp4", "-o", "copy.mp4");
-  assert.equal(onTerminal("download interview.mp4 -o copy.mp4", "n").status, REFUSED);
+  assert.equal(onTerminal("download interview.mp4 -o copy.mp4", "y").status, REFUSED);
   assert(content("copy.mp4").equals(content("cut_v1.mp4")));
-  text("download", interview.id, "-o", "copy.mp4");
+  text("download", interview.id, "-o", "copy.mp4", "--force");
   assert(content("copy.mp4").equals(content("interview.mp4")));
   assert.equal(onTerminal("download cut_v1.mp4 -o copy.mp4 --force").status, 0);
   text("comments", "rm", comment.id);

@@ -92,7 +92,8 @@ await test("cards -o names every conflict and writes nothing", () => {
 
 await test("a proxy archive has no path of an original", () => {
   put("videos.zip", "old");
-  cli("download C0001 --proxies");
+  cli("download C0001 --proxies", 5);
+  cli("download C0001 --proxies --force");
   assert(read("videos.zip").includes("Proxies/K001/C0001.mov"));
 });
 
@@ -136,6 +137,111 @@ await test("export and backup create folders and keep files with similar names",
   put("backups/a.new", "mine");
   cli("backup backups/a");
   assert.deepEqual(list("backups"), ["a", "a.new"]);
+});
+
+/** The commands that have all `options`, from the reference that is generated from the CLI's definition. */
+function commandsWith(...options) {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/reference/commands.md"), "utf8");
+  const sections = page.split(/^#+ reelmesh /m).slice(1);
+  const hasOptions = (section) => options.every((option) => section.includes(`| \`${option}`));
+  return sections.filter(hasOptions).map((section) => section.split("\n")[0]);
+}
+
+/** Checks that `lines` has each of `commands`, except those that need media or services of other tests. */
+function assertCovers(lines, commands, exceptions) {
+  const isCovered = (command) => exceptions.includes(command) || lines.some((line) => line.startsWith(`${command} `));
+  assert.deepEqual(
+    commands.filter((command) => !isCovered(command)),
+    [],
+  );
+}
+
+await test("-o replaces a file only with --force", async () => {
+  put("speech.srt", "1\n00:00:00,000 --> 00:00:00,900\nHello\n");
+  cli(`transcripts import ${id} speech.srt --language en`);
+  cli(`luts set ${id} s-log3`);
+  cli(`grades set ${id} --saturation 0.9`);
+  cli(`comments create ${id} Nice --at 1`);
+  cli(`stringouts create Reel ${id}`);
+  const [subclip] = (await api(`videos/${id}`)).clips;
+  const [made] = (await api(`videos/${id}/proxies`)).items;
+
+  const lines = [
+    `download ${id} -o kept.zip`,
+    `download ${id} --mp4 -o kept.mp4`,
+    "cards download K001 -o kept.zip",
+    `subclips create ${id} --in 0 --out 5 -o kept.mov`,
+    `subclips download ${subclip.id} -o kept.mov`,
+    "subclips import cuts.csv --format edl -o kept.edl",
+    `subclips export ${id} --format edl -o kept.edl`,
+    "stringouts render Reel -o kept.mp4",
+    "stringouts export Reel --format edl -o kept.edl",
+    `transcripts export ${id} -o kept.srt`,
+    `proxies create ${id} --preset h264-intra -o kept.mov`,
+    `proxies download ${made.id} -o kept.mov`,
+    `luts show ${id} -o kept.cube`,
+    `grades export ${id} -o kept.cdl`,
+    `comments export ${id} -o kept.edl`,
+  ];
+  assertCovers(lines, commandsWith("-o, --output", "--force"), ["sequences download-replaced", "transcripts setup"]);
+  for (const line of lines) {
+    const file = line.split(" ").at(-1);
+    put(file, "mine");
+    assert.match(cli(line, 5).stderr, /--force/, line);
+    assert.equal(`${read(file)}`, "mine", line);
+    cli(`${line} --force`);
+    assert.notEqual(`${read(file)}`, "mine", line);
+  }
+});
+
+await test("an incomplete result is listed, and fails without --partial", () => {
+  // The card has a video that can't be analysed, and one that gets no proxy.
+  const makeVideo = (path, seconds) => {
+    put(path, "");
+    execFileSync("ffmpeg", [...source.split(" "), "-t", `${seconds}`, "-y", path], { cwd });
+  };
+  makeVideo("M001/good.mov", 0.4);
+  makeVideo("M001/gone.mov", 0.6);
+  put("M001/broken.mov", original.subarray(0, 2000));
+  cli("upload M001");
+  const created = cli("proxies create --card M001 --preset h264-intra --wait --partial");
+  assert.match(created.stderr, /^Missing: broken.mov: Its analysis failed.\n2 of 3 proxies ready$/m);
+
+  makeVideo("bare.mov", 0.8);
+  cli("upload bare.mov --wait");
+  cli("subclips create bare.mov --in 0 --out 5");
+  cli("stringouts create Bare bare.mov");
+  cli("stringouts create Gaps good.mov gone.mov");
+  cli("rm gone.mov");
+  put("lost.csv", "File,In (frames),Out (frames)\nC0001.mov,2,12\nlost.mov,2,12\n");
+  put("fields.csv", "File,Artist\nC0001.mov,Ana\nlost.mov,Ben\n");
+  const grade = (name) =>
+    `<ColorCorrection id="${name}"><SatNode><Saturation>0.5</Saturation></SatNode></ColorCorrection>`;
+  put("show.ccc", `<ColorCorrectionCollection>${grade("C0001")}${grade("lost")}</ColorCorrectionCollection>`);
+  const marker = (number, at) =>
+    `00${number}  001  V  C  ${at}:00 ${at}:01 ${at}:00 ${at}:01\n |C:ResolveColorBlue |M:Marker ${number} |D:1\n`;
+  put("markers.edl", `TITLE: Markers\nFCM: NON-DROP FRAME\n\n${marker(1, "00:00:00")}${marker(2, "00:09:00")}`);
+
+  const lines = [
+    "proxies create --card M001 --preset h264-intra --wait",
+    "download --card M001 --proxies -o M001.zip --force",
+    "subclips import lost.csv --files lost",
+    "subclips import lost.csv --dry-run",
+    "subclips export bare.mov --format otio --media proxies",
+    "stringouts export Bare --format otio --media proxies",
+    "stringouts render Gaps",
+    "pull lost.csv -o pulled",
+    "fields import fields.csv",
+    "grades import show.ccc",
+    `comments import ${id} markers.edl --start 00:00:00:00`,
+  ];
+  assertCovers(lines, commandsWith("--partial`"), ["upload", "cards download", "stringouts create", "stringouts add"]);
+  for (const line of lines) {
+    assert.match(cli(line, 1).stderr, /^Missing: .*--partial/ms, line);
+    assert.match(cli(`${line} --partial --json`).stdout, /"event":"missing"/, line);
+  }
+  cli("cards rm M001");
+  cli("trash empty");
 });
 
 await test("Ctrl-C removes the partial file and its folder", async () => {

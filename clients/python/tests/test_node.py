@@ -326,11 +326,16 @@ class LibraryTest(unittest.TestCase):
         self.assertNotIn(link.id, [it.id for it in client.list_links() if it.is_open])
 
     def test_subclips_at_original_quality_and_with_a_preset(self) -> None:
-        subclip = client.wait(client.create_subclip(self.recut, 0, 10, original_quality=True, render=True))
+        subclip = client.wait(client.create_subclip(self.recut, 0, 10, render=True))
         self.assertEqual((subclip.original_quality, subclip.preset, subclip.format.warning), (True, None, None))
         subclip = client.wait(client.render_subclip(subclip, preset="prores-hq"))
         self.assertEqual((subclip.original_quality, subclip.preset), (False, "prores-hq"))
         self.assertIn("ProRes", subclip.format.name)
+        self.assertIn("H.264", client.render_subclip(subclip, mode="encode").format.name)
+
+        with self.assertRaisesRegex(reelmesh.IncompleteError, "no finished edit proxy"):
+            client.export(self.recut, "otio", "proxies.otio", media="proxies")
+        client.export(self.recut, "otio", "proxies.otio", media="proxies", partial=True)
 
     def test_tags_and_stringouts(self) -> None:
         client.add_tags(self.video, "night", "rain")

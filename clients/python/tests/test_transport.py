@@ -18,6 +18,7 @@ import requests
 
 Step = Callable[[BaseHTTPRequestHandler], object]
 VIDEO = {"id": "v", "filename": "a.mov", "status": "ready"}
+PROXY = reelmesh.Proxy.parse({"id": "p"})
 
 
 def respond(body: object, status: int = 200, **headers: str) -> Step:
@@ -110,7 +111,7 @@ class TransportTest(ScriptedTest):
 
     def test_a_download_names_its_missing_folder(self) -> None:
         with self.assertRaises(FileNotFoundError) as caught:
-            self.client(self.serve(respond(b"x"))).download("v", self.folder / "editorial/a.mov")
+            self.client(self.serve(respond(b"x"))).download(PROXY, self.folder / "editorial/a.mov")
         self.assertEqual(caught.exception.filename, str(self.folder / "editorial"))
 
     def test_a_change_is_retried_on_the_next_node_with_the_same_key(self) -> None:
@@ -155,7 +156,7 @@ class TransportTest(ScriptedTest):
         other = self.serve(respond(b"data"))
         node = self.serve(respond(b"", 302, Location="/moved"), respond(b"", 307, Location=other.url))
         client = self.client(node)
-        self.assertEqual(client.download("v", self.path).read_bytes(), b"data")
+        self.assertEqual(client.download(PROXY, self.path).read_bytes(), b"data")
         self.assertEqual(self.code_of(lambda: client.create_link("v"), reelmesh.ApiError), "http_307")
         self.assertEqual([request.headers["Authorization"] for request in node.requests], ["Bearer secret"] * 3)
         self.assertEqual([request.headers["Authorization"] for request in other.requests], [None])
@@ -163,10 +164,10 @@ class TransportTest(ScriptedTest):
     def test_a_broken_download_leaves_nothing(self) -> None:
         broken = respond(b"half", Content_Length="8")
         client = self.client(self.serve(broken), retry_for=0)
-        self.assertRaises(reelmesh.NetworkError, client.download, "v", self.path)
+        self.assertRaises(reelmesh.NetworkError, client.download, PROXY, self.path)
         self.assertEqual(list(self.folder.iterdir()), [])
-        self.client(self.serve(broken, respond(b"complete"))).download("v", self.path)
-        self.assertRaises(reelmesh.NetworkError, client.download, "v", self.path, overwrite=True)
+        self.client(self.serve(broken, respond(b"complete"))).download(PROXY, self.path)
+        self.assertRaises(reelmesh.NetworkError, client.download, PROXY, self.path, overwrite=True)
         self.assertEqual([path.read_bytes() for path in self.folder.iterdir()], [b"complete"])
 
     def test_a_download_keeps_a_file_that_appears_meanwhile(self) -> None:
@@ -174,14 +175,25 @@ class TransportTest(ScriptedTest):
         for link in [mock.DEFAULT, PermissionError()]:
             self.path.unlink(missing_ok=True)
             with mock.patch("os.link", wraps=os.link, side_effect=[link]):
-                self.assertRaises(FileExistsError, client.download, "v", self.path)
+                self.assertRaises(FileExistsError, client.download, PROXY, self.path)
             self.assertEqual([path.read_bytes() for path in self.folder.iterdir()], [b"mine"])
-        self.assertEqual(client.download("v", self.path, overwrite=True).read_bytes(), b"new")
+        self.assertEqual(client.download(PROXY, self.path, overwrite=True).read_bytes(), b"new")
+
+    def test_a_spanned_recording_is_downloaded_whole_or_with_partial(self) -> None:
+        video = respond({**VIDEO, "parts": [{"filename": "b.mov"}]})
+        node = self.serve(video, video, respond(b"first"), video, respond(b"both"))
+        client = self.client(node)
+
+        self.assertRaisesRegex(reelmesh.IncompleteError, "b.mov", client.download, "v", self.path)
+        self.assertEqual(client.download("v", self.path, partial=True).read_bytes(), b"first")
+        client.download("v", self.folder / "a.zip")
+        self.assertEqual((node.requests[-1].path, node.requests[-1].body), ("/api/v1/archive.zip", b"videos=v"))
 
     def test_warnings_in_headers_are_logged(self) -> None:
         client = self.client(self.serve(respond(b"x", Reelmesh_Remarks="Cut to 100%25.", Reelmesh_Missing_Files="2")))
+        self.assertRaises(reelmesh.IncompleteError, client.export, "v", "edl", self.path)
         with self.assertLogs("reelmesh", "WARNING") as logs:
-            client.export("v", "edl", self.path)
+            client.export("v", "edl", self.path, partial=True)
         self.assertRegex("".join(logs.output), "Cut to 100%\\..*lacks 2")
 
     def test_waiting_tolerates_newer_nodes(self) -> None:

@@ -69,12 +69,6 @@ impl Error {
         self
     }
 
-    /// Replaces the message, and keeps the exit code and the hints.
-    #[must_use]
-    pub(super) fn reworded(self, message: String) -> Self {
-        Self { message, ..self }
-    }
-
     /// Adds a hint that says how to fix the problem.
     #[must_use]
     pub fn hint(mut self, hint: impl Into<String>) -> Self {

@@ -10,6 +10,7 @@ pub mod help;
 mod library;
 mod man_pages;
 pub mod manual;
+mod missing;
 mod notify;
 pub mod output;
 mod playback;

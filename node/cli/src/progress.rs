@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use super::Shared;
 use crate::stall::Stall;
-use crate::table;
 use crate::upload::events::{ExpectedVideo, UploadEvents};
+use crate::{output, table};
 
 /// Shortest time between two JSON lines of the same kind.
 const LINE_EVERY: Duration = Duration::from_millis(500);
@@ -33,6 +33,8 @@ pub struct Bars {
     whole: ProgressBar,
     is_json: bool,
     is_watched: bool,
+    /// The file that the command writes, which can be standard output.
+    output: Option<PathBuf>,
     began: Instant,
     stall: Arc<Mutex<Stall>>,
 }
@@ -52,8 +54,17 @@ impl Bars {
             whole: ProgressBar::hidden(),
             is_json: shared.json,
             is_watched,
+            output: None,
             began: Instant::now(),
             stall: Arc::default(),
+        }
+    }
+
+    /// Like [`Self::new`], but events go to standard error if `output` is standard output.
+    pub(crate) fn for_output(shared: &Shared, output: &Path) -> Self {
+        Self {
+            output: Some(output.to_owned()),
+            ..Self::new(shared)
         }
     }
 
@@ -80,9 +91,16 @@ impl Bars {
         self.whole.finish_and_clear();
     }
 
-    /// Prints a line of text, unless the output is JSON.
+    /// Prints a line of text, or a `notice` event.
     pub(crate) fn say(&self, text: &str) {
-        if !self.is_json {
+        self.report(text, "notice", json!({ "message": text }));
+    }
+
+    /// Prints a line of text, or the `event` that stands for it.
+    pub(crate) fn report(&self, text: &str, event: &str, fields: Value) {
+        if self.is_json {
+            self.event(event, fields);
+        } else {
             self.suspend(|| print_notice(text));
         }
     }
@@ -107,8 +125,7 @@ impl Bars {
 
     /// Prints a warning as a line of text, or as a `warning` event.
     pub(crate) fn warn(&self, message: &str) {
-        self.say(message);
-        self.event("warning", json!({ "message": message }));
+        self.report(message, "warning", json!({ "message": message }));
     }
 
     /// Prints a detail message, but only on a terminal.
@@ -121,7 +138,7 @@ impl Bars {
     /// Prints a JSON line, if the output is JSON.
     pub(crate) fn event(&self, event: &str, fields: Value) {
         if self.is_json {
-            print_event(json!({ "event": event }), fields);
+            self.print_event(json!({ "event": event }), fields);
         }
     }
 
@@ -129,8 +146,15 @@ impl Bars {
     pub(crate) fn file_event(&self, path: &Path, event: &str, fields: Value) {
         if self.is_json {
             let path = path.display().to_string();
-            print_event(json!({ "event": event, "path": path }), fields);
+            self.print_event(json!({ "event": event, "path": path }), fields);
         }
+    }
+
+    fn print_event(&self, mut line: Value, fields: Value) {
+        if let (Some(line), Value::Object(fields)) = (line.as_object_mut(), fields) {
+            line.extend(fields);
+        }
+        output::report(self.output.as_deref(), line);
     }
 
     pub(crate) const fn is_json(&self) -> bool {
@@ -345,14 +369,6 @@ pub(crate) fn confirm(shared: &Shared, text: &str) {
     if !shared.json && table::is_terminal() {
         print_notice(text);
     }
-}
-
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-fn print_event(mut line: Value, fields: Value) {
-    if let (Some(line), Value::Object(fields)) = (line.as_object_mut(), fields) {
-        line.extend(fields);
-    }
-    println!("{line}");
 }
 
 fn style(template: &str) -> ProgressStyle {

@@ -13,6 +13,8 @@ mod recover;
 mod recovery_key;
 #[cfg(test)]
 mod reference;
+#[cfg(test)]
+mod result_tests;
 mod rotate_ca;
 mod serve;
 mod setup;
@@ -75,9 +77,9 @@ pub(crate) enum Command {
     Join(cluster::JoinArgs),
     /// Apply a configuration file to the running cluster.
     ///
-    /// Keys that the file omits return to their defaults. A file without any key, or one that lists
-    /// none of the cluster's nodes, is refused. A warning names each security or retention setting
-    /// that the file loosens.
+    /// Keys that the file omits return to their defaults, but a security or retention setting is
+    /// loosened only if the file sets it. A file without any key, or one that lists none of the
+    /// cluster's nodes, is refused.
     #[command(after_help = examples!("apply cluster.toml", "apply cluster.toml --dry-run"))]
     Apply(cluster::ApplyArgs),
     /// Back up the cluster's database to a file.

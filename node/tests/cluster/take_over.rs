@@ -70,7 +70,7 @@ fn a_card_is_recovered_from_an_archive() {
         let import = ["originals", "import", "nas", "--project", project];
         let output = reelmesh(&[&["--server", &url][..], &import].concat());
         let notices = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(notices.contains("Found no files"), !is_found, "{notices}");
+        assert_eq!(output.status.success(), is_found, "{notices}");
     }
 
     // The machine and the indexes are lost.

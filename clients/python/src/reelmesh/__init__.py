@@ -4,6 +4,7 @@ from .client import Client
 from .errors import (
     ApiError,
     Error,
+    IncompleteError,
     IncompletePullError,
     NetworkError,
     NotFoundError,
@@ -43,6 +44,7 @@ __all__ = [
     "Error",
     "Folder",
     "Grade",
+    "IncompleteError",
     "IncompletePullError",
     "Link",
     "Lut",

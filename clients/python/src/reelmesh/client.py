@@ -15,7 +15,7 @@ from urllib.parse import quote
 
 from . import legacy, pull
 from .download import log_warnings, save
-from .errors import Error, NotFoundError, UploadError
+from .errors import Error, IncompleteError, NotFoundError, UploadError
 from .frames import Pattern, parse_frame_rate
 from .ingest import Ingest, open_shot, warn_if_unattached
 from .listing import Listing, folder_name
@@ -35,7 +35,7 @@ from .models import (
     Video,
 )
 from .plan import Plan, PlannedShot, Planner
-from .sequence import Shot, expected_frames, frame_source, is_wav
+from .sequence import Shot, expected_frames, frame_source
 from .transport import Json, Request, Transport, body_of, log
 from .tus import File, Progress
 from .wait import until_rendered
@@ -52,8 +52,6 @@ ROUTES = {
     Stringout: "stringouts",
 }
 UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-# What `upload` and `upload_sequence` detect without `detect`.
-DEFAULT_DETECT = "audio,subtitles"
 # A plan takes 200,000 files, including the WAV files beside the frames.
 PLANNED_FILES = 200_000
 MOVED_AT_ONCE = 200
@@ -104,8 +102,8 @@ class Client:
     ) -> Video:
         """Uploads a file, or a sequence such as `sh010.####.exr`. Call it again to resume an interrupted upload.
 
-        `into` is the path of a folder in the project. `detect` is `all`, `none`, or a list such as `audio,duplicates`.
-        `progress` is called with the bytes sent and the total.
+        `into` is the path of a folder in the project. `detect` is `all` (the default), `none`, or a list such as
+        `audio,duplicates`. `progress` is called with the bytes sent and the total.
         """
         path = Path(path)
         if not path.exists() and Pattern.parse(path.name):
@@ -140,15 +138,19 @@ class Client:
         merge_folders: bool = False,
         into: str | None = None,
         detect: str | None = None,
+        partial: bool = False,
         progress: Progress | None = None,
     ) -> Video:
         """Uploads the new and changed frames of a sequence, and the WAV file with its name.
 
         `frames` selects some of them, and `expect` is the finished shot's frames, such as `1001-1100`.
         `folder` replaces the folder's path as the shot's identity.
+        If frames are missing or unfinished, it uploads the others and then raises `UploadError`, unless `partial`.
         """
         if (view and lut) or (lut_input and not lut) or (merge_folders and not folder):
             raise ValueError("`lut` excludes `view`, `lut_input` needs `lut`, and `merge_folders` needs `folder`.")
+        # An iterator can be read only once.
+        expect = expect if expect is None or isinstance(expect, str) else list(expect)
         shot, cdl = Shot.find(Path(pattern), frames), _read_grade(grade)
         settings = _present(
             frame_rate=None if fps is None else parse_frame_rate(fps),
@@ -175,13 +177,14 @@ class Client:
             video = self._graded(opened["video"], cdl)
             is_later_task = frames is not None and not opened["is_new"]
             legacy.send_shot(self._http, shot, video, folder, progress, is_later_task=is_later_task)
+            shot.check(expect, set(), partial=partial)
             return self.get_video(video)
 
-        options = _options(f"{DEFAULT_DETECT},sequences" if detect is None else detect, into, fields)
+        options = _options(detect, into, fields)
         planner = Planner(self._http, listing, {**options, "pattern": shot.path.name, "source_name": folder or None})
         # Opening can be refused, and the WAV file must not have joined the shot by then.
         planned = _only_shot(planner.preview(project_id), shot)
-        if planned.data["is_duplicate"] and detect is not None:
+        if planned.data["is_duplicate"]:
             video_id = self._with_fields(planned.data["video"], fields).id
             if settings or expect is not None:
                 log.warning("%s is already in the library, and keeps its settings and expected frames.", pattern)
@@ -191,10 +194,11 @@ class Client:
         # Set the grade first, so that the frames are rendered only once.
         video = self._graded(video_id, cdl)
         plan = planner.prepare(video.project_id)
-        ingest = Ingest(self._http, plan, waits=detect is not None)
+        ingest = Ingest(self._http, plan)
         for audio in plan.files:
             ingest.send_file(audio, None)
         ingest.send_shot(_only_shot(plan, shot), video.id, progress)
+        shot.check(expect, ingest.unfinished, partial=partial)
         return self.get_video(video)
 
     def upload_folder(
@@ -205,15 +209,17 @@ class Client:
         into: str | None = None,
         detect: str = "all",
         fields: Mapping[str, str] | None = None,
+        partial: bool = False,
         progress: Progress | None = None,
     ) -> list[Video]:
         """Uploads a folder or a camera card, and returns its items, including those that were already stored.
 
         Call it again to resume. If some files fail, it uploads the others and then raises `UploadError`.
+        `partial` accepts skipped files, and those that only a checksum file lists.
         """
         listing = Listing.of_folder(Path(path))
         plan = Planner(self._http, listing, _options(detect, into, fields)).prepare(self._project_id(project))
-        result = Ingest(self._http, plan, waits=True).send_folder(listing, progress)
+        result = Ingest(self._http, plan).send_folder(listing, progress)
         warn_if_unattached(self._http, result.roles)
 
         items = {}
@@ -223,7 +229,7 @@ class Client:
                 video = self._with_fields(video_id, None if role == "shot_audio" else fields)
                 items[video.id] = video
 
-        result.check()
+        result.check(partial=partial)
         if not result.roles:
             raise UploadError("no_files", f"{path} has no files to upload. Check that its volume is mounted.")
         return list(items.values())
@@ -407,25 +413,32 @@ class Client:
         out_frame_number: int | None = None,
         name: str | None = None,
         render: bool = False,
+        mode: str | None = None,
         original_quality: bool = False,
         preset: str | None = None,
         idempotency_key: str | None = None,
     ) -> Subclip:
         """Frames count from 0, or are timecodes; frame numbers are the shot's own. The out point is exclusive.
 
-        With `original_quality`, its file keeps the original's format. `preset` encodes it, such as with `prores-hq`.
+        Its file has the original's quality, or is encoded if you can't download originals. To choose a format, pass
+        a `mode` such as `encode`, a `preset` such as `prores-hq`, or `original_quality`, which never falls back.
         """
         points = _points(in_frame, out_frame, in_frame_number, out_frame_number)
-        body = _present(name=name, render=render, **points, **_quality(original_quality, preset))
-        return Subclip.parse(self._http.change("POST", f"{_route(video)}/clips", body, key=idempotency_key))
+        body = _present(name=name, render=render, **points, **_quality(mode, original_quality, preset))
+        return _subclip(self._http.change("POST", f"{_route(video)}/clips", body, key=idempotency_key))
 
     def render_subclip(
-        self, subclip: Subclip | str, *, original_quality: bool = False, preset: str | None = None
+        self,
+        subclip: Subclip | str,
+        *,
+        mode: str | None = None,
+        original_quality: bool = False,
+        preset: str | None = None,
     ) -> Subclip:
-        """Starts rendering its file. `original_quality` or `preset` changes the subclip's format first."""
-        if change := _quality(original_quality, preset):
+        """Starts rendering its file. `mode`, `original_quality` or `preset` changes the subclip's format first."""
+        if change := _quality(mode, original_quality, preset):
             self._http.change("PATCH", _route(subclip, Subclip), change)
-        return Subclip.parse(self._http.change("POST", f"{_route(subclip, Subclip)}/render"))
+        return _subclip(self._http.change("POST", f"{_route(subclip, Subclip)}/render"))
 
     def pull(
         self,
@@ -474,8 +487,23 @@ class Client:
         """Starts rendering an edit proxy or a review file, unless the video has a current one with this preset."""
         return Proxy.parse(self._http.change("POST", f"{_route(video)}/proxies", _present(preset=preset)))
 
-    def download(self, item: Video | Subclip | Proxy | str, path: FilePath, *, overwrite: bool = False) -> Path:
-        """Saves a rendered subclip or proxy, or a video's original. That of a sequence is a ZIP archive."""
+    def download(
+        self, item: Video | Subclip | Proxy | str, path: FilePath, *, overwrite: bool = False, partial: bool = False
+    ) -> Path:
+        """Saves a rendered subclip or proxy, or a video's original. That of a sequence is a ZIP archive.
+
+        A recording of several files needs a path that ends with `.zip`, or `partial` for only its first file.
+        """
+        video = None if isinstance(item, (Subclip, Proxy)) else self.get_video(item)
+        if video and (parts := video.data.get("parts")):
+            if Path(path).suffix.lower() == ".zip":
+                request = Request("POST", "/archive.zip", data={"videos": video.id})
+                return save(self._http, request, Path(path), overwrite, accepts_less=partial)
+            if not partial:
+                names = ", ".join(part["filename"] for part in parts)
+                detail = f"{video.filename} continues in {names}. Save it as a .zip file, or pass partial=True."
+                raise IncompleteError("download_incomplete", detail)
+
         route = f"{_route(item)}/{'download' if isinstance(item, (Subclip, Proxy)) else 'original'}"
         return save(self._http, Request("GET", route), Path(path), overwrite)
 
@@ -486,15 +514,16 @@ class Client:
         path: FilePath,
         *,
         overwrite: bool = False,
+        partial: bool = False,
         **options: object,
     ) -> Path:
         """Saves subclips and comments, or a string-out, in a format such as `edl`, with the route's `options`."""
-        params = {"format": format, **options}
+        params = {"format": format, "bom": format == "csv" or None, **options}
         if isinstance(videos, (Video, Stringout, str)):
             request = Request("GET", f"{_route(videos)}/export", params)
         else:
             request = Request("GET", "/export", {"videos": ",".join(map(_id, videos)), **params})
-        return save(self._http, request, Path(path), overwrite)
+        return save(self._http, request, Path(path), overwrite, accepts_less=partial)
 
     # Colour
 
@@ -542,6 +571,7 @@ class Client:
         idempotency_key: str | None = None,
         save_as: FilePath | None = None,
         overwrite: bool = False,
+        partial: bool = False,
     ) -> Json:
         """Calls a route below `/api/v1`, and returns its JSON, its bytes, or the path of the saved file.
 
@@ -552,7 +582,7 @@ class Client:
             headers["Idempotency-Key"] = idempotency_key
         request = Request(method.upper(), route, params or {}, json, data, headers)
         if save_as is not None:
-            return save(self._http, request, Path(save_as), overwrite, request.can_retry)
+            return save(self._http, request, Path(save_as), overwrite, request.can_retry, accepts_less=partial)
         response = self._http.retry(lambda: self._http.send(request), request.can_retry)
         log_warnings(response, route)
         return body_of(response)
@@ -579,14 +609,12 @@ class Client:
         if not file.size or legacy.is_needed(self._http, detect, into):
             return legacy.upload_file(self._http, path, project_id, fields, None, progress)
 
-        default = f"{DEFAULT_DETECT},duplicates" if project_id else DEFAULT_DETECT
-        options = _options(default if detect is None else detect, into, fields)
-        # Shots can share a WAV file, because its video is matched to each of its folders.
-        options["ignores_source"] = detect is None and is_wav(path)
         listing = Listing.of_files(path.parent, [file])
-        plan = Planner(self._http, listing, options).prepare(project_id)
-        ingest = Ingest(self._http, plan, waits=detect is not None)
+        plan = Planner(self._http, listing, _options(detect, into, fields)).prepare(project_id)
+        ingest = Ingest(self._http, plan)
 
+        if ingest.unfinished:
+            raise UploadError("no_files", f"{path} is incomplete, and may still be rendering.")
         if plan.shots:
             video_id = open_shot(self._http, plan, plan.shots[0], listing)
             ingest.send_shot(plan.shots[0], video_id, progress)
@@ -594,7 +622,9 @@ class Client:
             video_id = ingest.send_file(plan.files[0], progress)
             warn_if_unattached(self._http, {video_id: plan.files[0].role})
         else:
-            raise UploadError("no_files", " ".join(plan.warnings))
+            raise UploadError(
+                "no_files", " ".join([*plan.warnings, *(f"{path}: {why}." for why in plan.skipped.values())])
+            )
         return video_id
 
     def _with_fields(self, video_id: str, fields: Mapping[str, str] | None) -> Video:
@@ -663,9 +693,9 @@ def _folder_route(folder: Folder) -> str:
     return f"/projects/{folder.project_id}/folders/{folder.id}"
 
 
-def _options(detect: str, into: str | None, fields: Mapping[str, str] | None) -> dict[str, Any]:
+def _options(detect: str | None, into: str | None, fields: Mapping[str, str] | None) -> dict[str, Any]:
     """The options of a plan. As in `set_fields`, a field can be `None`."""
-    return {"detect": detect, "into_path": into or "", "fields": _present(**(fields or {}))}
+    return {"detect": detect or "all", "into_path": into or "", "fields": _present(**(fields or {}))}
 
 
 def _only_shot(plan: Plan, shot: Shot) -> PlannedShot:
@@ -697,11 +727,18 @@ def _points(start: int | str | None, end: int | str | None, first: int | None, a
     }
 
 
-def _quality(original_quality: bool, preset: str | None) -> dict[str, Any]:
-    """Leaves out the defaults, which older nodes would reject as unknown fields."""
-    if original_quality and preset:
-        raise ValueError("`original_quality` excludes `preset`.")
-    return _present(original_quality=original_quality or None, preset=preset)
+def _quality(mode: str | None, original_quality: bool, preset: str | None) -> dict[str, Any]:
+    choice = _present(mode=mode, original_quality=original_quality or None, preset=preset)
+    if len(choice) > 1:
+        raise ValueError("`mode`, `original_quality` and `preset` exclude each other.")
+    return choice
+
+
+def _subclip(data: Json) -> Subclip:
+    """Logs the warnings, because only this response says that a permission limits the quality."""
+    for warning in data.get("warnings", []):
+        log.warning("%s: %s", data["name"], warning)
+    return Subclip.parse(data)
 
 
 def _grade_values(cdl: Mapping[str, Any]) -> list[float]:

@@ -15,7 +15,7 @@ from urllib.parse import unquote
 import requests
 from blake3 import blake3
 
-from .errors import Error, NetworkError
+from .errors import Error, IncompleteError, NetworkError
 from .transport import Request, Transport, is_temporary, log, network_error
 
 BLOCK_BYTES = 1 << 20
@@ -55,7 +55,13 @@ class Digest:
 
 
 def save(
-    http: Transport, request: Request, path: Path, overwrite: bool, can_retry: Callable[[Error], bool] = is_temporary
+    http: Transport,
+    request: Request,
+    path: Path,
+    overwrite: bool,
+    can_retry: Callable[[Error], bool] = is_temporary,
+    *,
+    accepts_less: bool = False,
 ) -> Path:
     if path.is_dir():
         raise IsADirectoryError(errno.EISDIR, "This is a folder; add a file name", str(path))
@@ -66,7 +72,7 @@ def save(
     partial = path.with_name(f".reelmesh-{uuid.uuid4().hex}.part")
     try:
         with partial.open("xb") as file:
-            http.retry(lambda: _receive(http, request, file, path), can_retry)
+            http.retry(lambda: _receive(http, request, file, path, accepts_less), can_retry)
             file.flush()
             os.fsync(file.fileno())
         if overwrite:
@@ -132,13 +138,17 @@ def log_warnings(response: requests.Response, name: object) -> None:
     if remarks := response.headers.get("Reelmesh-Remarks"):
         log.warning("%s: %s", name, unquote(remarks))
     if count := response.headers.get("Reelmesh-Missing-Files"):
-        log.warning("%s: the archive lacks %s of its files; see MISSING FILES.txt in it.", name, count)
+        log.warning("%s lacks %s of the requested files.", name, count)
 
 
-def _receive(http: Transport, request: Request, file: BinaryIO, path: Path) -> None:
+def _receive(http: Transport, request: Request, file: BinaryIO, path: Path, accepts_less: bool) -> None:
     file.seek(0)
     file.truncate()
     with http.send(request, stream=True) as response:
+        if (count := response.headers.get("Reelmesh-Missing-Files")) and not accepts_less:
+            reasons = unquote(response.headers.get("Reelmesh-Remarks", "MISSING FILES.txt in it would list them."))
+            detail = f"{path} would lack {count} of the requested files. {reasons} Pass partial=True to save it anyway."
+            raise IncompleteError("download_incomplete", detail)
         file.writelines(_blocks(response, path))
         log_warnings(response, path)
 

@@ -35,7 +35,11 @@ class RenderError(Error):
     """A video, subclip or proxy failed to render."""
 
 
-class IncompletePullError(Error):
+class IncompleteError(Error):
+    """The result would lack something that was requested. `partial=True` accepts that."""
+
+
+class IncompletePullError(IncompleteError):
     """A pull lacks the frames of some events, which `pull.missing` lists. Its other files are saved."""
 
     pull: Pull

@@ -531,7 +531,19 @@ pub struct ArchiveSummary {
     /// Names of the videos that are left out because their original can't be read.
     #[serde(default)]
     pub unavailable: Vec<String>,
+    /// All files that the archive lacks, including unfinished uploads and proxies.
+    #[serde(default)]
+    pub missing: Vec<MissingFile>,
 }
 
-/// Response header of a ZIP archive that lacks originals. Its value is their number.
+/// A file that was requested, but is not in the archive.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MissingFile {
+    pub name: String,
+    /// A full sentence.
+    pub reason: String,
+}
+
+/// Response header of a ZIP archive that lacks files. Its value is their number.
 pub const MISSING_FILES_HEADER: &str = "reelmesh-missing-files";

@@ -1,5 +1,6 @@
 //! HTTP API client that fails over to another node if one does not respond.
 
+mod analysis;
 mod endpoint;
 mod lookup;
 pub(crate) mod matching;
@@ -171,7 +172,7 @@ impl Client {
 
     /// The body of `/readyz`, whatever its status; `None` if no node answers.
     pub async fn readiness<T: DeserializeOwned>(&self) -> Option<T> {
-        let body = self.node().readiness().await?;
+        let body = self.node().readiness(self.token).await?;
         unknown::parse(&body).ok()
     }
 
@@ -189,30 +190,28 @@ impl Client {
         self.exchange(&Request::get(path, query)).await
     }
 
-    /// Like [`Self::bytes`], but also returns the response header `name`.
+    /// Like [`Self::bytes`], but also returns the response headers.
     pub(crate) async fn bytes_with(
         &self,
         path: &str,
         query: &[(&str, String)],
-        name: &str,
-    ) -> Result<(Vec<u8>, Option<String>), Error> {
-        self.exchange_with(&Request::get(path, query), name).await
+    ) -> Result<(Vec<u8>, header::HeaderMap), Error> {
+        self.exchange_with(&Request::get(path, query)).await
     }
 
-    /// Posts `body`, and returns the response body with the header `name`.
+    /// Posts `body`, and returns the response body with its headers.
     pub(crate) async fn post_for_document(
         &self,
         path: &str,
         query: &[(&str, String)],
         body: &impl Serialize,
-        name: &str,
-    ) -> Result<(Vec<u8>, Option<String>), Error> {
+    ) -> Result<(Vec<u8>, header::HeaderMap), Error> {
         let request = Request {
             method: Method::POST,
             body: Some(json(body).into()),
             ..Request::get(path, query)
         };
-        self.exchange_with(&request, name).await
+        self.exchange_with(&request).await
     }
 
     /// Returns the file name in the `Content-Disposition` header of a download.
@@ -530,15 +529,11 @@ impl Client {
     async fn exchange_with(
         &self,
         request: &Request<'_>,
-        name: &str,
-    ) -> Result<(Vec<u8>, Option<String>), Error> {
+    ) -> Result<(Vec<u8>, header::HeaderMap), Error> {
         let attempt = async |node: &Endpoint| {
             let response = node.send(request, self.token).await?;
-            let value = response.headers().get(name);
-            let value = value
-                .and_then(|value| value.to_str().ok())
-                .map(str::to_owned);
-            Ok((node.body(response).await?, value))
+            let headers = response.headers().clone();
+            Ok((node.body(response).await?, headers))
         };
         self.with_failover(request, attempt).await
     }
@@ -937,7 +932,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("reel");
         let client = client(&[&first, &second]);
-        let mut part = Part::replacing(&file).unwrap();
+        let mut part = Part::named(&file, true).unwrap();
         client
             .download("/clips/1/download", &mut part)
             .await
@@ -949,7 +944,7 @@ mod tests {
         let (first, other) = (Node::new(half).await, Node::new(FINE).await);
         let client = self::client(&[&first, &other]);
         let error = client
-            .download("/clips/1/download", &mut Part::replacing(&file).unwrap())
+            .download("/clips/1/download", &mut Part::named(&file, true).unwrap())
             .await
             .unwrap_err();
         assert_eq!(error.kind(), Kind::Unreachable);

@@ -13,7 +13,9 @@ use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::client::places::Places;
+use crate::missing::{self, Missing};
 use crate::output::Part;
+use crate::progress::Bars;
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Subcommand)]
@@ -43,6 +45,8 @@ pub(crate) enum Action {
         /// Show what would be imported, without changing anything.
         #[arg(long)]
         dry_run: bool,
+        #[command(flatten)]
+        partial: missing::Args,
     },
     /// Save the grade of a video as a `.cdl` or `.cc` file.
     #[command(after_help = examples!("grades export sh010 -o sh010.cc"))]
@@ -52,7 +56,7 @@ pub(crate) enum Action {
         /// The file to write. It is a `.cdl` file unless its name ends in `.cc`.
         #[arg(short, long, value_name = "FILE", default_value = "-")]
         output: PathBuf,
-        /// Replace an existing file without asking.
+        /// Replace an existing file.
         #[arg(long)]
         force: bool,
     },
@@ -108,12 +112,22 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             project,
             all_matches,
             dry_run,
+            partial,
         } => {
             let project = match project {
                 Some(name) => Some(find_project(&client, &name).await?.id),
                 None => None,
             };
-            import(shared, &client, &files, project, all_matches, dry_run).await?;
+            import(
+                shared,
+                &client,
+                &files,
+                project,
+                all_matches,
+                dry_run,
+                partial,
+            )
+            .await?;
         }
         Action::Export {
             video,
@@ -127,7 +141,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             let query = [("format", if is_cc { "cc" } else { "cdl" }.to_owned())];
             let path = format!("/videos/{}/grade/export", video.id);
             let file = client.bytes(&path, &query).await?;
-            let mut part = Part::replacing(&output)?.asking(force);
+            let mut part = Part::named(&output, force)?;
             part.write(&file)?;
             part.commit()?;
         }
@@ -170,7 +184,6 @@ fn show(shared: &Shared, video: &Video, grade: Option<Cdl>) {
     });
 }
 
-/// Fails if no grade matches, because an edit normally has some events that aren't in the library.
 async fn import(
     shared: &Shared,
     client: &Client,
@@ -178,7 +191,9 @@ async fn import(
     project: Option<ProjectId>,
     all_matches: bool,
     dry_run: bool,
+    partial: missing::Args,
 ) -> Result<(), Error> {
+    let mut missing = Missing::new(&Bars::new(shared), partial);
     let mut has_match = false;
     for file in files {
         let mut query = vec![
@@ -204,9 +219,15 @@ async fn import(
             lines.push(format!("{} {verb} {count}.", file.display()));
             table::printable_lines(&lines)
         });
+
+        for grade in &result.grades {
+            if let Some(reason) = &grade.reason {
+                missing.add(&grade.name, reason);
+            }
+        }
     }
     if has_match {
-        return Ok(());
+        return missing.check("import", "grade");
     }
     Err(
         Error::new(Kind::NotFound, "no grade was matched to a video")

@@ -6,7 +6,8 @@ use api_types::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome}
 
 use super::timeline_import::read_file;
 use crate::client::Client;
-use crate::progress::print_notice;
+use crate::missing::{self, Missing};
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
@@ -24,6 +25,8 @@ pub(crate) struct Args {
     /// Show what would be imported, without changing anything.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -36,7 +39,17 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let path = format!("/videos/{}/markers/import", video.id);
     let result: MarkerList = client.post_file(&path, &query, list).await?;
     show(shared, &args, &result, frames.map_or(0, |it| it.first));
-    Ok(())
+
+    let mut missing = Missing::new(&Bars::new(shared), args.partial);
+    for marker in result
+        .markers
+        .iter()
+        .filter(|it| it.outcome == MarkerOutcome::Missed)
+    {
+        let name = format!("marker {:?}", marker.text);
+        missing.add(&name, marker.reason.as_deref().unwrap_or_default());
+    }
+    missing.check("import", "marker")
 }
 
 /// `first` is the number of the video's first frame.

@@ -15,7 +15,7 @@ use crate::library::filter::Filter;
 use crate::output::{self, Folder, Interrupt, Part, interruptible};
 use crate::progress::{Bars, confirm};
 use crate::render::estimate;
-use crate::{Error, Kind, Shared, examples, table};
+use crate::{Error, Kind, Shared, examples, missing, table};
 
 /// Time between two polls while a proxy renders.
 const POLL: Duration = Duration::from_millis(200);
@@ -85,16 +85,18 @@ pub(crate) struct CreateArgs {
     /// Name or ID of the video.
     #[arg(required_unless_present_any = ["card", "bin"])]
     video: Option<String>,
-    /// Create a proxy of each video from the card with this name or ID. Videos that can't have it, or
-    /// already have it, are skipped.
+    /// Create a proxy of each video from the card with this name or ID. Stills and audio files
+    /// are skipped.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["video", "output"])]
     card: Option<String>,
     /// Like --card, for the videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["video", "output"])]
     bin: Option<String>,
-    /// Wait until each proxy is ready or has failed.
+    /// Wait until each video is analysed, and its proxy is ready or has failed.
     #[arg(long)]
     wait: bool,
+    #[command(flatten)]
+    partial: missing::Args,
     /// Preset from `reelmesh proxies presets` [default: the project's preset, or prores-proxy].
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
@@ -102,7 +104,7 @@ pub(crate) struct CreateArgs {
     /// file gets the name that NLEs expect.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
-    /// Replace an existing file that has different content.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
 }
@@ -172,13 +174,21 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     let Some(name) = args.video else {
         let filter = Filter::of_card_and_bin(args.card, args.bin);
         return Box::pin(proxy_batch::create(
-            shared, client, &filter, &new, args.wait,
+            shared,
+            client,
+            &filter,
+            &new,
+            args.wait,
+            args.partial,
         ))
         .await;
     };
 
     let video = {
-        let video = client.video(&name).await?;
+        let mut video = client.video(&name).await?;
+        if args.wait || args.output.is_some() {
+            video = Box::pin(client.analysed(&Bars::new(shared), video)).await?;
+        }
         crate::library::sequence::print_warnings(&video);
         video.id
     };
@@ -235,7 +245,7 @@ async fn save(
 ) -> Result<(Proxy, PathBuf), Error> {
     let mut interrupt = Interrupt::listen();
     let named = (!output::is_folder(path))
-        .then(|| Part::replacing(path).map(|part| part.asking(force)))
+        .then(|| Part::named(path, force))
         .transpose()?;
     // Not interruptible: the rollback needs the id in the response.
     let (proxy, is_new) = client.make_proxy(shared, video, new).await?;
@@ -246,7 +256,7 @@ async fn save(
             let proxy = client.wait_until_rendered(shared, proxy).await?;
             client.download(&source, &mut part).await?;
             part.commit()?;
-            format::check_extension(path, &proxy.filename);
+            format::check_extension(path, &proxy.filename)?;
             return Ok((proxy, path.to_owned()));
         }
         let (folder, name) = (

@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use api_types::editing::proxy::{NewProxy, Proxy, ProxyStatus};
 use api_types::estimate::CardProgress;
-use api_types::library::video::Video;
+use api_types::library::video::{Video, VideoStatus};
+use protocol::search::MediaKind;
 use serde_json::json;
 
 use super::proxy::{describe, estimate_of};
 use crate::client::Client;
 use crate::library::filter::Filter;
 use crate::library::ls;
-use crate::library::outcomes::Outcomes;
+use crate::missing::{self, Missing};
 use crate::progress::Bars;
 use crate::render::estimate;
 use crate::{Error, Kind, Shared, output, table};
@@ -25,17 +26,18 @@ pub(super) async fn create(
     filter: &Filter,
     new: &NewProxy,
     waits: bool,
+    partial: missing::Args,
 ) -> Result<(), Error> {
+    let bars = Bars::new(shared);
     let parameters = Box::pin(filter.parameters(client)).await?;
-    let mut videos = Box::pin(ls::find(client, &parameters, usize::MAX)).await?;
+    let mut videos = Box::pin(find(client, &bars, &parameters, waits)).await?;
     if videos.is_empty() {
         return Err(Error::new(Kind::NotFound, "no videos match"));
     }
     // The scheduler starts with the oldest video.
     videos.sort_by_key(|video| video.created_at);
 
-    let bars = Bars::new(shared);
-    let mut outcomes = Outcomes::new(shared, videos.len());
+    let mut missing = Missing::new(&bars, partial);
     let mut proxies = Vec::new();
     for video in &videos {
         let path = format!("/videos/{}/proxies", video.id);
@@ -48,13 +50,11 @@ pub(super) async fn create(
                 skip(&bars, video, "It already has this proxy.");
                 proxies.push(proxy);
             }
-            Err(error) if error.code() == "preset_not_found" => return Err(error),
-            Err(error) if error.code() == "video_not_probed" && video.error.is_some() => {
-                skip(&bars, video, "Its analysis failed.");
-            }
-            Err(error) if is_unsuitable(&error) => skip(&bars, video, &error.to_string()),
+            Err(error) if concerns_all(&error) => return Err(error),
+            Err(error) if !needs_proxy(video) => skip(&bars, video, &error.to_string()),
             Err(error) => {
-                outcomes.check::<()>(&video.filename, Err(error))?;
+                let fields = json!({ "video": video.id });
+                missing.add_with(&video.filename, &explain(video, &error), fields);
             }
         }
     }
@@ -62,23 +62,60 @@ pub(super) async fn create(
     if waits {
         let card = parameters.iter().find(|(name, _)| *name == "card");
         let card = card.map(|(_, id)| id.as_str());
-        Box::pin(wait(client, &bars, &proxies, card, &mut outcomes)).await?;
+        Box::pin(wait(client, &bars, &proxies, card, &mut missing)).await?;
     }
-    outcomes.finish()
+    missing.check("set of proxies", "file")
 }
 
-/// Whether the video can't have the proxy, for example because it is a still or isn't analysed yet.
-fn is_unsuitable(error: &Error) -> bool {
-    error.kind() == Kind::Usage || matches!(error.code(), "wrong_state" | "video_not_probed")
+/// Lists the videos. With `waits`, it does so after their analysis, which can join several files
+/// into one recording.
+async fn find(
+    client: &Client,
+    bars: &Bars,
+    parameters: &[(&'static str, String)],
+    waits: bool,
+) -> Result<Vec<Video>, Error> {
+    loop {
+        let videos = ls::find(client, parameters, usize::MAX).await?;
+        if !waits || videos.iter().all(|it| it.status != VideoStatus::Probing) {
+            return Ok(videos);
+        }
+
+        for video in videos {
+            match Box::pin(client.analysed(bars, video)).await {
+                // A deleted video isn't in the next list.
+                Err(error) if error.kind() != Kind::NotFound => return Err(error),
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Whether the other videos would fail in the same way.
+fn concerns_all(error: &Error) -> bool {
+    error.kind() == Kind::Unreachable || matches!(error.code(), "preset_not_found" | "forbidden")
+}
+
+fn needs_proxy(video: &Video) -> bool {
+    use MediaKind::{Audio, Document, Still};
+    !matches!(video.kind, Some(Audio | Still | Document))
+}
+
+/// Why `video` got no proxy.
+fn explain(video: &Video, error: &Error) -> String {
+    match (error.code(), video.status) {
+        ("video_not_probed", VideoStatus::Failed) => "Its analysis failed.".to_owned(),
+        ("video_not_probed", VideoStatus::Probing) => {
+            "It isn't analysed yet. Add --wait to wait for that.".to_owned()
+        }
+        _ => error.to_string(),
+    }
 }
 
 fn skip(bars: &Bars, video: &Video, reason: &str) {
-    bars.say(&table::printable(&format!(
-        "Skipped {}: {reason}",
-        video.filename
-    )));
+    let text = table::printable(&format!("Skipped {}: {reason}", video.filename));
     let fields = json!({ "video": video.id, "filename": video.filename, "reason": reason });
-    bars.event("skipped", fields);
+    bars.report(&text, "skipped", fields);
 }
 
 /// Waits for each proxy in turn, and shows the progress of `card` or else of the proxies.
@@ -87,12 +124,18 @@ async fn wait(
     bars: &Bars,
     proxies: &[Proxy],
     card: Option<&str>,
-    outcomes: &mut Outcomes,
+    missing: &mut Missing,
 ) -> Result<(), Error> {
     let status = bars.status_line();
     let mut ready = 0;
 
-    for Proxy { id, filename, .. } in proxies {
+    for Proxy {
+        id,
+        video_id,
+        filename,
+        ..
+    } in proxies
+    {
         let result = loop {
             let path = format!("/proxies/{id}");
             let proxy = match client.fetch_with_retry::<Proxy>(&path, &[]).await {
@@ -116,12 +159,16 @@ async fn wait(
             }
             tokio::time::sleep(POLL).await;
         };
-        let finished = bars.suspend(|| outcomes.check(filename, result))?;
-        ready += u64::from(finished.is_some());
+        match result {
+            Ok(()) => ready += 1,
+            Err(error) => {
+                missing.add_with(filename, &error.to_string(), json!({ "video": video_id }));
+            }
+        }
     }
 
     drop(status);
-    let all = estimate::proxies_ready(ready, proxies.len() as u64);
+    let all = estimate::proxies_ready(ready, ready + missing.count());
     bars.say(&format!("{all} ready"));
     Ok(())
 }

@@ -43,7 +43,7 @@ enum Action {
         subclip: SubclipId,
     },
     /// Create a subclip, and optionally download it.
-    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mp4", "subclips create A001C003.mxf --in 10 --out 38 --mode original -o shot.mov"))]
+    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mp4", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mp4"))]
     Create(CreateArgs),
     /// Download a subclip, rendering it first if necessary.
     ///
@@ -98,7 +98,7 @@ pub(crate) struct CreateArgs {
     /// Render the subclip and download it to this file.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
 }
@@ -138,8 +138,11 @@ pub(crate) async fn run_subclip(shared: &Shared, args: CreateArgs) -> Result<(),
 /// URL.
 async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let video = client.video(&args.video).await?;
+    let mut video = client.video(&args.video).await?;
     let file = args.output.as_deref();
+    if file.is_some() {
+        video = Box::pin(client.analysed(&Bars::new(shared), video)).await?;
+    }
     let new = new(&args, &video)?;
     crate::library::sequence::print_warnings(&video);
     let subclip = if let Some(file) = file {
@@ -252,15 +255,16 @@ async fn download(
     let client = Client::new(shared)?;
     let path = format!("/clips/{id}");
     let mut subclip: Subclip = client.fetch(&path, &[]).await?;
-    if !choice.accepts(&subclip) {
+    // A subclip without a file shows `smart`, although it would get the default format.
+    let is_virtual = subclip.status == SubclipStatus::Virtual;
+    if !choice.accepts(&subclip) || (is_virtual && choice.mode().is_some()) {
         let change = SubclipChange {
             mode: choice.mode(),
             original_quality: choice.is_original(),
             preset: choice.preset(),
             ..SubclipChange::default()
         };
-        let changed = client.send_json(Method::PATCH, &path, &change).await;
-        subclip = changed.map_err(quality::explain_older_node)?;
+        subclip = client.send_json(Method::PATCH, &path, &change).await?;
     }
     // Rendering may need a permission that downloading doesn't.
     if matches!(
@@ -337,7 +341,7 @@ async fn save(
     force: bool,
 ) -> Result<Subclip, Error> {
     let mut interrupt = Interrupt::listen();
-    let mut part = Part::replacing(file)?.asking(force);
+    let mut part = Part::named(file, force)?;
     // Not interruptible: the rollback needs the id in the response.
     let subclip = client.mark(video, new).await?;
     let path = format!("/clips/{}", subclip.id);
@@ -347,10 +351,10 @@ async fn save(
         let headers = client
             .download_observed(&source, &mut part, &mut |_| ())
             .await?;
-        part.commit()?;
         if let Some(name) = filename_in(&headers) {
-            format::check_extension(file, &name);
+            format::check_extension(file, &name)?;
         }
+        part.commit()?;
         Ok(subclip)
     };
     match interrupt.guard(Box::pin(work)).await {
@@ -372,7 +376,7 @@ fn new(args: &CreateArgs, video: &Video) -> Result<NewSubclip, Error> {
         out_frame_number: None,
         in_timecode,
         out_timecode,
-        mode: args.quality.mode().unwrap_or_default(),
+        mode: args.quality.mode(),
         original_quality: args.quality.is_original(),
         preset: args.quality.preset(),
         render: args.output.is_some(),
@@ -436,8 +440,7 @@ pub(crate) fn line(subclip: &Subclip) -> String {
 impl Client {
     async fn mark(&self, video: VideoId, new: &NewSubclip) -> Result<Subclip, Error> {
         let path = format!("/videos/{video}/clips");
-        let created = self.send_json(Method::POST, &path, new).await;
-        created.map_err(quality::explain_older_node)
+        self.send_json(Method::POST, &path, new).await
     }
 
     /// Waits until the subclip is rendered, and prints its warnings.

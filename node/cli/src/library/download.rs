@@ -1,12 +1,10 @@
 //! `reelmesh download`: downloads one video as a plain file, or several as a ZIP archive.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api_types::editing::proxy::{Proxies, ProxyStatus};
-use api_types::library::video::{ArchiveSummary, CardLocation, MISSING_FILES_HEADER, Video};
-use protocol::id::{CardId, ProjectId, VideoId};
-use protocol::name::folded;
+use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
+use protocol::id::{ProjectId, VideoId};
 use protocol::search::MediaKind;
 use protocol::sequence::set::FrameSet;
 use reqwest::header::HeaderMap;
@@ -15,6 +13,7 @@ use super::filter::Filter;
 use super::{download_all, download_mp4, ls, sequence};
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
+use crate::missing::{self, Missing};
 use crate::output::{self, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
@@ -49,11 +48,9 @@ pub(crate) struct Args {
     /// 1001,1005.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true, conflicts_with_all = ["proxies", "all"])]
     frames: Option<FrameSet>,
-    /// In a ZIP archive, put different files with the same name into separate folders instead of
-    /// numbering them, so that an NLE doesn't link to the wrong one. Nodes before 0.3.0 ignore this.
-    #[arg(long, conflicts_with_all = ["mp4", "all"])]
-    separate_names: bool,
-    /// Replace an existing file without asking.
+    #[command(flatten)]
+    partial: missing::Args,
+    /// Replace an existing file.
     #[arg(long)]
     force: bool,
     /// Download the whole library, or all of `--project`, to a folder: originals, all card files,
@@ -79,6 +76,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             project,
             &target,
             args.verify,
+            args.partial,
         ))
         .await;
     }
@@ -105,12 +103,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             output: args.output.as_deref().unwrap_or_else(|| Path::new(".")),
             rendition: args.rendition.as_deref(),
             force: args.force,
+            partial: args.partial,
         };
         return Box::pin(download.run(shared, &client, &videos)).await;
     }
     if let Some(folder) = frames_folder(&args, &videos)? {
         let (video, range) = (&videos[0], args.frames.as_ref());
-        let frames = sequence::download::run(shared, &client, video, range, &folder, args.force);
+        let frames = sequence::download::run(
+            shared,
+            &client,
+            video,
+            range,
+            &folder,
+            args.force,
+            args.partial,
+        );
         return Box::pin(frames).await;
     }
     Box::pin(save(shared, &client, &args, &videos, target)).await
@@ -166,7 +173,7 @@ async fn save(
         return Err(Error::new(Kind::Usage, message)
             .hint("use an ID from `reelmesh ls`, or download to a .zip file"));
     }
-    let mut part = Part::replacing(&target)?.asking(args.force);
+    let mut part = Part::named(&target, args.force)?;
     let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
     let media = if args.proxies { "proxies" } else { "originals" };
     let form = format!("media={media}&videos={}", ids.join(","));
@@ -175,22 +182,24 @@ async fn save(
         .post_form("/archive", &format!("{form}&summary=true"))
         .await?;
     let left_out = ids.len() as u64 - summary.files;
-    let bars = Bars::new(shared);
-    let unfinished = left_out.saturating_sub(summary.unavailable.len() as u64);
-    if unfinished > 0 {
-        bars.say(&format!(
-            "Skipped {} with no finished {}.",
-            table::count(unfinished, "video"),
-            if args.proxies { "proxy" } else { "upload" }
-        ));
+    let bars = Bars::for_output(shared, &target);
+    let mut missing = Missing::new(&bars, args.partial);
+    if is_plain && !args.proxies {
+        for other in &videos[0].parts {
+            let reason = "The recording consists of several files. To get all of them, download it to a .zip file.";
+            missing.add(&other.filename, reason);
+        }
+        // A file with the recording's name would be taken for all of it.
+        missing.check("download", "file")?;
+    } else {
+        for file in &summary.missing {
+            missing.add(&file.name, &file.reason);
+        }
     }
     if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
         bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
     }
-    warn_of_numbering(&bars, videos, args);
-    if is_plain && summary.parts > 0 {
-        bars.say("This recording consists of several files, and only the first is saved. To get all of them, download it to a .zip file.");
-    }
+
     let (files, size_bytes) = match videos {
         [video] if is_plain && summary.parts > 0 => (1, video.size_bytes),
         _ => (summary.files + summary.parts, summary.size_bytes),
@@ -204,12 +213,9 @@ async fn save(
         let source = source(client, &videos[0], args.proxies).await?;
         client.download_observed(&source, &mut part, &mut see).await
     } else {
-        let path = if args.separate_names {
-            "/archive?separate_names=true"
-        } else {
-            "/archive"
-        };
-        client.download_form(path, &form, &mut part, &mut see).await
+        client
+            .download_form("/archive", &form, &mut part, &mut see)
+            .await
     }?;
     progress.clear();
     part.commit()?;
@@ -220,56 +226,15 @@ async fn save(
         output::report(Some(&target), line);
     } else {
         let files = table::count(files, "file");
-        let skipped = if args.proxies && left_out > 0 {
-            let videos = table::count(left_out, "video");
-            format!(" Skipped: {videos} with no finished proxy.")
-        } else {
-            String::new()
-        };
-        output::report(
-            Some(&target),
-            format!("Downloaded {files} to {name}.{skipped}"),
-        );
+        output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
+
+    missing.check("download", "file")?;
+    if args.partial.is_accepted() {
+        return Ok(());
+    }
+    // A file can have become unavailable after the summary.
     check_complete(&headers)
-}
-
-/// Warns if the ZIP file numbers files or folders, which an exported timeline doesn't link to.
-fn warn_of_numbering(bars: &Bars, videos: &[Video], args: &Args) {
-    // Files on cards are in their cards' folders.
-    let loose = videos.iter().filter(|video| video.cards.is_empty());
-    let names: Vec<&str> = loose.map(|video| video.filename.as_str()).collect();
-    if !args.separate_names && has_equal_names(&names, args.proxies) {
-        bars.say("Files with the same name are numbered, so an exported timeline may not find the right one. To put them into separate folders, add --separate-names.");
-    }
-
-    if has_equal_cards(videos.iter().filter_map(|video| video.cards.first())) {
-        let advice = if args.proxies && !args.separate_names {
-            "To keep proxies with the same path apart, add --separate-names."
-        } else {
-            "Check their clips when you relink."
-        };
-        bars.say(&format!("Different cards have the same name, so an exported timeline may not find the right files in the ZIP file. {advice}"));
-    }
-}
-
-/// Whether two of these originals, or their proxies, have the same name.
-fn has_equal_names(filenames: &[&str], is_proxy: bool) -> bool {
-    let distinct: BTreeSet<String> = filenames
-        .iter()
-        .map(|name| match name.rsplit_once('.') {
-            Some((stem, _)) if is_proxy => folded(stem),
-            _ => folded(name),
-        })
-        .collect();
-    distinct.len() < filenames.len()
-}
-
-/// Whether different cards have the same name, so that a ZIP file numbers their folders.
-fn has_equal_cards<'a>(locations: impl Iterator<Item = &'a CardLocation>) -> bool {
-    let cards: BTreeMap<CardId, &str> = locations.map(|it| (it.card, it.name.as_str())).collect();
-    let names: Vec<&str> = cards.into_values().collect();
-    has_equal_names(&names, false)
 }
 
 /// Fails if the response headers of a ZIP file say that it lacks originals.
@@ -367,33 +332,4 @@ async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String
         )
     })?;
     Ok(format!("/proxies/{}/download", newest.id))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn equal_names_ignore_case_and_for_proxies_the_extension() {
-        assert!(has_equal_names(&["a.mov", "b.mov", "A.MOV"], false));
-        assert!(!has_equal_names(&["a.mov", "a.mxf"], false));
-        assert!(has_equal_names(&["a.mov", "a.mxf"], true));
-    }
-
-    #[test]
-    fn only_different_cards_can_have_equal_names() {
-        let on = |key: &str, name: &str| CardLocation {
-            card: CardId::of_key(key),
-            name: name.to_owned(),
-            path: "C1.MP4".to_owned(),
-        };
-        let locations = [
-            on("1", "A001"),
-            on("1", "A001"),
-            on("2", "A002"),
-            on("3", "a001"),
-        ];
-        assert!(!has_equal_cards(locations[..3].iter()));
-        assert!(has_equal_cards(locations.iter()));
-    }
 }

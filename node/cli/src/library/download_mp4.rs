@@ -5,12 +5,14 @@ use std::path::Path;
 
 use api_types::library::video::Video;
 use protocol::name;
+use protocol::search::MediaKind;
 
 use super::sequence;
 use crate::client::Client;
+use crate::missing::{self, Missing};
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared};
 
 /// The options of the download.
 #[derive(Debug)]
@@ -19,6 +21,7 @@ pub(super) struct Download<'a> {
     pub(super) output: &'a Path,
     pub(super) rendition: Option<&'a str>,
     pub(super) force: bool,
+    pub(super) partial: missing::Args,
 }
 
 impl Download<'_> {
@@ -35,22 +38,21 @@ impl Download<'_> {
                 .hint("use an ID from `reelmesh ls`, or end the path with / to name a folder"));
         }
         let bars = Bars::new(shared);
-        let mut failed = 0;
+        let mut missing = Missing::new(&bars, self.partial);
         for (video, name) in videos.iter().zip(filenames(videos)) {
             match Box::pin(self.save(shared, client, &bars, video, &name)).await {
                 // A still or an unfinished video doesn't stop the others.
                 Err(error) if videos.len() > 1 && error.kind() != Kind::Unreachable => {
-                    bars.warn(&format!("Skipped {}: {error}", video.filename));
-                    failed += 1;
+                    if video.kind == Some(MediaKind::Still) {
+                        bars.warn(&format!("Skipped {}: {error}", video.filename));
+                    } else {
+                        missing.add(&video.filename, &error.to_string());
+                    }
                 }
                 result => result?,
             }
         }
-        if failed > 0 {
-            let message = format!("{} could not be downloaded", table::count(failed, "video"));
-            return Err(Error::new(Kind::Failed, message));
-        }
-        Ok(())
+        missing.check("download", "video")
     }
 
     async fn save(
@@ -66,7 +68,7 @@ impl Download<'_> {
             Some(folder) => (self.output.join(name), folder.stage(name)?),
             None => (
                 self.output.to_owned(),
-                Part::replacing(self.output)?.asking(self.force),
+                Part::named(self.output, self.force)?,
             ),
         };
         let query = self.rendition.map(|name| format!("?rendition={name}"));

@@ -9,7 +9,8 @@ use crate::access::users::print;
 use crate::client::Client;
 use crate::client::places::Places;
 use crate::editing::timeline_import::read_file;
-use crate::progress::print_notice;
+use crate::missing::{self, Missing};
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
@@ -28,6 +29,8 @@ pub(crate) struct Args {
     /// Show the matches, without changing anything.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -59,7 +62,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
     }
     print(shared, &result, || summary(&result, args.dry_run));
-    Ok(())
+
+    let mut missing = Missing::new(&Bars::new(shared), args.partial);
+    for row in &result.rows {
+        if let Some(reason) = &row.reason {
+            missing.add(&format!("row {} ({})", row.row, row.name), reason);
+        }
+    }
+    missing.check("import", "row")
 }
 
 fn row(row: &FieldImportRow, import: &FieldImport, places: &Places) -> [String; 5] {

@@ -26,8 +26,13 @@ export function useBulkProxies(projects: readonly string[], load: () => Promise<
   const download = async () => {
     const videos = await load();
     const ids = videos.map(({ id }) => id);
-    const { files } = await downloadArchive(ids, "proxies", SELECTION.proxiesArchive(archiveName(videos)));
-    notify(SELECTION.proxiesDownloading(files));
+    const { files, missing } = await downloadArchive(
+      ids,
+      "proxies",
+      SELECTION.proxiesArchive(archiveName(videos)),
+    );
+    const started = SELECTION.proxiesDownloading(files);
+    notify(missing.length > 0 ? `${started} ${SELECTION.archiveLeftOut(missing.length)}` : started);
   };
   const presetItem = (preset: Preset) => ({
     key: preset.name,

@@ -282,7 +282,7 @@ export default {
     delete: "Löschen",
     clear: "Auswahl aufheben",
     archiveLeftOut: (number) =>
-      `${videos(number)} ausgelassen, weil das Original fehlt oder nicht erreichbar ist.`,
+      `Im Archiv ${number === 1 ? "fehlt" : "fehlen"} ${n(number, "Datei", "Dateien")}; siehe MISSING FILES.txt darin.`,
     asFile: "Originaldatei",
     openInTab: "In neuem Tab öffnen",
     copyLink: "Link kopieren",

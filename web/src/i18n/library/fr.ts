@@ -281,7 +281,7 @@ export default {
     delete: "Supprimer",
     clear: "Tout désélectionner",
     archiveLeftOut: (number) =>
-      `${n(number, "vidéo omise", "vidéos omises")}, car l’original est manquant ou inaccessible.`,
+      `Il manque ${n(number, "fichier", "fichiers")} dans l’archive (voir MISSING FILES.txt).`,
     asFile: "Fichier original",
     openInTab: "Ouvrir dans un nouvel onglet",
     copyLink: "Copier le lien",

@@ -136,10 +136,10 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         files,
         parts = 0,
         size_bytes,
-        unavailable,
+        missing,
       } = await downloadArchive(ids, "originals", archiveName(originals));
       const started = SELECTION.archiveDownloading(files + parts, bytes(size_bytes));
-      return unavailable.length > 0 ? `${started} ${SELECTION.archiveLeftOut(unavailable.length)}` : started;
+      return missing.length > 0 ? `${started} ${SELECTION.archiveLeftOut(missing.length)}` : started;
     });
   const downloadFiles = () =>
     downloadOriginals(async () => {

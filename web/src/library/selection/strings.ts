@@ -49,7 +49,7 @@ export const SELECTION = texts("SELECTION", {
   delete: "Delete",
   clear: "Clear selection",
   archiveLeftOut: (number: number) =>
-    `Left out ${count(number, "video")} whose original is missing or unreachable.`,
+    `The archive lacks ${count(number, "file")}; see MISSING FILES.txt in it.`,
   asFile: "Original file",
   openInTab: "Open in new tab",
   copyLink: "Copy link",

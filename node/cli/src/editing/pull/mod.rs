@@ -17,6 +17,7 @@ use protocol::id::SubclipId;
 use super::timeline_import;
 use crate::client::Client;
 use crate::client::transfer::cannot_write;
+use crate::missing::{self, Missing};
 use crate::output::mirror::Mirror;
 use crate::{Error, Kind, Shared};
 use folder::{Contents, LAYOUT};
@@ -49,9 +50,8 @@ pub(crate) struct Args {
     /// Show the files, their formats and the missing events, without rendering or writing anything.
     #[arg(long)]
     dry_run: bool,
-    /// Exit with 0 even if events are missing.
-    #[arg(long)]
-    partial: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -84,8 +84,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
 
     // The first request is not retried, so that a wrong address fails at once.
-    let planned = Box::pin(client.post_and_wait::<Pull>(ROUTE, &request)).await;
-    let mut pull = planned.map_err(explain_older_node)?;
+    let mut pull = Box::pin(client.post_and_wait::<Pull>(ROUTE, &request)).await?;
     let mut report = Report::new(shared);
     report.plan(&pull);
     for path in &contents.changed_paths {
@@ -101,17 +100,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         saved.map_err(|error| error.hint("run the same command again to continue"))?;
     }
 
-    let missing = report.finish(&pull, (!args.dry_run).then_some(root));
-    if missing == 0 || args.partial {
-        return Ok(());
-    }
-    Err(report::incomplete(missing))
-}
-
-fn explain_older_node(error: Error) -> Error {
-    if error.code() != "route_not_found" {
-        return error;
-    }
-    Error::new(Kind::Refused, "this node's version doesn't support pulls")
-        .hint("upgrade all nodes, then run `reelmesh cluster finalise`")
+    let mut missing = Missing::new(&report.bars, args.partial);
+    report.finish(&pull, (!args.dry_run).then_some(root), &mut missing);
+    missing.check("pull", "event")
 }

@@ -8,8 +8,9 @@ use api_types::editing::pull::{
 };
 use serde_json::json;
 
+use crate::missing::Missing;
 use crate::progress::Bars;
-use crate::{Error, Kind, Shared, output, table};
+use crate::{Shared, output, table};
 
 #[derive(Debug)]
 pub(super) struct Report {
@@ -97,39 +98,31 @@ impl Report {
         pull.missing.iter().cloned().chain(unsaved).collect()
     }
 
-    /// Prints the totals and the missing events, and returns the number of those. A dry run has no
-    /// `folder`.
-    pub(super) fn finish(&self, pull: &Pull, folder: Option<&Path>) -> u64 {
+    /// Prints the totals and the missing events. A dry run has no `folder`.
+    pub(super) fn finish(&self, pull: &Pull, folder: Option<&Path>, missing: &mut Missing) {
         match folder {
             Some(folder) => self.print_saved(folder),
             None => self.print("This was a dry run, so nothing was written."),
         }
 
-        let missing = self.missing(pull);
-        for event in &missing {
-            self.bars.say(&table::printable(&missing_line(event)));
-            let fields = json!({
-                "number": event.event,
-                "media": event.media,
-                "cause": event.cause,
-                "reason": event.reason,
-            });
-            self.bars.event("missing", fields);
+        for event in self.missing(pull) {
+            let fields =
+                json!({ "number": event.event, "media": event.media, "cause": event.cause });
+            missing.add_with(&event_name(&event), &event.reason, fields);
         }
 
         let summary = json!({
-            "complete": missing.is_empty(),
+            "complete": missing.count() == 0,
             "dry_run": folder.is_none(),
             "files": pull.files.len(),
             "existing": existing(pull),
             "downloaded": self.downloaded,
             "downloaded_bytes": self.downloaded_bytes,
             "unverified": self.unverified,
-            "missing": missing.len(),
+            "missing": missing.count(),
             "list": self.list,
         });
         self.bars.event("summary", summary);
-        missing.len() as u64
     }
 
     fn announce_originals(&mut self, pull: &Pull) {
@@ -161,9 +154,9 @@ impl Report {
 
     fn warn_once(&mut self, warning: &str) {
         if self.warnings.insert(warning.to_owned()) {
-            let line = format!("Warning: {warning}");
-            self.bars.say(&table::printable(&line));
-            self.bars.event("warning", json!({ "message": warning }));
+            let line = table::printable(&format!("Warning: {warning}"));
+            self.bars
+                .report(&line, "warning", json!({ "message": warning }));
         }
     }
 
@@ -190,13 +183,6 @@ impl Report {
             self.bars.suspend(|| output::report(None, line));
         }
     }
-}
-
-/// The error of a pull that lacks `missing` events.
-pub(super) fn incomplete(missing: u64) -> Error {
-    let events = table::count(missing, "missing event");
-    Error::new(Kind::Failed, format!("the pull is incomplete: {events}"))
-        .hint("fix the problems listed above and run the command again, or add --partial")
 }
 
 fn row(file: &PullFile) -> [String; 4] {
@@ -236,14 +222,13 @@ fn existing(pull: &Pull) -> usize {
         .count()
 }
 
-fn missing_line(missing: &MissingEvent) -> String {
-    let subject = match (missing.event.as_str(), missing.media.as_str()) {
-        ("", "") => String::new(),
-        ("", media) => format!("{media}: "),
-        (event, "") => format!("event {event}: "),
-        (event, media) => format!("event {event} ({media}): "),
-    };
-    format!("Missing: {subject}{}", missing.reason)
+fn event_name(missing: &MissingEvent) -> String {
+    match (missing.event.as_str(), missing.media.as_str()) {
+        ("", "") => "event".to_owned(),
+        ("", media) => media.to_owned(),
+        (event, "") => format!("event {event}"),
+        (event, media) => format!("event {event} ({media})"),
+    }
 }
 
 #[cfg(test)]
@@ -297,13 +282,14 @@ mod tests {
         report.fail("a.mov", "it broke off");
         report.fail("replaced.mov", "it has expired");
 
-        let lines: Vec<String> = report.missing(&pull()).iter().map(missing_line).collect();
+        let line = |event: &MissingEvent| format!("{}: {}", event_name(event), event.reason);
+        let lines: Vec<String> = report.missing(&pull()).iter().map(line).collect();
         assert_eq!(
             lines,
             [
-                "Missing: event 004 (B002): No match.",
-                "Missing: event 001 (A001.mxf): a.mov could not be downloaded: it broke off",
-                "Missing: event 002 (A001.mxf): a.mov could not be downloaded: it broke off",
+                "event 004 (B002): No match.",
+                "event 001 (A001.mxf): a.mov could not be downloaded: it broke off",
+                "event 002 (A001.mxf): a.mov could not be downloaded: it broke off",
             ]
         );
     }

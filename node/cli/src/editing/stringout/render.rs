@@ -12,8 +12,9 @@ use crate::client::Client;
 use crate::client::matching::Accept;
 use crate::editing::format;
 use crate::editing::subclip::print_warnings;
+use crate::missing::{self, Missing};
 use crate::output::{self, Part};
-use crate::progress::{Bars, Progress, print_notice};
+use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
 
 /// Time between two polls. Each response lists all items.
@@ -26,12 +27,14 @@ pub(super) struct Args {
     /// Download the MP4 to this file.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Replace an existing file without asking.
+    /// Replace an existing file.
     #[arg(long, requires = "output")]
     force: bool,
     /// Save the result as a new video in the string-out's project.
     #[arg(long)]
     as_video: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<(), Error> {
@@ -41,7 +44,17 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
         format!("/stringouts/{}", stringout.id),
     );
     // Fail before rendering if the file can't be written.
-    let part = file.map(Part::replacing).transpose()?;
+    let part = file.map(|file| Part::named(file, args.force)).transpose()?;
+    let bars = Bars::for_output(shared, file.unwrap_or_else(|| Path::new(".")));
+    let mut missing = Missing::new(&bars, args.partial);
+    for (item, number) in stringout.items.iter().zip(1..) {
+        if item.source.is_none() {
+            let reason = "Its video is unavailable, so it is rendered as a black and silent gap.";
+            missing.add(&format!("item {number}"), reason);
+        }
+    }
+    missing.check("string-out", "item")?;
+
     // Rendering needs a permission that downloading doesn't.
     if matches!(
         stringout.status,
@@ -49,19 +62,13 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
     ) {
         stringout = client.post_json(&format!("{path}/render"), &()).await?;
     }
-    if stringout.gap_count > 0 && !shared.json {
-        let gaps = table::count(stringout.gap_count, "gap");
-        print_notice(&format!(
-            "The string-out has {gaps}, which will be black and silent."
-        ));
-    }
     if stringout.status != SubclipStatus::Ready {
         format::print_expected(shared, stringout.format.as_ref());
     }
     let printed = warnings(&stringout);
     print_warnings(&stringout.name, &printed);
     let progress = Progress::new(
-        &Bars::new(shared),
+        &bars,
         Path::new(&stringout.name),
         &table::printable(&stringout.name),
         1000,
@@ -79,8 +86,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
         }
     };
     say(format!("Rendered string-out {:?}.", stringout.name));
-    if let Some((part, file)) = part.zip(file) {
-        let mut part = part.asking(args.force);
+    if let Some((mut part, file)) = part.zip(file) {
         client
             .download(&format!("{path}/download"), &mut part)
             .await?;

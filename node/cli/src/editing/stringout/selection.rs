@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use api_types::Page;
 use api_types::editing::stringout::{NewStringoutItem, SpokenSentence};
 use api_types::editing::timeline_import::{Import, ImportMatch};
-use api_types::library::video::Video;
+use api_types::library::video::{Video, VideoStatus};
 use protocol::id::{ProjectId, SubclipId};
 use protocol::media::probe::VideoTrack;
 
@@ -40,9 +40,9 @@ pub(super) struct Selection {
     /// Use the best candidate for events that need review.
     #[arg(long, requires = "timeline")]
     best_match: bool,
-    /// Leave out events that need review or have no match.
-    #[arg(long, requires = "timeline")]
-    matched_only: bool,
+    /// Leave out events that need review or have no match, and matching videos that aren't analysed.
+    #[arg(long, visible_alias = "matched-only")]
+    partial: bool,
     /// Always show the newest version of each video, including versions added later.
     #[arg(long)]
     follow_newest: bool,
@@ -109,7 +109,7 @@ impl Selection {
             let found = ls::find(client, &query, usize::MAX).await?;
             match &self.search {
                 Some(search) if self.sentences => sentences(client, &found, search).await?,
-                _ => self.items_of(&footage(found, has_kind)?)?,
+                _ => self.items_of(&footage(found, has_kind, self.partial)?)?,
             }
         } else {
             let mut videos = Vec::new();
@@ -216,14 +216,18 @@ impl Selection {
                 ..NewStringoutItem::default()
             });
         }
+        if import.unreadable_events > 0 {
+            let events = table::count(import.unreadable_events, "event");
+            unmatched.push(format!("{events} could not be read."));
+        }
         for notice in import.warnings.iter().chain(&unmatched) {
             print_notice(notice);
         }
-        if !unmatched.is_empty() && !self.matched_only {
+        if !unmatched.is_empty() && !self.partial {
             let count = table::count(unmatched.len() as u64, "event");
             let message = format!("{count} could not be matched, so nothing was added");
             return Err(Error::new(Kind::NotFound, message)
-                .hint("use --best-match to accept uncertain matches, or --matched-only to leave these events out"));
+                .hint("use --best-match to accept uncertain matches, or --partial to leave these events out"));
         }
         if items.is_empty() {
             let message = format!("no event in {} matches a video", file.display());
@@ -283,7 +287,20 @@ fn subclip(id: SubclipId) -> NewStringoutItem {
 }
 
 /// The search results to add. Stills and audio files count only if the search names their kind.
-fn footage(mut videos: Vec<Video>, has_kind: bool) -> Result<Vec<Video>, Error> {
+fn footage(mut videos: Vec<Video>, has_kind: bool, is_partial: bool) -> Result<Vec<Video>, Error> {
+    let unanalysed = videos
+        .iter()
+        .filter(|video| video.duration_frames.is_none() && video.status != VideoStatus::Kept);
+    let names: Vec<&str> = unanalysed.map(|video| video.filename.as_str()).collect();
+    if !names.is_empty() && !is_partial {
+        let message = format!(
+            "nothing was added, because these videos aren't analysed: {}",
+            names.join(", ")
+        );
+        return Err(Error::new(Kind::Failed, table::printable(&message))
+            .hint("wait for their analysis, or add --partial to leave them out"));
+    }
+
     let found = videos.len();
     videos.retain(|video| {
         let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);

@@ -9,14 +9,15 @@ use protocol::name;
 
 use crate::client::Client;
 use crate::output::{Folder, Part};
-use crate::progress::{Bars, print_notice};
-use crate::{Error, Kind, Shared};
+use crate::progress::Bars;
+use crate::{Error, Kind};
 
-/// Downloads the file of each subclip once it is rendered. The caller commits the files.
+/// Downloads the file of each subclip once it is rendered, and gives the events of a failed render
+/// a reason in `made`. The caller commits the files.
 pub(super) async fn download(
-    shared: &Shared,
+    bars: &Bars,
     client: &Client,
-    made: &ImportedSubclips,
+    made: &mut ImportedSubclips,
     folder: &Folder,
 ) -> Result<Vec<Part>, Error> {
     let mut known = BTreeSet::new();
@@ -28,16 +29,16 @@ pub(super) async fn download(
         .filter_map(|subclip| subclip.subclip_id)
         .filter(|id| known.insert(*id))
         .collect();
-    let bars = Bars::new(shared);
-    let (mut parts, mut taken, mut failed) = (Vec::new(), BTreeSet::new(), 0);
+    let (mut parts, mut taken) = (Vec::new(), BTreeSet::new());
     for (id, number) in ids.iter().zip(1..) {
         let subclip: Subclip = client.fetch(&format!("/clips/{id}"), &[]).await?;
-        let name = subclip.name.clone();
-        match client.rendered(&bars, subclip).await {
+        match client.rendered(bars, subclip).await {
             Ok(_) => {}
             Err(error) if error.kind() == Kind::Failed => {
-                print_notice(&format!("{name}: {error}"));
-                failed += 1;
+                let events = made.subclips.iter_mut();
+                for event in events.filter(|event| event.subclip_id == Some(*id)) {
+                    event.reason = Some(error.to_string());
+                }
                 continue;
             }
             Err(error) => return Err(error),
@@ -46,14 +47,8 @@ pub(super) async fn download(
         let filename = unique(&plain(&client.filename(&at).await?), &mut taken);
         let mut part = folder.stage(&filename)?;
         client.download(&at, &mut part).await?;
-        bars.say(&format!("{number} of {}: {filename}", ids.len()));
+        bars.detail(&format!("{number} of {}: {filename}", ids.len()));
         parts.push(part);
-    }
-    if failed > 0 {
-        let message = format!("{failed} of {} files could not be rendered", ids.len());
-        return Err(Error::new(Kind::Failed, message).hint(
-            "no files were written; try another --mode, or remove these events from the timeline",
-        ));
     }
     Ok(parts)
 }

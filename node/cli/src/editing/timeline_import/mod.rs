@@ -12,11 +12,12 @@ use api_types::editing::timeline_import::{
 use serde_json::json;
 
 use super::export;
-use super::quality::{QualityArgs, explain_older_node};
+use super::quality::QualityArgs;
 use crate::client::Client;
 use crate::client::places::Places;
+use crate::missing::{self, Missing};
 use crate::output::{self, Folder, Interrupt};
-use crate::progress::print_notice;
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, table};
 use media::interchange::Format;
 use media::interchange::ale::VideoFormat;
@@ -25,7 +26,6 @@ use media::interchange::ale::VideoFormat;
 const AT_ONCE: usize = 200;
 
 #[derive(Debug, clap::Args)]
-#[expect(clippy::struct_excessive_bools, reason = "each one is a flag")]
 pub(crate) struct Args {
     /// Timeline file to import: EDL, ALE, FCPXML, FCP 7 XML, OTIO, or a CSV file with columns such
     /// as File, In and Out.
@@ -47,9 +47,11 @@ pub(crate) struct Args {
     /// Render each event as a file, and download it into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
-    /// Replace existing files that have different content.
+    /// Replace existing files.
     #[arg(long)]
     force: bool,
+    #[command(flatten)]
+    partial: missing::Args,
     #[command(flatten)]
     quality: QualityArgs,
     /// Write a new timeline in this format instead of creating subclips. It has only cuts, and
@@ -70,9 +72,10 @@ pub(crate) struct Args {
     /// Format of the Media Composer project that imports the ALE [default: 1080].
     #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
     ale_video_format: Option<String>,
-    /// Keep reel names of up to 32 characters in an EDL, instead of 8.
-    #[arg(long)]
-    long_reels: bool,
+    /// Keep reel names of up to 32 characters in an EDL. With `=false`, those with more than 8 are
+    /// replaced [default: only if a reel needs it].
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    long_reels: Option<bool>,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -102,25 +105,37 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         cuts,
         handles: args.handles,
         files: args.files.is_some(),
-        mode: args.quality.mode().unwrap_or_default(),
+        mode: args.quality.mode(),
         original_quality: args.quality.is_original(),
         preset: args.quality.preset(),
         title: import.title.clone(),
     };
     let mut made = None;
     let mut files = Vec::new();
-    let mut incomplete = 0;
+    let bars = Bars::for_output(
+        shared,
+        args.output.as_deref().unwrap_or_else(|| Path::new(".")),
+    );
+    let mut missing = Missing::new(&bars, args.partial);
     if let (Some(format), Some(output)) = (&args.format, &args.output) {
-        write(&client, &args, format, output, &request).await?;
+        write(&client, &args, format, output, &request, &mut missing).await?;
         files.push(output.clone());
     } else if !args.dry_run {
-        let applied = apply(shared, &client, &args, &request).await?;
+        let applied = apply(&bars, &client, &args, &request).await?;
         files = applied.files;
-        incomplete = applied.incomplete;
         made = Some(applied.made);
     }
-    print_summary(shared, &args, &import, made.as_ref(), &files, incomplete);
-    Ok(())
+
+    print_summary(shared, &args, &import, made.as_ref(), &files);
+    for (name, reason) in skipped(&import, made.as_ref()) {
+        missing.add(&name, &reason);
+    }
+    missing.add_several(
+        import.unreadable_events,
+        "event",
+        "The timeline is unreadable there.",
+    );
+    missing.check("import", "item")
 }
 
 /// Reads a timeline file. Final Cut Pro can also export a bundle, which is a folder that contains
@@ -188,13 +203,11 @@ fn sure(line: &ImportLine) -> Option<ImportCut> {
 struct Applied {
     made: ImportedSubclips,
     files: Vec<PathBuf>,
-    /// Number of matched events that got no subclip, or no file although files were requested.
-    incomplete: usize,
 }
 
 /// Creates the subclips, files and markers. If that fails, the new subclips are deleted again.
 async fn apply(
-    shared: &Shared,
+    bars: &Bars,
     client: &Client,
     args: &Args,
     request: &ImportCuts,
@@ -204,8 +217,8 @@ async fn apply(
         new_subclips: 0,
         new_markers: 0,
         subclips: Vec::new(),
+        warnings: Vec::new(),
     };
-    let mut incomplete = 0;
     let work = async {
         for cuts in request.cuts.chunks(AT_ONCE) {
             let cuts = cuts.iter().map(|cut| ImportCut {
@@ -216,10 +229,10 @@ async fn apply(
             let some = post(client, request, cuts.collect()).await?;
             made.new_subclips += some.new_subclips;
             made.subclips.extend(some.subclips);
+            made.warnings.extend(some.warnings);
             interrupt.guard(async { Ok(()) }).await?;
         }
-        // Counted now, because a marker that fails gives its event a reason too.
-        incomplete = count_incomplete(&request.cuts, &made);
+        made.warnings.dedup();
 
         let rest = async {
             let Some(root) = &args.files else {
@@ -228,7 +241,7 @@ async fn apply(
                     .map(|()| Vec::new());
             };
             let mut folder = Folder::new(root, args.force);
-            let mut parts = files::download(shared, client, &made, &folder).await?;
+            let mut parts = files::download(bars, client, &mut made, &folder).await?;
             folder.prepare(&mut parts).await?;
             add_markers(client, request, &mut made).await?;
             folder.commit(parts).await
@@ -236,11 +249,7 @@ async fn apply(
         interrupt.guard(Box::pin(rest)).await
     };
     match work.await {
-        Ok(files) => Ok(Applied {
-            made,
-            files,
-            incomplete,
-        }),
+        Ok(files) => Ok(Applied { made, files }),
         Err(error) => {
             let new = made
                 .subclips
@@ -252,15 +261,6 @@ async fn apply(
             Err(client.roll_back(&mut interrupt, &paths, error).await)
         }
     }
-}
-
-fn count_incomplete(cuts: &[ImportCut], made: &ImportedSubclips) -> usize {
-    cuts.iter()
-        .zip(&made.subclips)
-        .filter(|(cut, subclip)| {
-            !cut.markers_only && (subclip.subclip_id.is_none() || subclip.reason.is_some())
-        })
-        .count()
 }
 
 /// Creates the markers of the events. This comes last, because it cannot be rolled back.
@@ -300,8 +300,7 @@ async fn post(
         preset: request.preset.clone(),
         ..*request
     };
-    let made = client.post_json("/imports/clips", &some).await;
-    made.map_err(explain_older_node)
+    client.post_json("/imports/clips", &some).await
 }
 
 /// Writes the events as a new timeline.
@@ -311,6 +310,7 @@ async fn write(
     format: &str,
     file: &Path,
     request: &ImportCuts,
+    missing: &mut Missing,
 ) -> Result<(), Error> {
     let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
     query.extend(
@@ -323,15 +323,16 @@ async fn write(
             .clone()
             .map(|name| ("ale_video_format", name)),
     );
-    if args.long_reels {
-        query.push(("long_reels", "true".to_owned()));
-    }
-    let (document, warnings) = client
-        .post_for_document("/imports/list", &query, request, export::WARNINGS_HEADER)
+    query.extend(args.long_reels.map(|it| ("long_reels", it.to_string())));
+    query.push(("bom", (!output::is_stdout(file)).to_string()));
+
+    let (document, headers) = client
+        .post_for_document("/imports/list", &query, request)
         .await?;
-    if let Some(warnings) = warnings {
-        print_notice(&export::decoded(&warnings));
+    if let Some(warnings) = export::warnings(&headers) {
+        print_notice(&warnings);
     }
+    export::add_missing_proxies(&headers, missing);
     output::write(file, &document, args.force)
 }
 
@@ -391,29 +392,23 @@ fn show(args: &Args, import: &Import, places: &Places) {
     }
 }
 
-/// Prints what was created and how many events were skipped.
+/// Prints what was created.
 fn print_summary(
     shared: &Shared,
     args: &Args,
     import: &Import,
     made: Option<&ImportedSubclips>,
     files: &[PathBuf],
-    incomplete: usize,
 ) {
     if shared.json {
         let result = json!({ "import": import, "made": made, "files": files });
         output::report(args.output.as_deref(), result);
         return;
     }
-    for (subclip, line) in made
-        .iter()
-        .flat_map(|made| &made.subclips)
-        .zip(import.lines.iter().filter(|line| sure(line).is_some()))
-    {
-        if let Some(reason) = &subclip.reason {
-            print_notice(&format!("Event {}: {reason}", event_number(line)));
-        }
+    for warning in made.iter().flat_map(|made| &made.warnings) {
+        print_notice(&table::printable(&format!("Warning: {warning}")));
     }
+
     let cuts = import.lines.iter().filter_map(|line| confirmed(args, line));
     let cuts = cuts.count() as u64;
     let done = match (made, &args.output) {
@@ -444,34 +439,22 @@ fn print_summary(
         }
         _ => format!("Matched {}", table::count(cuts, "event")),
     };
-    let result = if args.files.is_some() {
-        "file"
-    } else {
-        "subclip"
-    };
-    let summary = format!("{done}. Skipped: {}.", skipped(import, incomplete, result));
-    output::report(args.output.as_deref(), summary);
+    output::report(args.output.as_deref(), format!("{done}."));
 }
 
-/// Counts the skipped events. `incomplete` events were matched, but got no `result`.
-fn skipped(import: &Import, incomplete: usize, result: &str) -> String {
-    let count = |target| {
-        let lines = import.lines.iter().filter(|line| line.matched == target);
-        lines.count()
-    };
-    let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));
-
-    let mut counts = vec![
-        format!("{doubtful} {}", table::term("needing review", "ambiguous")),
-        format!("{missing} {}", table::term("with no match", "missing")),
-    ];
-    if import.unreadable_events > 0 {
-        counts.push(format!("{} unreadable", import.unreadable_events));
+/// The name of each event that got no result, with the reason.
+fn skipped(import: &Import, made: Option<&ImportedSubclips>) -> Vec<(String, String)> {
+    let mut results = made.iter().flat_map(|made| &made.subclips);
+    let mut skipped = Vec::new();
+    for line in &import.lines {
+        let reason = match sure(line) {
+            Some(_) => results.next().and_then(|result| result.reason.as_deref()),
+            None => Some(line.reason.as_deref().unwrap_or("No video matches.")),
+        };
+        let name = format!("event {} ({})", event_number(line), line.media);
+        skipped.extend(reason.map(|reason| (name, reason.to_owned())));
     }
-    if incomplete > 0 {
-        counts.push(format!("{incomplete} with no {result}"));
-    }
-    counts.join(", ")
+    skipped
 }
 
 #[cfg(test)]
@@ -538,15 +521,18 @@ mod tests {
     }
 
     #[test]
-    fn the_summary_counts_events_that_got_no_file() {
+    fn unmatched_and_failed_events_are_missing() {
         let import = Import {
             format: "edl".to_owned(),
             title: None,
-            lines: vec![line(ImportMatch::Sure, None); 2],
+            lines: vec![
+                line(ImportMatch::Doubtful, Some("2 videos fit.")),
+                line(ImportMatch::Sure, None),
+                line(ImportMatch::Sure, None),
+            ],
             warnings: Vec::new(),
-            unreadable_events: 3,
+            unreadable_events: 0,
         };
-        let cuts: Vec<_> = import.lines.iter().filter_map(sure).collect();
         let subclips = [None, Some("It can't be copied.")].map(|reason| ImportedSubclip {
             subclip_id: Some(SubclipId::from_uuid(uuid::Uuid::nil())),
             outcome: ImportOutcome::New,
@@ -556,12 +542,19 @@ mod tests {
             new_subclips: 2,
             new_markers: 0,
             subclips: subclips.to_vec(),
+            warnings: Vec::new(),
         };
 
-        let summary = skipped(&import, count_incomplete(&cuts, &made), "file");
-        assert!(
-            summary.ends_with(", 3 unreadable, 1 with no file"),
-            "{summary}"
+        let missing = skipped(&import, Some(&made)).into_iter();
+        let lines: Vec<_> = missing
+            .map(|(name, reason)| format!("{name}: {reason}"))
+            .collect();
+        assert_eq!(
+            lines,
+            [
+                "event 8 (a.mov): 2 videos fit.",
+                "event 8 (a.mov): It can't be copied.",
+            ]
         );
     }
 

@@ -6,6 +6,8 @@ use api_types::editing::subclip::{Cut, CutOutcome, SubclipImport};
 
 use crate::client::Client;
 use crate::editing::subclip;
+use crate::missing::{self, Missing};
+use crate::progress::Bars;
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
@@ -28,6 +30,8 @@ pub(crate) struct ImportArgs {
     /// Show the matches, without creating anything.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
@@ -40,7 +44,14 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     let query = [("dry_run", args.dry_run.to_string())];
     let result: SubclipImport = client.post_file("/clips/import", &query, list).await?;
     show(shared, &args, &result);
-    Ok(())
+
+    let mut missing = Missing::new(&Bars::new(shared), args.partial);
+    for cut in &result.cuts {
+        if let Some(reason) = &cut.reason {
+            missing.add(&cut.media, reason);
+        }
+    }
+    missing.check("import", "event")
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

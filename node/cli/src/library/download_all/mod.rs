@@ -26,6 +26,7 @@ use serde_json::{Map, Value, json};
 use super::sequence::{frames, shot_name};
 use crate::client::transfer::{self, Failure, cannot_write};
 use crate::client::{Client, unknown};
+use crate::missing::{self, Missing};
 use crate::output::mirror::{Expected, Mirror};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared};
@@ -65,6 +66,7 @@ pub(super) async fn run(
     only: Option<ProjectId>,
     folder: &Path,
     should_verify: bool,
+    partial: missing::Args,
 ) -> Result<(), Error> {
     // The first request is not retried, so that a wrong address fails at once.
     let bins: Page<Bin> = client.fetch("/bins", &[]).await?;
@@ -77,13 +79,14 @@ pub(super) async fn run(
         Err(error) if error.kind() == Kind::NotFound => Vec::new(),
         Err(error) => return Err(error),
     };
+    let bars = Bars::new(shared);
     let mut download = Download {
         client,
         mirror: Mirror::open(folder, should_verify).map_err(|error| cannot_write(&error))?,
         report: Report {
-            bars: Bars::new(shared),
+            missing: Missing::new(&bars, partial),
+            bars,
             totals: Totals::default(),
-            last_reason: String::new(),
         },
         only,
         projects: projects

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::client::transfer::Failure;
+use crate::missing::Missing;
 use crate::progress::Bars;
 use crate::{Error, Kind, output, table};
 
@@ -24,7 +25,6 @@ pub(super) struct Totals {
     pub(super) present: u64,
     /// Files that were verified only by their size.
     pub(super) unverified: u64,
-    missing: u64,
     in_trash: u64,
 }
 
@@ -32,27 +32,17 @@ pub(super) struct Totals {
 pub(super) struct Report {
     pub(super) bars: Bars,
     pub(super) totals: Totals,
-    /// The reason in the last `Missing:` line, which the following lines don't repeat.
-    pub(super) last_reason: String,
+    pub(super) missing: Missing,
 }
 
 impl Report {
     pub(super) fn notice(&self, text: &str) {
         self.bars.say(&table::printable(text));
-        self.bars.event("notice", json!({ "message": text }));
     }
 
     fn missing(&mut self, name: &str, video: Option<VideoId>, reason: &str) {
-        self.totals.missing += 1;
-        let text = if self.last_reason == reason {
-            format!("Missing: {name}: same reason")
-        } else {
-            format!("Missing: {name}: {reason}")
-        };
-        reason.clone_into(&mut self.last_reason);
-        self.bars.say(&table::printable(&text));
-        let fields = json!({ "name": name, "video": video, "reason": reason });
-        self.bars.event("missing", fields);
+        self.missing
+            .add_with(name, reason, json!({ "video": video }));
     }
 
     /// Reports a failure that concerns only the item `name`, and passes on a fatal one.
@@ -134,7 +124,9 @@ impl Report {
     /// Prints the totals, and fails if anything is missing.
     pub(super) fn finish(&self, folder: &Path, is_json: bool) -> Result<(), Error> {
         let totals = &self.totals;
-        self.bars.event("summary", json!(totals));
+        let mut summary = json!(totals);
+        summary["missing"] = self.missing.count().into();
+        self.bars.event("summary", summary);
         if !is_json {
             let mut lines = vec![format!(
                 "Downloaded {} ({}) to {}.",
@@ -153,15 +145,7 @@ impl Report {
             );
             output::report(None, lines.join("\n"));
         }
-        if totals.missing == 0 {
-            return Ok(());
-        }
-        let message = format!(
-            "{} could not be downloaded",
-            table::count(totals.missing, "item")
-        );
-        Err(Error::new(Kind::Failed, message)
-            .hint("fix the problems listed above, then run the same command again to continue"))
+        self.missing.check("download", "item")
     }
 }
 

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::frames;
 use crate::client::Client;
+use crate::missing::{self, Missing};
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
@@ -27,6 +28,7 @@ pub(crate) async fn run(
     selected: Option<&FrameSet>,
     root: &Path,
     force: bool,
+    partial: missing::Args,
 ) -> Result<(), Error> {
     let mut files = frames::list(client, video.id, selected.map(FrameSet::range)).await?;
     files.retain(|file| selected.is_none_or(|set| set.contains(file.number)));
@@ -55,7 +57,8 @@ pub(crate) async fn run(
 
     let required_bytes: u64 = needed.iter().map(|file| file.size_bytes).sum();
     let name = root.display().to_string();
-    let progress = Progress::new(&Bars::new(shared), root, &name, required_bytes);
+    let bars = Bars::new(shared);
+    let progress = Progress::new(&bars, root, &name, required_bytes);
     let (folder, shown) = (&folder, &progress);
     let downloads = futures::stream::iter(&needed).map(|&file| {
         Box::pin(async move {
@@ -90,7 +93,25 @@ pub(crate) async fn run(
         };
         output::report(None, format!("Downloaded {count} to {name}{rest}."));
     }
-    Ok(())
+
+    let mut missing = Missing::new(&bars, partial);
+    if let Some(set) = selected {
+        add_absent(set, &files, &mut missing);
+    }
+    missing.check("download", "frame")
+}
+
+/// Reports the frames of `set` that aren't among `files`, which are in ascending order.
+fn add_absent(set: &FrameSet, files: &[FrameFile], missing: &mut Missing) {
+    let mut absent = set.numbers().filter(|number| {
+        files
+            .binary_search_by_key(number, |file| file.number)
+            .is_err()
+    });
+    if let Some(first) = absent.next() {
+        let reason = format!("The sequence lacks part of {set}, starting with frame {first}.");
+        missing.add_several(set.count() - files.len() as u64, "frame", &reason);
+    }
 }
 
 /// Downloads and verifies one frame under a temporary name.
