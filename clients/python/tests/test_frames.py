@@ -77,7 +77,10 @@ class FilesTest(unittest.TestCase):
     def test_empty_and_missing_frames_are_reported(self) -> None:
         self.write("a.1.exr")
         self.write("a.2.exr", b"")
-        with self.assertLogs("reelmesh") as logs:
-            self.assertEqual(list(Shot.find(self.folder / "a.#.exr", "1-3").frames), [1])
-        self.assertIn("frames: 2-3", logs.output[0])
+        shot = Shot.find(self.folder / "a.#.exr", "1-3")
+        self.assertEqual(list(shot.frames), [1])
+        self.assertRaisesRegex(UploadError, "frames: 2-3", shot.check, None, set(), partial=False)
+        self.assertRaisesRegex(UploadError, "frames: 3", shot.check, "1-3x2", set(), partial=False)
+        with self.assertLogs("reelmesh"):
+            shot.check(None, set(), partial=True)
         self.assertRaises(UploadError, Shot.find, self.folder / "a.####.exr", None)
