@@ -629,7 +629,7 @@ fn a_waiting_job_says_what_it_waits_for() {
     assert_eq!(
         say(vec![silent, full, draining], &job),
         "Node n1 is offline; it was last seen at 19:59:00 UTC. \
-         Node n2 has only 100 MiB of free disk space and needs 1024 MiB. \
+         Node n2 has only 100 MiB of free disk space and needs 1024 MiB, including `limits.disk_reserve`. \
          Node n3 is draining; run `reelmesh nodes drain n3 --undo` to let it accept jobs."
     );
     assert_eq!(

@@ -405,7 +405,9 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             needed_bytes,
         } => {
             let (free, least) = (free_bytes >> 20, needed_bytes >> 20);
-            format!("Node {name} has only {free} MiB of free disk space and needs {least} MiB.")
+            format!(
+                "Node {name} has only {free} MiB of free disk space and needs {least} MiB, including `limits.disk_reserve`."
+            )
         }
         Obstacle::ExcludedSite(site) => {
             format!("Node {name} is at the site {site}, which the video's project excludes.")
