@@ -5,11 +5,11 @@
 //! origin. Every other node that will access the new one checks that it can, before the switch.
 
 pub(crate) mod copy;
+mod progress;
 pub mod supervisor;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -37,6 +37,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use self::copy::Source;
+use self::progress::{Copied, Generations, Progress, published_bytes};
 use crate::{missing, origin_marker, retention};
 
 /// Interval between checks of the catalogue and of the other nodes' reports.
@@ -68,8 +69,6 @@ const PROBLEM_CHARS_MAX: usize = 400;
 /// Opens the destination of a move. Blocks.
 pub type Open = Arc<dyn Fn(&Location) -> Result<Origin, origin::Error> + Send + Sync>;
 
-type Generations = BTreeMap<GenerationId, Arc<Generation>>;
-
 /// The service. It runs on every node with a replica.
 pub struct Service {
     pub catalog: raft::Handle,
@@ -80,47 +79,6 @@ pub struct Service {
     pub statuses: watch::Receiver<Table>,
     /// This node's part in the move, for its status reports.
     pub report: watch::Sender<Option<MoveReport>>,
-}
-
-/// What the mover remembers between its attempts at one move.
-#[derive(Default)]
-struct Progress {
-    /// The new origin, once it has the cluster's marker.
-    target: Option<Origin>,
-    copied: BTreeMap<GenerationId, Copied>,
-    /// The time that has followed the last pause, if that was too short.
-    rest: Option<Duration>,
-    /// The generations that have been checked after the switch.
-    filled: BTreeSet<GenerationId>,
-}
-
-/// A generation as it was when it was copied.
-struct Copied {
-    generation: Arc<Generation>,
-    /// False if the old origin lacked some of its files.
-    is_complete: bool,
-}
-
-impl Progress {
-    /// The generations among `all` with published files that haven't been copied, each with its
-    /// earlier state that the new origin has. Units that are only rendered are no change.
-    fn changes(&self, all: &Generations) -> Vec<(Arc<Generation>, Option<Arc<Generation>>)> {
-        let changes = all.values().filter_map(|generation| {
-            let copied = self.copied.get(&generation.id);
-            // Lost units are rendered again under the same names, so the earlier copy doesn't count.
-            let copied =
-                copied.filter(|it| published_bytes(&it.generation, Some(generation)).is_none());
-            let is_copied = copied.is_some_and(|Copied { generation: it, .. }| {
-                it.stage == generation.stage && published_bytes(generation, Some(it)).is_none()
-            });
-
-            let base = copied
-                .filter(|it| it.is_complete)
-                .map(|it| Arc::clone(&it.generation));
-            (!is_copied).then(|| (Arc::clone(generation), base))
-        });
-        changes.collect()
-    }
 }
 
 /// Adds the bytes of one generation to a mover's report.
@@ -543,12 +501,6 @@ impl Service {
             }
         });
     }
-}
-
-/// The size of the published units that the earlier state `copied` lacks; `None` if there are none.
-fn published_bytes(generation: &Generation, copied: Option<&Generation>) -> Option<u64> {
-    let sizes = copy::new_units(generation, copied).map(|(_, size_bytes)| size_bytes);
-    sizes.reduce(u64::saturating_add)
 }
 
 /// Whether a new object in `target` appears in `source`, as with a folder and its NFS export. The

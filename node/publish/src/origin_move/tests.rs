@@ -1,5 +1,7 @@
 //! Tests of moves, and of copying generations between origins and from their second copies.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use catalog::cluster::origin::Plan;
 use catalog::library::trash::TrashCommand;
