@@ -246,6 +246,11 @@ pub enum Reason {
         "the cluster already uses the new origin, and is still adding its missing files; wait until that has finished"
     )]
     OriginIsFilling = 62,
+    #[since(7)]
+    #[error(
+        "the audit log is full, because its older entries can't be archived in the origin; run `reelmesh status` on a node to see why"
+    )]
+    AuditLogFull = 63,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -329,6 +329,27 @@ rules! {
     opens_compared_shots = 6,
     /// After a move to some nodes, the origin is at their sites, whatever `has_origin` says.
     derives_origin_sites = 7,
+    /// Nodes accept playback grants that name a session, an API token or a review link.
+    binds_grants = 7,
+    /// An API token can have one role in all projects.
+    has_token_roles = 7,
+    /// An API token's changes are in the audit log even if the cluster has no users.
+    audits_tokens = 7,
+    /// The audit log drops no entry, and keeps the names of removed accounts.
+    keeps_audit_log = 7,
+    /// Every subclip whose file can have copied frames counts as an original.
+    counts_copied_subclips = 7,
+    /// A subclip records that its mode was chosen, and otherwise gets the original's quality.
+    records_chosen_modes = 7,
+    /// A review link gives the whole video of a subclip only if a user has chosen that.
+    restricts_subclips = 7,
+    /// The catalogue records the link of every guest who leaves feedback, and hiding a comment or a
+    /// reply also hides its copies.
+    keeps_feedback_on_link = 7,
+    /// Disabling or removing a user disables the links and webhooks that they created.
+    disables_with_creator = 7,
+    /// A guest's MP4 of a video with a LUT or a grade is rendered with them.
+    renders_guest_downloads = 7,
 }
 
 impl FormatLevel {

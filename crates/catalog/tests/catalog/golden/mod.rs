@@ -769,6 +769,7 @@ fn access_commands() -> [AccessCommand; 6] {
             scope: Some(Scope {
                 projects: Some([(project_id(), AccessLevel::Viewer)].into()),
                 valid_until: Some(at_ms(5)),
+                ..Default::default()
             }),
         }),
         AccessCommand::ReplaceSecret(ReplaceSecret {
@@ -1391,6 +1392,8 @@ fn stored_bytes_never_change() {
     }
     golden.check("command_in_place_intake", &in_place::added_with_intake());
     golden.check("stringout_audio_tracks", &stringouts::with_audio_tracks());
+    golden.check("comment_to_all_links", &reviews::comment_to_all_links());
+    golden.check("advance_video_timeline", &stringouts::advance_video());
     golden.check("command_assign_job_placed", &placement::command());
     for (name, command) in pools::extended_commands() {
         golden.check(name, &command);

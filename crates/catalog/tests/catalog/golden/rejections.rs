@@ -82,6 +82,7 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::PresetNotForRanges(name()),
         Reason::OnlyCameraProxy,
         Reason::OriginIsFilling,
+        Reason::AuditLogFull,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

@@ -7,6 +7,7 @@ use catalog::access::caller::AuthorId;
 use catalog::library::annotation::Annotate;
 use catalog::review::approval::{Approval, Reviewer, SetApproval};
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
+use catalog::review::comment::{ChangeComment, Comment};
 use catalog::review::drawing::{Draw, Stroke};
 use catalog::review::inbox::{MarkRead, Post, ReadState, Reader};
 use catalog::review::pending_approval::RequestApproval;
@@ -178,7 +179,21 @@ fn approval() -> Approval {
     }
 }
 
+pub(super) fn comment_to_all_links() -> Command {
+    Command::Review(ReviewCommand::ChangeComment(ChangeComment {
+        comment: comment_id(2),
+        is_on_all_links: Some(true),
+        ..Default::default()
+    }))
+}
+
 pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let on_all_links = Record::Comment(Comment {
+        id: comment_id(2),
+        is_shared: true,
+        is_on_all_links: true,
+        ..Default::default()
+    });
     let records = [
         (
             "share",
@@ -273,5 +288,6 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     records
         .into_iter()
         .map(|(name, record)| (name, Record::Review(record)))
+        .chain([("comment_on_all_links", on_all_links)])
         .collect()
 }

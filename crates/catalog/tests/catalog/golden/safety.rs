@@ -1,6 +1,8 @@
 //! Samples for comments and subclips in the trash, moves, and additions.
 
 use catalog::Command;
+use catalog::access::account::{Account, AccountKind};
+use catalog::access::api_token::Scope;
 use catalog::access::audit_log::Entry;
 use catalog::access::caller::{AuthorId, Principal};
 use catalog::access::users::{Moved, UserRecord};
@@ -11,6 +13,7 @@ use catalog::review::comment::{Comment, Reply};
 use catalog::snapshot::Record;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
+use protocol::role::AccessLevel;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
 use testkit::world::{at_ms, bin_id, blob, comment_id, reply_id, subclip_id, video_id};
@@ -41,7 +44,7 @@ pub(super) fn commands() -> [Command; 5] {
     ]
 }
 
-pub(super) fn records() -> [(&'static str, Record); 7] {
+pub(super) fn records() -> [(&'static str, Record); 9] {
     let by = Some(AuthorId::Token(blob(1)));
     let comment = Comment {
         id: comment_id(2),
@@ -101,6 +104,13 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         is_of_project: true,
         sign_in: None,
     };
+    let editor = AccountKind::ApiToken {
+        previous: None,
+        scope: Some(Scope {
+            role: Some(AccessLevel::Editor),
+            ..Default::default()
+        }),
+    };
     [
         (
             "trashed_thread",
@@ -124,5 +134,13 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
             Record::Users(UserRecord::WasRestricted(project_id())),
         ),
         ("entry_of_project", Record::AuditEntry(entry)),
+        (
+            "former_name",
+            Record::Users(UserRecord::FormerName(blob(1), "ana".to_owned())),
+        ),
+        (
+            "token_with_role",
+            Record::Account(Account::new(blob(1), "farm".to_owned(), at_ms(1), editor)),
+        ),
     ]
 }

@@ -89,6 +89,10 @@ pub(super) fn commands() -> [Command; 8] {
     .map(Command::Stringout)
 }
 
+pub(super) fn advance_video() -> Command {
+    Command::Stringout(StringoutCommand::Advance(TimelineId::Video(video_id(1))))
+}
+
 pub(super) fn with_audio_tracks() -> Command {
     let items = vec![NewItem {
         video: video_id(1),

@@ -145,6 +145,7 @@ fn webhook() -> Webhook {
         }),
         dropped: 3,
         alerts: false,
+        created_by: None,
     }
 }
 
@@ -171,8 +172,14 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let review_link = ReviewLinkId::derived(at_ms(0), 1, 40);
     let decision = Decision::Approved;
     let why = text.clone();
+    let orphan = Webhook {
+        off: Some(Off::CreatorLeft),
+        created_by: Some(user_id()),
+        ..webhook()
+    };
     let records = [
         ("webhook", NotifyRecord::Webhook(Box::new(webhook()))),
+        ("webhook_orphaned", NotifyRecord::Webhook(Box::new(orphan))),
         ("told_ready", delivery(EventDetail::VideoReady)),
         ("told_failed", delivery(EventDetail::VideoFailed { why })),
         (
