@@ -5,9 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use catalog::cluster::node::Role;
 use coordinator::raft;
 use futures::future::BoxFuture;
 use futures::stream::{StreamExt as _, TryStreamExt as _};
+use media::hls::names;
+use node_base::runtime::blocking;
 use object_store::{
     Attribute, Attributes, GetOptions, MultipartUpload, ObjectMeta, PutMode, PutResult,
     UpdateVersion,
@@ -15,7 +18,7 @@ use object_store::{
 use protocol::cluster::origin_peer::{
     Condition, End, FailureKind, Headers, Object, Operation, READ_BYTES, Request, Response, Version,
 };
-use protocol::id::{ClusterId, NodeId};
+use protocol::id::{BlobHash, ClusterId, NodeId};
 use quinn::Connection;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
@@ -76,6 +79,32 @@ struct OpenUpload {
     /// The number of the part that the store gets next. Parts can arrive in any order.
     next_part: watch::Sender<u32>,
     part_slots: Semaphore,
+    content: Option<ContentCheck>,
+}
+
+/// Verifies that a worker's file has the hash in its name. A worker with one result could otherwise
+/// replace all the published segments of that generation.
+struct ContentCheck {
+    digits: String,
+    hasher: Arc<Mutex<blake3::Hasher>>,
+}
+
+impl ContentCheck {
+    async fn add(&self, bytes: &Bytes) {
+        let (hasher, bytes) = (Arc::clone(&self.hasher), bytes.clone());
+        blocking(move || {
+            hasher.lock().expect("never poisoned").update(&bytes);
+        })
+        .await;
+    }
+
+    fn finish(&self) -> Result<(), Forwarded> {
+        let hash = BlobHash::from(self.hasher.lock().expect("never poisoned").finalize());
+        if hash.short() != self.digits {
+            return Err(refused("the file doesn't have the hash in its name"));
+        }
+        Ok(())
+    }
 }
 
 impl std::fmt::Debug for Server {
@@ -200,6 +229,10 @@ impl Session {
                 let _memory = self.write_memory.acquire(bytes).await;
 
                 let body = stream.read_body(Some(class), length).await?;
+                if let Some(content) = self.content_check(&key) {
+                    content.add(&body).await;
+                    content.finish()?;
+                }
                 write(origin, &key, body, headers, condition).await?
             }
             Operation::Upload {
@@ -278,6 +311,16 @@ impl Session {
         Err(refused("a worker can use only the files of its own jobs"))
     }
 
+    fn content_check(&self, key: &str) -> Option<ContentCheck> {
+        let catalog = &self.shared.catalog;
+        let role = catalog.read(|all| all.node(self.node).map(|node| node.role));
+        let digits = names::hash_in(key).filter(|_| role.is_none_or(|it| it == Role::Worker))?;
+        Some(ContentCheck {
+            digits: digits.to_owned(),
+            hasher: Arc::default(),
+        })
+    }
+
     /// Runs a multipart upload until the client ends it.
     async fn upload(
         &self,
@@ -297,6 +340,7 @@ impl Session {
             upload: tokio::sync::Mutex::new(begun.await?),
             next_part: watch::Sender::new(0),
             part_slots: Semaphore::new(PARTS_AT_ONCE),
+            content: self.content_check(&key),
             key,
         });
 
@@ -315,6 +359,11 @@ impl Session {
 
         let mut upload = open.upload.lock().await;
         let ended = match end {
+            Ok(End::Complete)
+                if let Some(Err(error)) = open.content.as_ref().map(ContentCheck::finish) =>
+            {
+                Err(error)
+            }
             Ok(End::Complete) => {
                 let completion = upload.complete();
                 let complete = move || completion;
@@ -353,7 +402,13 @@ impl Session {
         let mut next_part = open.next_part.subscribe();
         drop(next_part.wait_for(|next| *next == number).await);
         origin.acquire_write(body.len()).await;
-        let part = open.upload.lock().await.put_part(body.into());
+        // Hold the lock while hashing, so that the store gets exactly the hashed parts.
+        let mut upload = open.upload.lock().await;
+        if let Some(content) = &open.content {
+            content.add(&body).await;
+        }
+        let part = upload.put_part(body.into());
+        drop(upload);
         open.next_part.send_replace(number.saturating_add(1));
 
         part.await

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use catalog::Command;
 use catalog::cluster::node::{Node, Role};
+use catalog::command::AssignJob;
 use catalog::render::job::Kind;
 use coordinator::raft;
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -14,7 +16,7 @@ use node_base::config::{self, ByteSize};
 use node_base::runtime::Reading;
 use protocol::cluster::alpn::{ORIGIN, SERVER_NAME};
 use protocol::format_level::FormatLevel;
-use protocol::id::{ClusterId, NodeId};
+use protocol::id::{BlobHash, ClusterId, NodeId};
 use testkit::commands;
 use testkit::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered};
 use tokio_util::sync::CancellationToken;
@@ -39,6 +41,7 @@ struct Cluster {
     section: config::Origin,
     servers: [(Origin, quinn::Endpoint); 2],
     client: Origin,
+    catalog: raft::Handle,
 }
 
 impl Cluster {
@@ -86,6 +89,7 @@ impl Cluster {
             section,
             servers,
             client,
+            catalog,
         }
     }
 
@@ -372,6 +376,64 @@ async fn a_worker_can_neither_list_nor_delete() {
         assert!(error.to_string().contains("its own jobs"), "{error}");
     }
     assert_eq!(server.size("trail/a").await.unwrap(), Some(1));
+}
+
+/// Gives the client an unpublished result, and returns the folder of its generation.
+async fn folder_of_result(catalog: &raft::Handle) -> String {
+    let video = testkit::world::video_id(1);
+    let running = async |is_probe: bool| {
+        let job = catalog.read(|all| {
+            let mut jobs = all.jobs_of_video(video);
+            jobs.find(|job| (job.kind == Kind::Probe) == is_probe)
+                .cloned()
+        });
+        let job = job.unwrap();
+        let until = catalog.now() + protocol::time::Span::from_secs(600);
+        let assign = AssignJob::new(job.id, CLIENT, until);
+        fixture::propose(catalog, Command::AssignJob(assign)).await;
+        job
+    };
+
+    fixture::propose(catalog, commands::open(1, "a.mov", 1, CLIENT)).await;
+    fixture::propose(catalog, commands::complete(1, CLIENT)).await;
+    let found = probe(1920, 1080, 100, true);
+    let probed = commands::finish_probe(running(true).await.id, 1, CLIENT, found);
+    fixture::propose(catalog, probed).await;
+
+    let job = running(false).await;
+    let [_, Command::FinishJob(mut finish), _] = catalog.read(|all| rendered(all, &job, at_ms(0)))
+    else {
+        unreachable!("the second command finishes the job");
+    };
+    (finish.node, finish.epoch) = (CLIENT, 1);
+    fixture::propose(catalog, Command::FinishJob(finish)).await;
+    catalog.read(|all| keys::key_of(all.rendered_units_on(CLIENT).next().unwrap().0, ""))
+}
+
+#[tokio::test]
+async fn a_worker_cannot_replace_a_segment_with_other_bytes() {
+    let cluster = Cluster::start(config::Origin::default(), Role::Worker).await;
+    let folder = folder_of_result(&cluster.catalog).await;
+
+    // The larger file is sent in parts.
+    for length in [10, 11 << 20] {
+        let bytes = pattern(length);
+        let key = format!("{folder}0-{}.m4s", BlobHash::of(&bytes).short());
+        let put = async |bytes: Bytes| {
+            let body = futures::stream::iter([Ok(bytes)]).boxed();
+            let size_bytes = length as u64;
+            cluster
+                .client
+                .put_from(&key, body, size_bytes, HEADERS)
+                .await
+        };
+
+        put(bytes.clone()).await.unwrap();
+        let error = put(vec![0; length].into()).await.map(drop).unwrap_err();
+        assert!(error.to_string().contains("hash in its name"), "{error}");
+        let stored = cluster.servers[0].0.get(&key, 12 << 20).await.unwrap();
+        assert!(stored == bytes);
+    }
 }
 
 #[test]
