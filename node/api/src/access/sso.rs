@@ -408,6 +408,9 @@ fn denied(reason: Denial) -> Error {
         Denial::NotInAllowedGroup => Error::not_allowed(
             "You aren't a member of any group that is allowed to sign in. Ask an administrator to check your groups, oidc.allowed_groups and oidc.groups_claim.",
         ),
+        Denial::AnyGoogleAccount => Error::not_allowed(
+            "Your Google account has no access. Ask an administrator to invite you, or to list your domain in oidc.allowed_groups.",
+        ),
         Denial::GroupOverage => Error::not_allowed(
             "Your account is in too many groups for the identity provider to send them. Ask an administrator to send only the groups assigned to the application.",
         ),

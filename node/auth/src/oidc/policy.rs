@@ -42,6 +42,7 @@ pub enum Decision {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Denial {
     NotInAllowedGroup,
+    AnyGoogleAccount,
     GroupOverage,
     UserInfoUnavailable,
     InvitationExpired,
@@ -81,9 +82,13 @@ pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Deci
         Ok(found) => found,
         Err(reason) => return deny(reason),
     };
+    let is_new = known.is_none() && join.is_none();
+    if is_new && settings.allows_any_google_account() {
+        return deny(Denial::AnyGoogleAccount);
+    }
     // Don't create a user whose name is unknown. The name is only stored at creation, so a fallback
     // name would be permanent.
-    if account.name.is_none() && known.is_none() && join.is_none() {
+    if is_new && account.name.is_none() {
         return deny(Denial::UserInfoUnavailable);
     }
     let is_mapped = |group: &&String| mapped.contains(group.as_str());
@@ -144,4 +149,37 @@ fn revoke_all(user: &User, identity: &Identity) -> Vec<UserCommand> {
         UserCommand::SsoSignOut { identity },
         UserCommand::SsoSignIn(remove_grants),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn google_admits_no_new_user_without_allowed_groups() {
+        let settings = Oidc {
+            issuer: "https://accounts.google.com".to_owned(),
+            ..Oidc::default()
+        };
+        let account = Account {
+            issuer: settings.issuer.clone(),
+            subject: "1".to_owned(),
+            name: Some("ida@mail.example".to_owned()),
+            full_name: String::new(),
+            groups: Groups::Listed(BTreeSet::new()),
+            session: None,
+        };
+        let attempt = Attempt {
+            account: &account,
+            flow: &Flow::begin(String::new()).unwrap(),
+            signed_in: None,
+            new_id: UserId::default(),
+            now: Timestamp::default(),
+        };
+
+        let Decision::Deny { reason, .. } = decide(&Catalog::default(), &settings, &attempt) else {
+            panic!("the account was admitted");
+        };
+        assert_eq!(reason, Denial::AnyGoogleAccount);
+    }
 }

@@ -227,7 +227,7 @@ async fn identity_provider(provider: &oidc::Provider, page: Option<String>) -> C
     };
     match provider.check(&oidc::redirect_uri(&page)).await {
         Ok(()) if provider.settings.allows_any_google_account() => warning(
-            "any Google account can sign in, unless the OAuth client is internal",
+            "only invited and existing users can sign in with Google, because allowed_groups is empty",
             "set groups_claim = \"hd\" and list your domain in allowed_groups under [oidc] in cluster.toml",
         ),
         Ok(()) => ok(format!(
