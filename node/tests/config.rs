@@ -12,6 +12,7 @@ fn the_reference_file_equals_the_defaults() {
     let config = Config::load(Some(&path)).unwrap();
     let defaults = Config {
         outline: Outline::WithNodes,
+        omitted: config.omitted.clone(),
         ..Config::default()
     };
     assert_eq!(config, defaults);

@@ -1,15 +1,17 @@
-//! Refuses to apply a configuration file that is empty or belongs to another cluster.
+//! Refuses to apply a configuration file that is empty, incomplete or another cluster's.
 //!
 //! Keys that a file omits have their defaults, so such a file would reset the cluster's settings.
 
 use catalog::Catalog;
 use catalog::cluster::membership::NodeSpec;
+use catalog::cluster::settings::loosened;
 use node_base::config::Outline;
+use node_base::config::shared::{self, Shared};
 
 /// Largest number of nodes that a message names.
 const NAMED_MAX: usize = 5;
 
-/// Why a file is not applied. The texts are the names of the cluster's nodes.
+/// Why a file is not applied. The texts list the cluster's nodes, or the loosened settings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error(
@@ -24,6 +26,10 @@ pub enum Error {
         "the file lists none of this cluster's nodes ({0}); check that it belongs to this cluster. To rename a node, restart it with the new file"
     )]
     Foreign(String),
+    #[error(
+        "the file omits keys whose defaults would loosen the cluster's settings ({0}); add each key to the file, with its current value or with the looser one"
+    )]
+    Loosens(String),
 }
 
 /// The names of the nodes that a file can list.
@@ -67,6 +73,24 @@ pub fn checked_nodes(
         nodes.retain(|node| members.contains(&node.name));
     }
     Ok(nodes)
+}
+
+/// Checks that the defaults of the `omitted` keys, which are in `file`, loosen no protection.
+///
+/// # Errors
+/// The file must not be applied.
+pub fn check_omitted(catalog: &Catalog, file: &Shared, omitted: &[String]) -> Result<(), Error> {
+    let mut defaults = file.clone();
+    defaults.retain(|key, _| omitted.contains(key));
+
+    // An invalid value is reported when the file is applied.
+    let Ok((reset, _)) = shared::change(catalog.settings(), &defaults) else {
+        return Ok(());
+    };
+    match &loosened(catalog.settings(), &reset)[..] {
+        [] => Ok(()),
+        changes => Err(Error::Loosens(changes.join(", "))),
+    }
 }
 
 fn names(members: &[String]) -> String {

@@ -92,6 +92,7 @@ async fn load(catalog: &raft::Handle, file: &Path) -> anyhow::Result<(Config, Ve
 
     catalog.linearize().await?;
     let desired = catalog.read(|all| file_guard::checked_nodes(all, config.outline, nodes))?;
+    catalog.read(|all| file_guard::check_omitted(all, &config.shared(), &config.omitted))?;
     Ok((config, desired))
 }
 

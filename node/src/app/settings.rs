@@ -113,6 +113,8 @@ pub(super) struct Service {
     pub(super) config: Shared,
     /// The outline of the file with those settings.
     pub(super) outline: Outline,
+    /// The keys that have their default only because that file omits them.
+    pub(super) omitted: Vec<String>,
     /// The names of the other nodes in that file.
     pub(super) other_nodes: Vec<String>,
     /// Path of the file, which is read repeatedly; `None` if the node was started without one.
@@ -189,6 +191,14 @@ impl Service {
                 key,
                 "kept the cluster's stricter sign-in setting; run `reelmesh apply FILE` to relax it"
             );
+        }
+        for key in &self.omitted {
+            let only = std::slice::from_ref(key);
+            let check = |all: &Catalog| file_guard::check_omitted(all, &changed, only);
+            if let Err(error) = self.catalog.read(check) {
+                warn!(%error, "kept the cluster's stricter setting");
+                changed.remove(key);
+            }
         }
         match settings::apply(
             &self.catalog,
@@ -389,6 +399,7 @@ mod tests {
                 file: watch::channel(Some(config.clone())).0,
                 is_policy_deferred: watch::channel(true).0,
                 outline: loaded.outline,
+                omitted: loaded.omitted,
                 config,
                 other_nodes: Vec::new(),
                 path: Some(path),
@@ -450,6 +461,21 @@ mod tests {
 
         assert!(is_private(&catalog));
         assert_eq!(catalog.read(|catalog| catalog.rules().count()), 1);
+    }
+
+    #[tokio::test]
+    async fn a_restart_loosens_only_the_keys_that_the_file_sets() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let machine = Machine::new(&catalog);
+        machine.write(&format!("{PRIVATE}\n[limits]\ntrash = \"365d\""));
+        machine.restart().await;
+        let trash = || catalog.read(|catalog| catalog.settings().trash_kept_for);
+        let year = trash();
+
+        machine.write(DEFAULTS);
+        machine.restart().await;
+        assert!(year.is_some() && trash() == year);
+        assert!(!is_private(&catalog));
     }
 
     #[tokio::test]

@@ -126,7 +126,7 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
         return Ok(());
     }
     println!(
-        "Start this node with `reelmesh serve`, then create a join token for each other machine with `reelmesh tokens create`."
+        "Start this node with `reelmesh serve`, then create a join token for each other machine with `reelmesh tokens create --role ROLE`."
     );
     Ok(())
 }
@@ -237,6 +237,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let request = Apply {
         nodes: desired.clone(),
         settings: Some(config.shared()),
+        omitted: config.omitted.clone(),
         readmit: args.readmit,
         has_default_node: config.outline == Outline::WithoutNodes,
     };

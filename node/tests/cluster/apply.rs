@@ -42,7 +42,11 @@ fn wrong_files_are_refused_and_loosening_is_reported() {
     let renamed = text.replace("name = \"a\"", "name = \"studio\"");
     let public = |text: &str| text.replace("private = true", "private = false");
 
-    for (wrong, reason) in [("", "has no keys"), (&public(&renamed), "lists none")] {
+    for (wrong, reason) in [
+        ("", "has no keys"),
+        (&public(&renamed), "lists none"),
+        (&text.replace("private = true", ""), "omits keys"),
+    ] {
         fs::write(&file, wrong).expect("written");
         let error = refused(&["apply", &file, "--no-wait", "--to", &url]);
         assert!(error.contains(reason), "{error}");
@@ -61,6 +65,7 @@ fn wrong_files_are_refused_and_loosening_is_reported() {
 
     let settings = cluster.path("settings.toml").display().to_string();
     let (without_nodes, _) = text.split_once("[[node]]").expect("a node");
+    let without_nodes = format!("{without_nodes}[delivery]\nprivate = false\n");
     fs::write(&settings, without_nodes).expect("written");
     for (flags, change) in [
         (&["--dry-run"][..], "delivery.private would be false"),

@@ -63,6 +63,10 @@ pub struct Apply {
     /// keep their value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<BTreeMap<String, Value>>,
+    /// The keys in `settings` that have their default only because the file omits them. The request
+    /// is refused if one of them would loosen a security or retention setting.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub omitted: Vec<String>,
     /// Names of removed nodes that can join again with a join secret.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub readmit: Vec<String>,

@@ -256,7 +256,10 @@ async fn process_file(
         };
         desired = api
             .catalog
-            .read(|catalog| file_guard::checked_nodes(catalog, outline, desired))
+            .read(|catalog| {
+                let nodes = file_guard::checked_nodes(catalog, outline, desired)?;
+                file_guard::check_omitted(catalog, &sent, &file.omitted).map(|()| nodes)
+            })
             .map_err(|error| Error::conflict("wrong_file", sentence(&error)).adding(UNCHANGED))?;
     }
     let (roles, about_nodes) = plan(&api.catalog, &desired, &file.readmit, mode);

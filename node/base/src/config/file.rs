@@ -4,7 +4,7 @@ use std::path::Path;
 
 use media::text::{self, Legacy};
 
-use super::{Config, Error, origin};
+use super::{Config, Error, origin, shared};
 
 /// Substrings of keys whose value may be a credential. They are matched without `_` and `-`, so
 /// that misspelt keys match too.
@@ -76,8 +76,18 @@ pub(super) fn read(path: &Path) -> Result<Config, Error> {
     let config = toml::from_str(&text).map_err(|source| explained(path, &text, source))?;
     Ok(Config {
         outline: Outline::of(&table),
+        omitted: omitted(&table),
         ..config
     })
+}
+
+fn omitted(file: &toml::Table) -> Vec<String> {
+    let value = |key: &str| {
+        let (section, name) = key.split_once('.')?;
+        file.get(section)?.get(name)
+    };
+    let keys = shared::KEYS.into_iter().filter(|key| value(key).is_none());
+    keys.map(str::to_owned).collect()
 }
 
 /// Builds an error that quotes the invalid line, unless that line may contain a credential.
@@ -181,6 +191,7 @@ mod tests {
         };
         let expected = Config {
             outline: Outline::WithNodes,
+            omitted: shared::KEYS.map(str::to_owned).into(),
             ..toml::from_str(text).unwrap()
         };
         for bytes in [

@@ -112,6 +112,9 @@ pub struct Config {
     /// Set by [`Self::load`]; it is not a key.
     #[serde(skip)]
     pub outline: Outline,
+    /// The cluster-wide keys that the file doesn't set. Set by [`Self::load`]; it is not a key.
+    #[serde(skip)]
+    pub omitted: Vec<String>,
 }
 
 impl Default for Config {
@@ -137,6 +140,7 @@ impl Default for Config {
             archives: Vec::new(),
             rules: Vec::new(),
             outline: Outline::Empty,
+            omitted: Vec::new(),
         }
     }
 }

@@ -103,6 +103,7 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         sites: _,
         rules: _,
         outline: _,
+        omitted: _,
     } = config;
     let sections = json!({
         "cluster": cluster, "origin": origin, "render": render, "ingest": ingest,

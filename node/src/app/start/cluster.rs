@@ -69,6 +69,7 @@ pub(crate) fn start(
         data_dir: core.data_dir.clone(),
         config: shared,
         outline: config.outline,
+        omitted: config.omitted.clone(),
         other_nodes: names.filter(|name| *name != core.node.name).collect(),
         path: config_path,
         file: sender,
