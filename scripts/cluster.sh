@@ -68,7 +68,7 @@ for i in 1 2; do
   if [ -e "$data/${names[$i]}/tls/node.pem" ]; then
     start "$i"
   else
-    start "$i" "$("$program" tokens create --server "http://$(http 0)")"
+    start "$i" "$("$program" tokens create --role voter --server "http://$(http 0)")"
   fi
 done
 for i in 0 1 2; do await "$i" readyz; done

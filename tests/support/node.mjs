@@ -224,7 +224,7 @@ export class TestCluster {
     await first.start();
     await first.formatLevel();
     for (const node of others) {
-      const role = node.role ? ["--role", node.role] : [];
+      const role = ["--role", node.role ?? "voter"];
       await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--to", first.url) });
     }
     // On a busy machine, a new voter can cause an election.

@@ -91,7 +91,7 @@ assert.equal((await command(["ls", "--to", node.url])).code, 0, "on the machine 
 // A token gives access to the API, but not the rights of a local command.
 const env = { REELMESH_TOKEN: made.stdout };
 assert.equal((await command(["ls", "--to", front.url], env)).code, 0);
-for (const words of [["token", "ls"], ["token", "create"], ["nodes", "remove", "closed"], ["delivery", "keys"]]) {
+for (const words of [["token", "ls"], ["token", "create", "--role=worker"], ["nodes", "remove", "closed"], ["delivery", "keys"]]) {
   const { code, stderr } = await command([...words, "--to", front.url], env);
   assert.equal(code, 5, `${words.join(" ")}: ${stderr}`);
 }

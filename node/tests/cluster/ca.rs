@@ -86,7 +86,15 @@ fn promoted_voters_admit_nodes_and_a_rotation_locks_out_the_removed_voter() {
         scope.spawn(|| {
             // Each token is a write through a node that didn't start the rotation.
             while is_rotating.load(Ordering::Relaxed) {
-                done(&["tokens", "create", "--valid-for", "1s", "--to", &third]);
+                done(&[
+                    "tokens",
+                    "create",
+                    "--role=voter",
+                    "--valid-for",
+                    "1s",
+                    "--to",
+                    &third,
+                ]);
             }
         });
         let rotated = reelmesh(&["cluster", "rotate-ca", "--json", "--to", &second]);

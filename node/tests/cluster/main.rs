@@ -278,7 +278,8 @@ impl Cluster {
 
     fn token(&self, at: usize) -> String {
         let url = &self.machines[at].url;
-        done(&["token", "create", "--to", url]).trim().to_owned()
+        let token = done(&["tokens", "create", "--role", "voter", "--to", url]);
+        token.trim().to_owned()
     }
 }
 

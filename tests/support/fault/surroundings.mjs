@@ -46,7 +46,7 @@ export const wrongClock = async ({ cluster, writers, complain, figures }) => {
   await wrong.stop();
   await wrong.start();
   await writers.next(performance.now(), null);
-  const token = await cluster.run("--json", "token", "create", "--valid", "1h", "--to", first.url);
+  const token = await cluster.run("--json", "token", "create", "--role=voter", "--valid", "1h", "--to", first.url);
   const expires = Date.parse(JSON.parse(token).expires_at) - Date.now();
   if (Math.abs(expires) > DAY_MS) complain(`a join token for an hour ends in ${Math.round(expires / 1000)} s`);
   figures.push(`a node 400 days ahead: it led ${turns < 6 ? "after" : "in none of"} ${turns} hand-overs, new videos are ${Math.round(ahead / 1000)} s ahead`);

@@ -26,10 +26,13 @@ pub struct CreateApiToken {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TokenAccess {
-    /// The token's role in each project, by project id. If `null` or left out, the token has a
-    /// manager's permissions in all projects.
+    /// The token's role in each project, by project id. If `null` or left out, the token has `role`
+    /// in all projects that aren't restricted or archived.
     #[serde(default)]
     pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
+    /// The role of a token without `projects`; `editor` if left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<AccessLevel>,
     /// When the token expires. It never expires if this is `null` or left out.
     #[serde(default)]
     pub valid_until: Option<Timestamp>,

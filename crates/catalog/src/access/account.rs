@@ -69,6 +69,14 @@ impl Account {
         }
     }
 
+    /// The hash of an API token's secret before its last rotation.
+    fn previous_hash(&self) -> Option<BlobHash> {
+        match self.kind {
+            AccountKind::ApiToken { previous, .. } => Some(previous?.hash),
+            _ => None,
+        }
+    }
+
     pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
         let until = self.scope().and_then(|scope| scope.valid_until);
         until.is_some_and(|until| now >= until)
@@ -89,10 +97,7 @@ impl Catalog {
     /// The account with this hash, or the API token whose previous secret has it. This doesn't
     /// check that the secret is still valid; use [`Self::authenticate`] for that.
     pub fn account(&self, hash: &BlobHash) -> Option<&Account> {
-        let had = |account: &&Account| match account.kind {
-            AccountKind::ApiToken { previous, .. } => previous.is_some_and(|old| old.hash == *hash),
-            _ => false,
-        };
+        let had = |account: &&Account| account.previous_hash() == Some(*hash);
         let account = self.accounts.get(hash);
         account.or_else(|| self.accounts().find(had))
     }
@@ -113,6 +118,27 @@ impl Catalog {
         };
         let is_valid = account.hash == *hash || previous.is_some_and(|old| now < old.valid_until);
         (is_valid && !account.has_expired(now)).then_some(account.hash)
+    }
+
+    /// Like [`Self::authenticate`], for the secret whose hash starts with `prefix`. A prefix can be
+    /// guessed, so it must come from a signed source, such as a playback grant.
+    pub fn authenticate_prefix(&self, prefix: [u8; 8], now: Timestamp) -> Option<BlobHash> {
+        let mut least = [0; 32];
+        least[..prefix.len()].copy_from_slice(&prefix);
+        let least = BlobHash::from_bytes(least);
+
+        let token = self.accounts.range(least..).next().map(|(hash, _)| *hash);
+        self.next_credential(least)
+            .into_iter()
+            .chain(token)
+            .chain(self.accounts().filter_map(Account::previous_hash))
+            .find(|hash| hash.as_bytes().starts_with(&prefix))
+            .and_then(|hash| self.authenticate(&hash, now))
+    }
+
+    /// The name that a removed account had.
+    pub fn former_name(&self, account: &BlobHash) -> Option<&str> {
+        self.users.former_names.get(account).map(String::as_str)
     }
 
     /// The user who issued the current command.
@@ -139,6 +165,10 @@ impl Catalog {
         if let AccountKind::User(user) = token.kind {
             return Some(AuthorId::User(user));
         }
+        // Without users, several reviewers share a token and type their names.
+        if !self.has_users() && self.level.audits_tokens() {
+            return None;
+        }
         // Derive the author id from the creation time as well as the name, because a revoked
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
@@ -159,9 +189,23 @@ impl Catalog {
         }
     }
 
+    /// Keeps the name of an account for the audit log, whose entries have only its hashes.
+    pub(super) fn keep_name(&mut self, account: &Account) {
+        if !self.level.keeps_audit_log() {
+            return;
+        }
+        let user = account.user().and_then(|id| self.user(id));
+        let name = user.map_or(&account.name, |user| &user.name).clone();
+        for hash in account.previous_hash().into_iter().chain([account.hash]) {
+            self.users.former_names.insert(hash, name.clone());
+        }
+    }
+
     /// Removes an account and its charges. Its videos are kept.
     pub(crate) fn remove_account(&mut self, account: BlobHash) {
-        self.accounts.remove(&account);
+        if let Some(removed) = self.accounts.remove(&account) {
+            self.keep_name(&removed);
+        }
         for charge in self.charges.of_account(account) {
             self.charges.remove(charge.video);
         }

@@ -12,7 +12,7 @@ use super::branding::SetBranding;
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
-use crate::outcome::{Rejection, Reply};
+use crate::outcome::{Effect, Rejection, Reply};
 use crate::upload::link::UploadLinkCommand;
 use crate::upload::quota::OpenCharged;
 
@@ -53,12 +53,22 @@ pub struct SetScope {
 }
 
 /// The permissions and expiry of a token.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Scope {
-    /// The token's role in each project. `None` allows everything except administration, in all
-    /// projects.
+    /// The token's role in each project. `None` gives it `role` in all projects.
     pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
     pub valid_until: Option<Timestamp>,
+    /// `None` is the manager's role.
+    #[since(7)]
+    pub role: Option<AccessLevel>,
+}
+
+impl Scope {
+    /// The token's role in all projects, unless it is limited to some.
+    pub fn role_everywhere(&self) -> Option<AccessLevel> {
+        let role = self.role.unwrap_or(AccessLevel::Manager);
+        self.projects.is_none().then_some(role)
+    }
 }
 
 /// Grants API access to clients that present the secret with this hash.
@@ -107,18 +117,19 @@ impl Catalog {
             AccessCommand::RevokeToken { name } => {
                 let token = self.named_token(&name)?.hash;
                 self.remove_account(token);
+                context.wake(Effect::AccessChanged);
                 Ok(Reply::Done)
             }
             AccessCommand::SetQuota(command) => self.set_quota(command),
             AccessCommand::OpenUpload(command) => self.open_charged(context, command),
             AccessCommand::ReplaceSecret(command) => self.replace_secret(command),
-            AccessCommand::SetScope(command) => self.set_scope(command),
+            AccessCommand::SetScope(command) => self.set_scope(context, command),
             AccessCommand::UploadLink(command) => self.change_upload_links(context, command),
             AccessCommand::SetBranding(command) => self.set_branding(command),
         }
     }
 
-    fn set_scope(&mut self, command: SetScope) -> Result<Reply, Rejection> {
+    fn set_scope(&mut self, context: &mut Context, command: SetScope) -> Result<Reply, Rejection> {
         let SetScope { name, scope } = command;
         let hash = self.named_token(&name)?.hash;
         self.check_scope(scope.as_ref())?;
@@ -126,6 +137,7 @@ impl Catalog {
         if let Some(AccountKind::ApiToken { scope: old, .. }) = kind {
             *old = scope;
         }
+        context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
@@ -214,21 +226,28 @@ impl Catalog {
                 what: "an API token with this secret".to_owned(),
             });
         }
+        self.rotate_secret(old, hash, valid_until);
+        Ok(Reply::Done)
+    }
+
+    /// Gives the token `old` the secret with the hash `new`. Its old one works until `valid_until`.
+    pub(crate) fn rotate_secret(&mut self, old: BlobHash, new: BlobHash, valid_until: Timestamp) {
         if let Some(mut token) = self.accounts.remove(&old) {
-            token.hash = hash;
+            self.keep_name(&token);
+            token.hash = new;
             if let AccountKind::ApiToken { previous, .. } = &mut token.kind {
-                *previous = Some(PreviousSecret {
+                let secret = PreviousSecret {
                     hash: old,
                     valid_until,
-                });
+                };
+                *previous = self.level.stores_users().then_some(secret);
             }
-            self.accounts.insert(hash, token);
+            self.accounts.insert(new, token);
         }
         for mut charge in self.charges.of_account(old) {
-            charge.token = hash;
+            charge.token = new;
             self.charges.insert(charge);
         }
-        Ok(Reply::Done)
     }
 
     pub fn named_token(&self, name: &str) -> Result<&Account, Rejection> {

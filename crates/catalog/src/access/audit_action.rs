@@ -232,7 +232,7 @@ actions! {
     WebhookSend "webhook.send" 3 Owners "sent a message through the webhook for {}",
 }
 
-/// Shown instead of the name of a user who has been removed.
+/// Shown for a user who was removed below format level 7, which didn't keep the name.
 pub const REMOVED_USER: &str = "a removed user";
 
 impl Action {
@@ -245,8 +245,7 @@ impl Action {
         format!("{who} {}", self.text().replace("{}", subject))
     }
 
-    /// Whether the subject is a user. From format level 3, such a subject is stored as an id, so
-    /// that removing the user also removes the name.
+    /// Whether the subject is a user. From format level 3, such a subject is stored as an id.
     fn is_about_user(self) -> bool {
         self.name().starts_with("person.")
             || matches!(
@@ -279,7 +278,7 @@ impl Catalog {
         self.manages(permissions, entry.project)
     }
 
-    /// The subject of an entry for display. Hides the name of a user who has since been removed.
+    /// The subject of an entry for display, with a user's latest name.
     pub fn subject_of<'a>(&'a self, entry: &'a Entry) -> &'a str {
         if !Action::named(&entry.action).is_some_and(Action::is_about_user) {
             return &entry.subject;
@@ -287,6 +286,8 @@ impl Catalog {
         let by_id = entry.subject.parse::<UserId>().ok();
         let user = by_id.and_then(|id| self.user(id));
         let user = user.or_else(|| self.user_by_name(&entry.subject));
-        user.map_or(REMOVED_USER, |user| &user.name)
+        user.map(|user| user.name.as_str())
+            .or_else(|| self.former_name(&super::users::account_of(by_id?)))
+            .unwrap_or(REMOVED_USER)
     }
 }

@@ -21,10 +21,13 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::Map;
+use crate::rejection::Reason;
 
-/// Maximum number of sign-ins, and of other entries. The leader archives the oldest entries to the
-/// origin before this limit is reached.
+/// Below format level 7, the maximum number of sign-ins, and of other entries.
 const ENTRIES_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
+/// Number of entries at which changes and sign-ins are refused. The leader archives the oldest
+/// entries long before that, unless the origin is unavailable.
+const UNARCHIVED_MAX: usize = 10 * ENTRIES_MAX;
 /// Maximum length of an entry's subject in bytes.
 const SUBJECT_MAX_BYTES: usize = 300;
 /// The seal that precedes entry 1.
@@ -150,6 +153,14 @@ impl Catalog {
         entries.map(|(_, entry)| entry)
     }
 
+    /// Refuses a client's command that would add an entry to a full audit log.
+    pub(super) fn check_audit_log_room(&self) -> Result<(), Rejection> {
+        if self.level.keeps_audit_log() && self.audit_log.len() >= UNARCHIVED_MAX {
+            return Err(Reason::AuditLogFull.into());
+        }
+        Ok(())
+    }
+
     pub(crate) fn write_audit_log(
         &mut self,
         context: &mut Context,
@@ -208,9 +219,9 @@ impl Catalog {
 
     /// Gives `entry` its number and seal, and stores it.
     pub(super) fn append_entry(&mut self, context: &mut Context, mut entry: Entry) {
-        // Any user can sign in repeatedly, which must never evict an entry. Until the origin is
-        // back, further sign-ins are only in the nodes' own logs.
-        if entry.sign_in.is_some() && self.audit_log.sign_ins >= ENTRIES_MAX {
+        // Any user can sign in repeatedly, which must never evict an entry.
+        let evicts = !self.level.keeps_audit_log();
+        if evicts && entry.sign_in.is_some() && self.audit_log.sign_ins >= ENTRIES_MAX {
             return;
         }
 
@@ -219,7 +230,7 @@ impl Catalog {
         entry.seal = entry.sealed(&last.map_or(FIRST_SEAL, |last| last.seal));
         self.audit_log.insert(entry);
 
-        while self.audit_log.len() > ENTRIES_MAX + self.audit_log.sign_ins {
+        while evicts && self.audit_log.len() > ENTRIES_MAX + self.audit_log.sign_ins {
             self.audit_log.remove_oldest();
         }
         context.wake(Effect::AuditLogChanged);
@@ -260,8 +271,28 @@ mod tests {
     use crate::{Command, Stamp};
 
     #[test]
-    fn sign_ins_never_evict_other_entries() {
+    fn a_full_log_refuses_clients_and_drops_nothing() {
         let mut catalog = Catalog::at_level(FormatLevel::NEWEST);
+        let mut read_keys = |who| {
+            let project = ProjectId::LIBRARY;
+            let command = Command::AuditCommand(AuditCommand::Keys);
+            let stamp = Stamp::new(1, Timestamp::default());
+            let outcome = catalog.apply_by(stamp, Some(Actor { who, project }), command);
+            outcome.reply
+        };
+        let client = Principal::Account(FIRST_SEAL);
+
+        for _ in 0..UNARCHIVED_MAX {
+            read_keys(client).unwrap();
+        }
+        assert_eq!(read_keys(client), Err(Reason::AuditLogFull.into()));
+        read_keys(Principal::CLUSTER).expect("commands on a node's machine still work");
+        assert_eq!(catalog.audit_log_len(), UNARCHIVED_MAX + 1);
+    }
+
+    #[test]
+    fn sign_ins_never_evict_other_entries() {
+        let mut catalog = Catalog::at_level(FormatLevel::FIFTH);
         let stamp = Stamp::new(1, Timestamp::default());
         let context = &mut Context::new(stamp.at, stamp, None);
         let by = Actor {

@@ -100,7 +100,7 @@ impl Studio {
         let projects = Some([(project(of), AccessLevel::Editor)].into());
         let scope = Some(Scope {
             projects,
-            valid_until: None,
+            ..Default::default()
         });
         let create = CreateApiToken {
             token: blob(7),
@@ -457,7 +457,7 @@ fn editors_upload_luts_from_level_4_but_only_administrators_rename_them() {
 }
 
 #[test]
-fn removing_a_user_removes_the_name_from_the_audit_log() {
+fn a_removed_users_name_is_lost_below_level_7() {
     for mut studio in at_both_levels() {
         studio
             .by(ADMIN, users(crate::users::create(9, false)))

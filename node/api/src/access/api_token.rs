@@ -12,6 +12,7 @@ use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
 use coordinator::raft::{self, idempotency::side_step};
 use protocol::name::natural_key;
+use protocol::role::AccessLevel;
 use protocol::time::Span;
 use tracing::warn;
 
@@ -43,7 +44,7 @@ pub(crate) async fn create(
         token: secret.hash(),
         name: request.name.clone(),
         quota_bytes: request.quota_bytes,
-        scope: scope(request.access, clock),
+        scope: scope(&api, request.access, clock),
     });
     api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
@@ -65,7 +66,7 @@ pub(crate) async fn limit(
     Path(name): Path<String>,
     Json(request): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
-    let scope = scope(request, clock);
+    let scope = scope(&api, request, clock);
     let set = AccessCommand::SetScope(api_token::SetScope { name, scope });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -73,15 +74,31 @@ pub(crate) async fn limit(
 
 /// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
 /// older nodes understand it too.
-fn scope(request: TokenAccess, clock: ClientClock) -> Option<api_token::Scope> {
+fn scope(api: &Api, request: TokenAccess, clock: ClientClock) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,
+        role,
         valid_until,
     } = request;
-    (projects.is_some() || valid_until.is_some()).then_some(api_token::Scope {
+    let has_roles = api.catalog.level().has_token_roles();
+    let role = role
+        .or_else(|| has_roles.then_some(AccessLevel::Editor))
+        .filter(|role| projects.is_none() && *role != AccessLevel::Manager);
+
+    let scope = api_token::Scope {
         projects,
         valid_until: valid_until.map(|date| clock.stored(date)),
-    })
+        role,
+    };
+    (scope != api_token::Scope::default()).then_some(scope)
+}
+
+fn access(scope: api_token::Scope, clock: ClientClock) -> TokenAccess {
+    TokenAccess {
+        role: scope.role_everywhere(),
+        projects: scope.projects,
+        valid_until: scope.valid_until.map(|date| clock.shown(date)),
+    }
 }
 
 /// Rotate the secret of an API token
@@ -132,12 +149,7 @@ pub(crate) async fn list(
             quota_bytes: token.quota_bytes,
             used_bytes: token.used_bytes,
             created_at: token.created_at,
-            access: token
-                .scope()
-                .map_or_else(TokenAccess::default, |scope| TokenAccess {
-                    projects: scope.projects.clone(),
-                    valid_until: scope.valid_until.map(|date| clock.shown(date)),
-                }),
+            access: access(token.scope().cloned().unwrap_or_default(), clock),
         });
         tokens.collect()
     });

@@ -164,6 +164,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
                 Some(user) => user.shown().to_owned(),
                 None => account.name.clone(),
             },
+            None if let Some(name) = catalog.former_name(account) => name.to_owned(),
             None if is_link_account(account) => "a deleted upload link".to_owned(),
             None => "a removed user".to_owned(),
         },

@@ -43,8 +43,8 @@ enum TokenAction {
         #[arg(long)]
         all: bool,
     },
-    /// Create a join token for one new node, a pool token with `--pool`, or an API token with
-    /// `--api`.
+    /// Create a join token for one new node with `--role`, a pool token with `--pool`, or an API
+    /// token with `--api`.
     ///
     /// Run this command on a node.
     #[command(after_help = examples!("tokens create --role worker", "tokens create --pool night --max-workers 50", "tokens create --api --name ingest --project Documentary --expires 90d"))]
@@ -93,9 +93,10 @@ enum TokenAction {
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
     /// Role for the new node. A voter stores the cluster's database and votes in leader elections,
-    /// a learner stores it but does not vote, and a worker only renders.
-    #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
-    role: String,
+    /// a learner stores it but does not vote, and a worker only renders. A join token needs this
+    /// option.
+    #[arg(long, value_parser = ["voter", "learner", "worker"])]
+    role: Option<String>,
     /// Time until the token expires; the same as `--expires`. A join token is valid for 1 hour by
     /// default and for at most 7 days. A pool token doesn't expire by default.
     #[arg(
@@ -128,21 +129,16 @@ pub(crate) struct CreateArgs {
     access: AccessArgs,
 }
 
-/// Permissions of an API token. By default it has full access to all projects.
+/// Permissions of an API token. By default it is an editor in all projects.
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccessArgs {
     /// Restrict the API token or pool to this project. Repeat the option for several projects.
     #[arg(long = "project", value_name = "PROJECT")]
     projects: Vec<String>,
-    /// The API token's role in these projects: viewer, reviewer, editor or manager.
-    #[arg(
-        long = "project-role",
-        alias = "level",
-        value_name = "ROLE",
-        requires = "projects",
-        default_value = "editor"
-    )]
-    level: AccessLevel,
+    /// The API token's role in these projects, or in all of them: viewer, reviewer, editor or
+    /// manager [default: editor].
+    #[arg(long = "project-role", alias = "level", value_name = "ROLE")]
+    level: Option<AccessLevel>,
     /// Time until the token expires, such as 30d.
     #[arg(long, value_name = "DURATION")]
     expires: Option<Span>,
@@ -151,14 +147,16 @@ pub(crate) struct AccessArgs {
 impl AccessArgs {
     async fn find(self, client: &Client) -> Result<TokenAccess, Error> {
         let mut projects = BTreeMap::new();
+        let role = self.level.unwrap_or(AccessLevel::Editor);
         for name in &self.projects {
-            projects.insert(find_project(client, name).await?.id, self.level);
+            projects.insert(find_project(client, name).await?.id, role);
         }
         let valid_until = self
             .expires
             .map(|span| now() + protocol::time::Span::from(span));
         Ok(TokenAccess {
             projects: (!projects.is_empty()).then_some(projects),
+            role: self.level,
             valid_until,
         })
     }
@@ -221,15 +219,20 @@ fn path(name: &str) -> String {
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
-    if !args.access.projects.is_empty() {
+    if !args.access.projects.is_empty() || args.access.level.is_some() {
         return Err(
             Error::new(Kind::Usage, "a join token can't be restricted to a project")
                 .hint("to create an API token, add --api and --name; for a pool token, add --pool"),
         );
     }
+    let role = args.role.ok_or_else(|| {
+        Error::new(Kind::Usage, "a join token needs the role of the new node").hint(
+            "add --role worker, --role learner or --role voter, as in its [[node]] section; a voter gets the cluster's CA key",
+        )
+    })?;
     let valid = args.access.expires.or(args.valid);
     let request = CreateToken {
-        role: args.role,
+        role,
         valid_for_s: valid.map_or(JOIN_TOKEN_VALID_S, |span| span.as_millis() / 1000),
     };
     let made: JoinToken = client.post_json("/tokens", &request).await?;
@@ -384,14 +387,18 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         .map(|token| {
             let TokenAccess {
                 projects,
+                role,
                 valid_until,
             } = token.access;
             let quota = token
                 .quota_bytes
                 .map_or_else(|| "none".to_owned(), table::bytes);
-            let projects = match projects {
-                Some(projects) => table::count(projects.len() as u64, "project"),
-                None => table::term("all projects", "everything").to_owned(),
+            let projects = match (projects, role) {
+                (Some(projects), _) => table::count(projects.len() as u64, "project"),
+                (None, Some(role)) if role != AccessLevel::Manager => {
+                    format!("{} in all projects", role.as_str())
+                }
+                (None, _) => table::term("all projects", "everything").to_owned(),
             };
             let until = valid_until.map_or_else(|| "never".to_owned(), table::time);
             let used = table::bytes(token.used_bytes);

@@ -33,7 +33,7 @@ impl Catalog {
     }
 
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
-        // Store the id, so that removing the user also removes the name from the audit log.
+        // Store the id, so that the audit log shows the user's latest name.
         let user = |id: UserId, name: &str| {
             if self.level.has_detailed_audit_log() {
                 id.to_string()

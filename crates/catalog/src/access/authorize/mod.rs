@@ -22,7 +22,7 @@ use super::api_token::AccessCommand;
 use super::audit_action::Action;
 use super::audit_log::AuditCommand;
 use super::caller::{Actor, AuthorId, Principal};
-use super::users::{Permission, Permissions};
+use super::users::{Permission, Permissions, UserCommand};
 use crate::Catalog;
 use crate::cluster::ca::CaCommand;
 use crate::cluster::membership::ClusterCommand;
@@ -171,6 +171,17 @@ impl Catalog {
         if rules.has_safeguards() {
             self.check_safeguards(by, command)?;
             self.check_link_command(by, command)?;
+        }
+
+        // A node's machine and a recovery link are exempt, so that the origin can be repaired.
+        let is_remote = by.is_some_and(|by| !matches!(by.who, Principal::Machine(_)));
+        let needs_room = match command {
+            Command::Users(UserCommand::SignIn(sign_in)) => !sign_in.is_recovery,
+            Command::Users(UserCommand::TokenSignIn { .. }) => true,
+            _ => is_remote && authorization.as_ref().is_some_and(|it| it.action.is_some()),
+        };
+        if needs_room {
+            self.check_audit_log_room()?;
         }
         Ok(authorization)
     }
@@ -722,7 +733,8 @@ impl Catalog {
                 let only_resolves = change.frames.is_none()
                     && change.colour.is_none()
                     && change.text.is_none()
-                    && change.is_shared.is_none();
+                    && change.is_shared.is_none()
+                    && change.is_on_all_links.is_none();
                 if only_resolves {
                     let video = self.comment(change.comment).map(|comment| comment.video);
                     return video.map_or_else(Authorization::nothing, |video| {

@@ -32,6 +32,7 @@ pub use user::{Credential, Group, Invitation, User, account_of};
 
 use crate::Catalog;
 use crate::access::branding::Branding;
+use crate::persistent::Map;
 
 /// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -47,6 +48,8 @@ pub(crate) struct UserTables {
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while restricted.
     were_restricted: BTreeSet<ProjectId>,
+    /// The names of accounts that no longer exist, for the audit log.
+    pub(super) former_names: Map<BlobHash, String>,
     /// Always empty in a replica.
     secrets_of_backup: Vec<TotpSecret>,
 }
@@ -67,6 +70,9 @@ pub enum UserRecord {
     /// Only in backups.
     #[since(5)]
     TotpSecret(TotpSecret) = 6,
+    /// The name of a removed account, or of an API token under an earlier secret.
+    #[since(7)]
+    FormerName(BlobHash, String) = 7,
 }
 
 impl UserTables {
@@ -84,6 +90,16 @@ impl UserTables {
             self.restricted.insert(project.id);
         }
         self.projects.insert(project.id, project);
+    }
+
+    /// Removes all passwords and second factors, and disables the users of single sign-on.
+    pub(crate) fn remove_sign_in_methods(&mut self) {
+        self.secrets_of_backup.clear();
+        for user in self.users.values_mut() {
+            user.password = None;
+            user.totp = None;
+            user.is_disabled |= !user.identities.is_empty();
+        }
     }
 
     fn remove_project(&mut self, id: ProjectId) {
@@ -122,6 +138,7 @@ impl Catalog {
         let branding = Some(self.branding().clone()).filter(|it| *it != Branding::default());
         let were_restricted = self.users.were_restricted.iter().copied();
         let secrets = self.users.secrets_of_backup.iter().cloned();
+        let former_names = self.users.former_names.iter();
         self.users()
             .cloned()
             .map(UserRecord::User)
@@ -137,6 +154,7 @@ impl Catalog {
             .chain(branding.map(UserRecord::Branding))
             .chain(were_restricted.map(UserRecord::WasRestricted))
             .chain(secrets.map(UserRecord::TotpSecret))
+            .chain(former_names.map(|(hash, name)| UserRecord::FormerName(*hash, name.clone())))
     }
 
     pub(crate) fn load_user_record(&mut self, record: UserRecord) {
@@ -152,6 +170,9 @@ impl Catalog {
             UserRecord::TotpSecret(secret) => self.users.secrets_of_backup.push(secret),
             UserRecord::WasRestricted(project) => {
                 self.users.were_restricted.insert(project);
+            }
+            UserRecord::FormerName(account, name) => {
+                self.users.former_names.insert(account, name);
             }
             UserRecord::Credential(credential) => {
                 self.users.credentials.insert(credential.hash, credential);
@@ -192,6 +213,12 @@ impl Catalog {
     pub fn credentials_of(&self, user: UserId) -> impl Iterator<Item = &Credential> {
         let all = self.users.credentials.values();
         all.filter(move |credential| credential.user == user)
+    }
+
+    /// The first hash of a session or personal token that isn't below `least`.
+    pub(super) fn next_credential(&self, least: BlobHash) -> Option<BlobHash> {
+        let (hash, _) = self.users.credentials.range(least..).next()?;
+        Some(*hash)
     }
 
     pub fn credential(&self, hash: &BlobHash) -> Option<&Credential> {

@@ -7,6 +7,7 @@ use protocol::role::AccessLevel;
 
 use crate::Catalog;
 use crate::access::account::Account;
+use crate::access::api_token::Scope;
 
 /// A permission within a project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,9 +72,9 @@ impl Permissions {
         self.level(project).is_some()
     }
 
-    /// Whether the account has a role in every project that is neither restricted nor closed.
+    /// Whether the account manages every project that is neither restricted nor closed.
     pub const fn is_cluster_wide(&self) -> bool {
-        self.elsewhere.is_some()
+        matches!(self.elsewhere, Some(AccessLevel::Manager))
     }
 
     /// Whether the account sees every project, so that no list needs a filter.
@@ -122,17 +123,12 @@ impl Catalog {
         }
     }
 
-    /// The permissions of an API token or an upload link. A token without a scope either predates
-    /// user accounts or was made for a client that needs everything, so it keeps its full access.
+    /// The permissions of an API token or an upload link.
     fn token_permissions(&self, token: &Account) -> Permissions {
-        let (elsewhere, mut projects) = match token.scope().and_then(|it| it.projects.as_ref()) {
-            None => (Some(AccessLevel::Manager), BTreeMap::new()),
-            Some(levels) => {
-                let levels = levels.iter();
-                let levels = levels.map(|(id, level)| (*id, Some(*level)));
-                (None, levels.collect())
-            }
-        };
+        let scope = token.scope();
+        let elsewhere = scope.map_or(Some(AccessLevel::Manager), Scope::role_everywhere);
+        let listed = scope.into_iter().flat_map(|it| &it.projects).flatten();
+        let mut projects = listed.map(|(id, level)| (*id, Some(*level))).collect();
         self.restrict(&mut projects, elsewhere.is_some());
         Permissions {
             account: Some(token.hash),
@@ -213,7 +209,7 @@ impl Catalog {
     /// Whether [`Self::manages`] can be true for any project, including a deleted one.
     pub fn manages_any_project(&self, permissions: &Permissions) -> bool {
         permissions.is_admin
-            || permissions.elsewhere == Some(AccessLevel::Manager)
+            || permissions.is_cluster_wide()
             || permissions
                 .projects
                 .keys()
