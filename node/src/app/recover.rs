@@ -28,7 +28,7 @@ const NAMED_MAX: usize = 20;
 /// The data on the surviving node, and a summary of the data that may be missing.
 #[derive(Debug)]
 pub(crate) struct Remaining {
-    backup: Backup,
+    pub backup: Backup,
     pub holds: ItemCounts,
     /// Time of the newest change that had reached this node.
     pub as_of: Timestamp,

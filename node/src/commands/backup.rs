@@ -44,6 +44,25 @@ pub(crate) struct RestoreArgs {
     /// is moved to the `replaced` subfolder.
     #[arg(long)]
     replace: bool,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+#[derive(Debug, Clone, Copy, clap::Args)]
+#[group(id = "restored_access")]
+pub(crate) struct AccessArgs {
+    /// Keep passwords, second factors, single sign-on and API tokens. Use this only if no access
+    /// was revoked after this copy of the catalogue was made.
+    #[arg(long)]
+    keep_access: bool,
+}
+
+impl AccessArgs {
+    pub(crate) fn apply(self, backup: &mut Backup) {
+        if !self.keep_access {
+            backup.catalog = std::mem::take(&mut backup.catalog).without_access();
+        }
+    }
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -108,7 +127,8 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
 
 pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let backup = Box::pin(read(&config, &args)).await?;
+    let mut backup = Box::pin(read(&config, &args)).await?;
+    args.access.apply(&mut backup);
     let restored = match backups::restore::restore(&config, &node, backup, args.replace).await {
         Ok(restored) => restored,
         Err(error @ backups::restore::Error::InUse { .. }) => {
@@ -118,7 +138,7 @@ pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Er
         }
         Err(backups::restore::Error::Failed(error)) => return Err(super::failure(error)),
     };
-    print_restored(shared, &node, &restored);
+    print_restored(shared, &node, &restored, args.access);
     Ok(())
 }
 
@@ -226,7 +246,12 @@ fn choices<'a>(backups: impl IntoIterator<Item = &'a Archived>) -> String {
 
 /// Prints what the restored catalogue contains, and which files are missing.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Restored) {
+pub(crate) fn print_restored(
+    shared: &Shared,
+    node: &config::Node,
+    restored: &Restored,
+    access: AccessArgs,
+) {
     warn_about_foreign_address(node);
     if shared.json {
         println!(
@@ -237,6 +262,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
                 "kept": restored.holds.kept, "originals": restored.originals,
                 "missing": restored.missing, "gone": restored.gone.as_ref().ok(),
                 "deletions_held": restored.are_deletions_held, "archives": restored.archives,
+                "access_kept": access.keep_access,
             })
         );
         return;
@@ -249,13 +275,14 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     for step in next_steps(restored) {
         println!("{step}");
     }
-    println!("All review links, upload links and webhooks are disabled.");
     println!(
-        "API tokens that were revoked after this copy of the catalogue was made work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
+        "All review links, upload links and webhooks are disabled. Sessions, invitations and pool tokens are revoked."
     );
-    println!(
-        "Passwords, second factors and recovery codes are as in the backup, so repeat any later resets. Invitation, password reset and recovery links are revoked. For a new link, start the node and run `reelmesh users invite NAME` on this machine, which needs no sign-in."
-    );
+    if !access.keep_access {
+        println!(
+            "Passwords, second factors and API tokens no longer work, and users of single sign-on are disabled, because --keep-access wasn't given. Start the node, and run `reelmesh users invite NAME`, `reelmesh users enable NAME` or `reelmesh tokens rotate NAME` on this machine, which needs no sign-in."
+        );
+    }
 }
 
 /// The configuration usually comes from the lost machine, and can still have its name.

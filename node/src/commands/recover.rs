@@ -2,7 +2,7 @@
 
 use node_cli::{Error, Kind, Shared, table};
 
-use super::backup::{count, in_words, print_restored};
+use super::backup::{AccessArgs, count, in_words, print_restored};
 use super::machine;
 use crate::app::recover::{Named, Remaining};
 use crate::backups::restore;
@@ -15,11 +15,13 @@ pub(crate) struct Args {
     /// reports what data this node holds.
     #[arg(long = "confirm-nodes-lost", alias = "others-are-gone")]
     others_are_gone: bool,
+    #[command(flatten)]
+    access: AccessArgs,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let left = Remaining::inspect(&config, &node).await.map_err(refused)?;
+    let mut left = Remaining::inspect(&config, &node).await.map_err(refused)?;
     print(shared, &left);
     warn_about_other_sites(&left);
     if !args.others_are_gone {
@@ -29,11 +31,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         )
         .hint("if they are, run the command again with --confirm-nodes-lost; if one of them can be repaired, start that one instead"));
     }
+    args.access.apply(&mut left.backup);
     let restored = left
         .start_new_cluster(&config, &node)
         .await
         .map_err(refused)?;
-    print_restored(shared, &node, &restored);
+    print_restored(shared, &node, &restored, args.access);
     Ok(())
 }
 

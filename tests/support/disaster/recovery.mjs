@@ -18,7 +18,7 @@ import { lock, restoreFromTrash } from "./work.mjs";
  */
 export async function restoreCluster(studio, source) {
   const [first, ...others] = studio.nodes;
-  await studio.cli("restore", ...source, ...onMachine(first));
+  await studio.cli("restore", ...source, "--keep-access", ...onMachine(first));
   await studio.cli("origin", "accept", ...onMachine(first));
   await first.start();
 
@@ -34,7 +34,8 @@ export async function restoreCluster(studio, source) {
 
 /** @type {(studio: Studio, nodes: TestNode[]) => Promise<void>} */
 export async function joinNodes(studio, nodes) {
-  for (const node of nodes) await node.start({ REELMESH_JOIN_TOKEN: await studio.cli("tokens", "create") });
+  for (const node of nodes)
+    await node.start({ REELMESH_JOIN_TOKEN: await studio.cli("tokens", "create", "--role", "voter") });
   await studio.waitForNodes();
   await studio.cli("apply", studio.cluster.config);
 }

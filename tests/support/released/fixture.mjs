@@ -61,7 +61,7 @@ export async function onlyArchives(work) {
 /** Restores the backup in a folder from `withoutCatalogue`, and returns the running node. */
 export async function restoredNode(program, release, work) {
   const node = await nodeOver(program, release, work);
-  await run(node.program, ["restore", join(work, "catalogue.backup"), "--config", node.config]);
+  await run(node.program, ["restore", join(work, "catalogue.backup"), "--keep-access", "--config", node.config]);
   await node.start();
   return node;
 }

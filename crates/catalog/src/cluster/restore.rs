@@ -1,5 +1,8 @@
 //! Pure: adapts a catalogue restored from a backup to a new cluster.
 
+use protocol::id::BlobHash;
+use protocol::time::Timestamp;
+
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
 use crate::archive::{ArchiveRecord, Local};
@@ -42,6 +45,21 @@ impl Catalog {
             let records = catalog.records().filter_map(Record::without_nodes);
             *catalog = Self::from_records(records.collect::<Vec<_>>());
         });
+        self
+    }
+
+    /// Removes every way to sign in or play, because any of them may have been revoked since the
+    /// backup. Users and API tokens keep their roles, and need a new invitation or secret.
+    #[must_use]
+    pub fn without_access(mut self) -> Self {
+        let tokens: Vec<BlobHash> = self.api_tokens().map(|token| token.hash).collect();
+        for token in tokens {
+            // No secret has this hash, because secrets have another length.
+            let unusable = BlobHash::of(format!("restored token {token}").as_bytes());
+            self.rotate_secret(token, unusable, Timestamp::default());
+        }
+        self.users.remove_sign_in_methods();
+        self.signing_keys.clear();
         self
     }
 

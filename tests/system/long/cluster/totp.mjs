@@ -191,7 +191,7 @@ say("the worker's data folder has no secret");
 const restored = await TestCluster.create(program, ["north-1"], SETTINGS);
 const [founder] = restored.nodes;
 restored.configure();
-await restored.run("restore", backup, "--config", restored.config, "--node", founder.name);
+await restored.run("restore", backup, "--keep-access", "--config", restored.config, "--node", founder.name);
 await founder.start();
 assert.equal(await signIn(founder, "kim"), "totp_required");
 assert.equal(await signIn(founder, "kim", await nextCode(kim.secret)), "ok");

@@ -122,6 +122,14 @@ fn a_restore_revokes_links_and_is_logged() {
     assert_eq!(rejection(&mut restored, UserCommand::Invite(link(3))), None);
 }
 
+#[test]
+fn a_restore_removes_passwords_and_second_factors() {
+    let restored = enrolled().without_access();
+    let admin = restored.user(user(0)).unwrap();
+    assert!(admin.password.is_none() && admin.totp.is_none());
+    assert!(admin.can_recover());
+}
+
 fn rejection(catalog: &mut Catalog, command: UserCommand) -> Option<Rejection> {
     catalog
         .apply(Stamp::new(1, at_ms(0)), Command::Users(command))
