@@ -7,6 +7,7 @@ use reqwest::Method;
 
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::review::active_links::Links;
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -88,12 +89,16 @@ enum Action {
         name: String,
     },
     /// Sign a user out everywhere, and prevent them from signing in.
+    ///
+    /// This also disables and lists the review links, upload links and webhooks that they created.
     #[command(after_help = examples!("users disable anna@example.com"))]
     Disable {
         /// Username or ID.
         name: String,
     },
-    /// Delete a user. This removes their name from the audit log; use `disable` to keep it.
+    /// Delete a user. Their comments and their name in the audit log stay.
+    ///
+    /// This also disables and lists the review links, upload links and webhooks that they created.
     #[command(after_help = examples!("users rm anna@example.com"))]
     Rm {
         /// Username or ID.
@@ -145,14 +150,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Recover { name } => recover(shared, &name).await,
         Action::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
-        Action::Disable { name } => change(&name, None, Some(true)).await,
+        Action::Disable { name } => {
+            let links = Links::active(&client).await?;
+            change(&name, None, Some(true)).await?;
+            links.print_disabled(shared, &client).await;
+            Ok(())
+        }
         Action::Enable { name } => change(&name, None, Some(false)).await,
         Action::Rm { name } => {
             let user = find_user(&client, &name).await?;
+            let links = Links::active(&client).await?;
             client.delete(&format!("/people/{}", user.id)).await?;
             print(shared, &serde_json::json!({ "removed": user.id }), || {
                 format!("Deleted user {}.", user.name)
             });
+            links.print_disabled(shared, &client).await;
             Ok(())
         }
     }
