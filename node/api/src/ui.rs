@@ -230,7 +230,7 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
         data["connection"] = serde_json::json!(connection);
     }
     let page = with(&api.web_ui, PAGE, &head, &data)?;
-    Some(generated_response(page, request.headers()))
+    Some(generated_response(page))
 }
 
 /// The `<head>` elements and the data of the library or a video page.
@@ -274,7 +274,7 @@ pub(super) fn filled(
     headers: &HeaderMap,
 ) -> Response {
     let page = with(&api.web_ui, name, head, data).expect("the embedded page has its placeholders");
-    generated_response(page, headers)
+    revalidated_response(page, headers)
 }
 
 /// The data embedded in a video page: the video, and its related lists if they are short.
@@ -318,8 +318,14 @@ fn preload_files(files: &[String]) -> String {
     files.iter().map(link).collect()
 }
 
-/// Responds with a generated page, which clients must revalidate.
-fn generated_response(page: String, headers: &HeaderMap) -> Response {
+/// Responds with a page that has a user's data. A stored one would be shown again by the Back
+/// button after the user has signed out.
+fn generated_response(page: String) -> Response {
+    ([(header::CACHE_CONTROL, "no-store")], Html(page)).into_response()
+}
+
+/// Responds with a guest's page, which clients must revalidate.
+fn revalidated_response(page: String, headers: &HeaderMap) -> Response {
     let digits = BlobHash::of(page.as_bytes()).short();
     // A weak ETag, because the response is compressed later.
     let etag = format!("W/\"{digits}\"");

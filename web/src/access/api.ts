@@ -2,10 +2,13 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../api/client";
+import { claimStorage } from "../api/session";
 import type { Me, MovePreview, Page, Person, Project } from "../api/types";
 
-export function fetchMe(signal?: AbortSignal) {
-  return request<Me>("GET", "/me", { signal });
+export async function fetchMe(signal?: AbortSignal) {
+  const me = await request<Me>("GET", "/me", { signal });
+  claimStorage(me);
+  return me;
 }
 
 /** The account of this page. Fails on nodes of older versions, where nobody signs in by name. */

@@ -63,6 +63,7 @@ export const ACCOUNT = texts("ACCOUNT", {
     "Sent when you are @mentioned, when you get a reply, and when a guest comments on one of your review links.",
   mailChoices: { soon: "Within ten minutes", daily: "Once a day", never: "Never" },
   yourProjects: "Your projects",
+  unsentComments: "Some of your comments haven't been sent yet. Signing out deletes them from this browser.",
   signedOut: "Signed out on this device",
   toSignIn: "Go to sign-in",
   noSignIn: "Sign-in is off",
@@ -94,7 +95,8 @@ export const USERS = texts("USERS", {
   newLink: "Create invitation link",
   resetLink: "Create password reset link",
   disable: "Disable",
-  disableNote: "Signs the user out everywhere. Their comments and uploads are kept.",
+  disableNote:
+    "Signs the user out everywhere, and disables their links and webhooks. Their comments and uploads are kept.",
   enable: "Enable",
   makeAdmin: "Make admin",
   removeAdmin: "Remove as admin",

@@ -3,6 +3,7 @@
 import { canRetry, fetchAnywhere } from "./endpoint";
 import { parametersOf, type VideoFilter } from "../library/search/filter";
 import type { PageParam } from "./pagination";
+import { checkSession } from "./session";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
 import { quoteCommands, withLocalDeadlines, withLocalTimes } from "../lib/format";
@@ -89,6 +90,7 @@ export async function send(method: string, path: string, query: Query, init: Req
     if (init.signal?.aborted) throw cause;
     throw new ApiError(0, "unreachable", SHELL.unreachable);
   }
+  if (response.status === 401) void checkSession();
   if (!response.ok) throw await problemOf(response);
   return response;
 }

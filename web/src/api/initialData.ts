@@ -2,6 +2,7 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import { NO_FILTER } from "../library/search/filter";
+import { claimStorage } from "./session";
 import type { ClusterConnection, Job, Marker, Me, Page, Preset, EditProxy, Video } from "./types";
 import { parseResponse } from "../lib/basePath";
 
@@ -35,7 +36,10 @@ export function loadInitialData(client: QueryClient): number | null {
   if (!first) return null;
   const { videos, video, jobs, markers, proxies, presets, me, connection } = first;
   if (connection) client.setQueryData(["connection"], connection);
-  if (me) client.setQueryData(["me"], me);
+  if (me) {
+    claimStorage(me);
+    client.setQueryData(["me"], me);
+  }
   if (videos) client.setQueryData(["videos", NO_FILTER], { pages: [videos], pageParams: [null] });
   if (video) {
     client.setQueryData(["video", video.id], video);

@@ -45,6 +45,7 @@ import type {
 import { reachability } from "../cluster/sites/outage";
 import { followNearest } from "./nearest";
 import { runAndReplay } from "./replay";
+import { checkSession } from "./session";
 import { parseResponse } from "../lib/basePath";
 import { confirmedDeletions, unhide } from "../lib/undoableDelete";
 
@@ -311,6 +312,7 @@ export function followEvents(client: QueryClient, since: number | null = null): 
       void leave(origin);
       // The browser reconnects by itself, except after an error response: then retry with backoff.
       if (source?.readyState === EventSource.CLOSED) {
+        void checkSession();
         clearTimeout(reconnectTimer);
         reconnectTimer = setTimeout(open, Math.min(30_000, 1000 * 2 ** failures++));
       }

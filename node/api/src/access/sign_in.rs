@@ -36,13 +36,21 @@ pub(crate) struct SignIn {
 pub(crate) struct NextQuery {
     #[serde(default)]
     next: String,
+    /// Set by the web UI when its session has ended.
+    ended: Option<String>,
 }
 
 pub(crate) async fn ask(
     State(api): State<Api>,
     headers: HeaderMap,
-    Query(NextQuery { next }): Query<NextQuery>,
+    Query(NextQuery { next, ended }): Query<NextQuery>,
 ) -> Response {
+    if ended.is_some() {
+        let message = "You were signed out. Sign in again to continue.";
+        let mut response = page(&api, message, &next).into_response();
+        session::clear_cache(&mut response);
+        return response;
+    }
     if sso::signs_in_automatically(&api, &headers)
         && api.catalog.read(Catalog::has_users)
         && !api.catalog.is_disconnected()

@@ -74,7 +74,7 @@ async fn the_page_includes_its_initial_data() {
         text.contains("id=\"first\""),
         "the page has no initial data:\n{text}"
     );
-    assert_eq!(page.header("cache-control"), "private, no-cache");
+    assert_eq!(page.header("cache-control"), "no-store");
     let data = text.split("id=\"first\">").nth(1).expect("data");
     let data = data.split("</script>").next().expect("an end");
     let data: serde_json::Value = serde_json::from_str(data).expect("JSON");

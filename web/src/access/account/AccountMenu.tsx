@@ -3,12 +3,14 @@
 import "./account-menu.css";
 import { Suspense, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import type { ApiError } from "../../api/client";
+import { leaveSession, useSessionHold } from "../../api/session";
 import { lazyOverlay } from "../../app/lazyPage";
 import { SHELL } from "../../app/strings";
 import { currentTheme, setTheme, THEMES } from "../../app/theme/theme";
 import { withBase } from "../../lib/basePath";
 import { hasKeyboard } from "../../lib/keyboard";
 import { Link } from "../../lib/router";
+import { discard, useOutbox } from "../../review/outbox/store";
 import { Avatar } from "../../ui/Avatar";
 import { Dialog } from "../../ui/dialogs/Dialog";
 import { DialogActions } from "../../ui/dialogs/FormDialog";
@@ -30,12 +32,12 @@ interface AccountMenuProps {
   onPalette: () => void;
 }
 
-const toSignIn = () => location.assign(withBase("/api/v1/sign-in"));
-
 export default function AccountMenu({ isOpen, setOpen, button, onPalette }: AccountMenuProps) {
   const me = useMe().data;
   const menu = useRef<HTMLDivElement>(null);
   const [showsKeys, setShowsKeys] = useState(false);
+  const unsent = useOutbox();
+  const [confirmsSignOut, setConfirmsSignOut] = useState(false);
   /** Why the session couldn't be revoked. */
   const [signOutProblem, setSignOutProblem] = useState<string | null>(null);
   useLayoutEffect(() => {
@@ -47,6 +49,10 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
   const close = () => {
     setOpen(false);
     button.current?.focus();
+  };
+  const toSignIn = () => {
+    for (const { key } of unsent) discard(key);
+    leaveSession();
   };
   const leave = () =>
     signOut().then(toSignIn, (error: ApiError) => {
@@ -100,7 +106,9 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
             {me?.person && (
               <>
                 <hr />
-                {item("export", A.signOut, () => void leave())}
+                {item("export", A.signOut, () =>
+                  unsent.length > 0 ? setConfirmsSignOut(true) : void leave(),
+                )}
               </>
             )}
           </div>
@@ -111,13 +119,37 @@ export default function AccountMenu({ isOpen, setOpen, button, onPalette }: Acco
           <KeySheet onClose={() => setShowsKeys(false)} />
         </Suspense>
       )}
-      {signOutProblem && (
-        <Dialog title={A.signedOut} onClose={toSignIn}>
-          <p>{signOutProblem}</p>
-          <DialogActions close={A.toSignIn} onClose={toSignIn} />
-        </Dialog>
+      {(confirmsSignOut || signOutProblem) && (
+        <SignOutDialog
+          problem={signOutProblem}
+          onConfirm={() => void leave()}
+          onClose={signOutProblem ? toSignIn : () => setConfirmsSignOut(false)}
+        />
       )}
     </>
+  );
+}
+
+interface SignOutDialogProps {
+  problem: string | null;
+  onConfirm: () => void;
+  onClose: () => void;
+}
+
+/** Asks before unsent comments are deleted, or says why the session couldn't be revoked. */
+function SignOutDialog({ problem, onConfirm, onClose }: SignOutDialogProps) {
+  useSessionHold();
+  return (
+    <Dialog title={problem ? A.signedOut : A.signOut} onClose={onClose}>
+      <p>{problem ?? A.unsentComments}</p>
+      <DialogActions close={problem ? A.toSignIn : ACCESS.cancel} onClose={onClose}>
+        {!problem && (
+          <button className="button button-primary" type="button" onClick={onConfirm}>
+            {A.signOut}
+          </button>
+        )}
+      </DialogActions>
+    </Dialog>
   );
 }
 

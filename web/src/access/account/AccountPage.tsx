@@ -2,6 +2,7 @@
 
 import { useState, type FormEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
+import { useSessionHold } from "../../api/session";
 import type { MailChoice, Me, Person } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { withBase } from "../../lib/basePath";
@@ -145,6 +146,7 @@ function Profile({ me, person }: { me: Me; person: Person }) {
 }
 
 function PasswordDialog({ username, onClose }: { username: string; onClose: () => void }) {
+  useSessionHold();
   const save = async (fields: FormData) => {
     await changeMe({ old_password: String(fields.get("old")), password: String(fields.get("new")) });
     notify(A.passwordChanged);

@@ -1,9 +1,9 @@
 // The account's second factor (TOTP): enrolment, recovery codes and removal.
 
 import { useState } from "react";
+import { leaveSession, useSessionHold } from "../../api/session";
 import type { Body } from "../../api/types";
 import { useChange } from "../../api/useChange";
-import { withBase } from "../../lib/basePath";
 import { download } from "../../lib/download";
 import { Dialog } from "../../ui/dialogs/Dialog";
 import { DialogActions, FormDialog } from "../../ui/dialogs/FormDialog";
@@ -34,7 +34,7 @@ export function TwoFactor({ username, status }: { username: string; status: Body
       setCodes((await replaceRecoveryCodes(credentials)).recovery_codes);
     } else {
       await removeTotp(credentials);
-      if (status.is_required) location.assign(withBase("/api/v1/sign-in"));
+      if (status.is_required) leaveSession();
     }
   };
 
@@ -90,6 +90,7 @@ function SetupKey({ secret }: { secret: Body<"TotpSecret"> }) {
 }
 
 function Credentials({ username, acceptsRecoveryCode }: { username: string; acceptsRecoveryCode: boolean }) {
+  useSessionHold();
   return (
     <>
       <input type="hidden" name="username" value={username} autoComplete="username" />

@@ -63,6 +63,8 @@ export default {
       "Werden gesendet, wenn Sie mit @ erwähnt werden, eine Antwort erhalten oder ein Gast über einen Ihrer Review-Links kommentiert.",
     mailChoices: { soon: "Innerhalb von zehn Minuten", daily: "Einmal täglich", never: "Nie" },
     yourProjects: "Ihre Projekte",
+    unsentComments:
+      "Einige Ihrer Kommentare wurden noch nicht gesendet. Beim Abmelden werden sie aus diesem Browser gelöscht.",
     signedOut: "Auf diesem Gerät abgemeldet",
     toSignIn: "Zur Anmeldung",
     noSignIn: "Anmeldung deaktiviert",
@@ -128,7 +130,8 @@ export default {
     newLink: "Einladungslink erstellen",
     resetLink: "Link zum Zurücksetzen des Passworts erstellen",
     disable: "Deaktivieren",
-    disableNote: "Meldet den Benutzer überall ab. Seine Kommentare und Uploads bleiben erhalten.",
+    disableNote:
+      "Meldet den Benutzer überall ab und deaktiviert seine Links und Webhooks. Seine Kommentare und Uploads bleiben erhalten.",
     enable: "Aktivieren",
     makeAdmin: "Zum Admin ernennen",
     removeAdmin: "Adminrechte entziehen",

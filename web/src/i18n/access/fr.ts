@@ -65,6 +65,8 @@ export default {
       "Envoyées en cas de @mention, de réponse à vos commentaires ou de commentaire d’un invité sur l’un de vos liens de révision.",
     mailChoices: { soon: "Dans les dix minutes", daily: "Une fois par jour", never: "Jamais" },
     yourProjects: "Vos projets",
+    unsentComments:
+      "Certains de vos commentaires n’ont pas encore été envoyés. La déconnexion les supprime de ce navigateur.",
     signedOut: "Déconnecté sur cet appareil",
     toSignIn: "Aller à la page de connexion",
     noSignIn: "Authentification désactivée",
@@ -130,7 +132,7 @@ export default {
     resetLink: "Créer un lien de réinitialisation du mot de passe",
     disable: "Désactiver",
     disableNote:
-      "Déconnecte l’utilisateur de toutes ses sessions. Ses commentaires et ses fichiers importés sont conservés.",
+      "Déconnecte l’utilisateur de toutes ses sessions, et désactive ses liens et ses webhooks. Ses commentaires et ses fichiers importés sont conservés.",
     enable: "Activer",
     makeAdmin: "Nommer administrateur",
     removeAdmin: "Retirer le rôle d’administrateur",

@@ -206,7 +206,15 @@ pub(crate) async fn sign_out(
     };
     cookie(is_tls(&headers), "").set(&mut response);
     sso::stop_automatic_sign_in(&mut response);
+    clear_cache(&mut response);
     response
+}
+
+/// Asks the browser to delete the thumbnails and segments that it has cached. The web UI clears its
+/// own storage, which also has the device's preferences.
+pub(super) fn clear_cache(response: &mut Response) {
+    let value = header::HeaderValue::from_static("\"cache\"");
+    response.headers_mut().insert("clear-site-data", value);
 }
 
 /// Get the current account
