@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::{RawQuery, State};
+use axum::extract::{Extension, RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::cluster::node::Role;
@@ -23,6 +23,7 @@ use serde::Serialize;
 use super::alerts::lacks_encoder;
 use super::connection;
 use super::node_urls::url_for_links;
+use crate::access::authenticate::Anonymous;
 use crate::server::extract::Json;
 use crate::state::Api;
 
@@ -56,6 +57,7 @@ struct Readiness {
 pub(crate) async fn readyz(
     State(api): State<Api>,
     RawQuery(query): RawQuery,
+    anonymous: Option<Extension<Anonymous>>,
     headers: HeaderMap,
 ) -> Response {
     let reasons = reasons_unless(&api, connection::is_ready_offline(&api, query.as_deref()));
@@ -65,10 +67,17 @@ pub(crate) async fn readyz(
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     };
+    // Reasons and warnings name nodes, videos, rules and folders.
+    let (reasons, warnings) = if anonymous.is_some() {
+        let hint = "This node is not ready. To see why, sign in or send an API token.";
+        (Vec::from_iter((!ready).then(|| hint.to_owned())), vec![])
+    } else {
+        (reasons, warnings(&api))
+    };
     let body = Readiness {
         ready,
         reasons,
-        warnings: warnings(&api),
+        warnings,
         page_url: url_for_links(&api, &headers),
     };
     uncached((status, Json(body)))
@@ -324,7 +333,7 @@ fn damaged_originals(api: &Api) -> Vec<String> {
             };
             return videos.map(|video| sentence(video)).collect();
         }
-        // Unauthenticated clients can read this, so leave out the file names.
+        // Users of other projects can read this, so leave out the file names.
         let count = videos.count();
         let sentence = format!(
             "Damaged originals on this node's disk: {count}. Run `reelmesh nodes ls` to list them. Each will be {remedy}"
@@ -334,11 +343,15 @@ fn damaged_originals(api: &Api) -> Vec<String> {
 }
 
 /// All metrics in the Prometheus text format.
-pub(crate) fn prometheus(api: &Api) -> Response {
+pub(crate) fn prometheus(api: &Api, is_anonymous: bool) -> Response {
     let handle = &api.metrics;
     measure(api);
     handle.run_upkeep();
-    let mut response = uncached((StatusCode::OK, handle.render()));
+    let mut text = handle.render();
+    if is_anonymous {
+        text = super::metrics::without_names(&text);
+    }
+    let mut response = uncached((StatusCode::OK, text));
     let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
     response.headers_mut().insert(header::CONTENT_TYPE, kind);
     response

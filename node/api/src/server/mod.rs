@@ -291,6 +291,7 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         catalog: api.catalog.clone(),
         is_required: api.require_token,
         loopback: Loopback::new(api.require_token, api.pages.public().is_some()),
+        monitors: Loopback::new(false, api.pages.public().is_some()),
         stale_for: api.stale_for,
         out_of_contact: api.out_of_contact.clone(),
     };

@@ -195,6 +195,10 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     get("viewer", "/api/v1/videos")
         .await
         .check_problem(503, "out_of_contact");
+    for link in ["/r/0/review", "/upload/0"] {
+        let answer = get("stranger", link).await;
+        answer.check_problem(503, "out_of_contact");
+    }
     assert!(!connection("viewer").await.accepts_uploads);
     get("stranger", "/api/v1/connection")
         .await

@@ -60,6 +60,11 @@ const CONNECTION: &str = "/api/v1/connection";
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Owner(pub(crate) BlobHash);
 
+/// Marks a request without credentials to a public route, on a node that otherwise requires them.
+/// Its response must not contain any names.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Anonymous;
+
 /// The credentials of a request, kept so that they can be rechecked during a streaming response.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Identity {
@@ -82,7 +87,8 @@ impl Identity {
     pub(crate) fn permissions(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
         match self.account(catalog, now) {
             Some(account) => catalog.permissions(&account),
-            None if self.is_machine || !catalog.has_users() => Permissions::ALL,
+            None if self.is_machine => Permissions::ALL,
+            None if self.secret.is_none() && !catalog.has_users() => Permissions::ALL,
             None => Permissions::NONE,
         }
     }
@@ -94,6 +100,8 @@ pub(crate) struct AuthPolicy {
     pub(crate) catalog: Handle,
     pub(crate) is_required: bool,
     pub(crate) loopback: Loopback,
+    /// Whether health checks and metrics have their details over loopback, without credentials.
+    pub(crate) monitors: Loopback,
     /// How long this node keeps serving users after it has lost contact with the other nodes.
     pub(crate) stale_for: Duration,
     /// Time since a quorum last confirmed that this node's catalogue is current.
@@ -110,7 +118,8 @@ pub(crate) async fn authenticate_request(
     let path = request.uri().path();
     let is_api = path.starts_with("/api/v1/");
     let has_users = gate.catalog.read(Catalog::has_users);
-    let bearer_token = if is_api || gate.is_required || has_users {
+    let is_required = gate.is_required || has_users;
+    let bearer_token = if is_api || is_required {
         bearer_token(request.headers())
     } else {
         Ok(None)
@@ -147,9 +156,11 @@ pub(crate) async fn authenticate_request(
         let home = catalog.home(&permissions).unwrap_or_default();
         (identity.account(catalog, now), permissions, home)
     });
-    // Reject users once this node has been out of contact with the cluster for too long, because
-    // their permissions may have been revoked.
-    if has_users && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
+    // Reject users and guests once this node has been out of contact with the cluster for too long,
+    // because their access may have been revoked.
+    let is_link = permission == RouteAccess::ReviewLink || path.starts_with("/upload/");
+    let is_revocable = has_users && local.is_none() && (!is_public || is_link);
+    if is_revocable && gate.out_of_contact.read() > gate.stale_for {
         if !is_api && request.extensions().get::<MatchedPath>().is_none() {
             // Serve the web UI without any data, so that it can say why.
             permissions = Permissions::NONE;
@@ -157,10 +168,9 @@ pub(crate) async fn authenticate_request(
             return Error::out_of_contact().into_response();
         }
     }
-    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_users) {
+    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && is_required) {
         return refuse(&request, Error::token_unknown());
     }
-    let is_required = gate.is_required || has_users;
     if is_required && owner.is_none() && local.is_none() && !is_public {
         return refuse(&request, Error::token_missing());
     }
@@ -175,14 +185,20 @@ pub(crate) async fn authenticate_request(
             local = Some(Local::of_admin());
         }
     }
-    let by = has_users.then(|| Actor {
+    let is_audited = has_users || (owner.is_some() && gate.catalog.level().audits_tokens());
+    let by = is_audited.then(|| Actor {
         who: owner.map_or_else(
             || Principal::Machine(gate.catalog.node()),
             Principal::Account,
         ),
         project: home,
     });
+    let is_anonymous =
+        is_required && owner.is_none() && Local::find(&request, gate.monitors).is_none();
     let known = request.extensions_mut();
+    if is_anonymous {
+        known.insert(Anonymous);
+    }
     known.insert(identity);
     known.insert(by.map_or(Caller::Node, Caller::Client));
     known.insert(Access(Arc::new(permissions)));
@@ -192,7 +208,7 @@ pub(crate) async fn authenticate_request(
     if let Some(local) = local {
         known.insert(local);
     }
-    let is_restricted = has_users && is_api && !is_public;
+    let is_restricted = is_required && is_api && !is_public;
     let mut response = next.run(request).await;
     if is_restricted {
         keep_private(response.headers_mut());
@@ -200,14 +216,19 @@ pub(crate) async fn authenticate_request(
     response
 }
 
-/// Marks a restricted response as `private`, so that browsers can cache it but shared caches
-/// cannot.
+/// Keeps a restricted response out of shared caches. A browser doesn't store data that it would
+/// have to revalidate either, because its Back button skips that step.
 fn keep_private(headers: &mut HeaderMap) {
     let text = headers
         .get(header::CACHE_CONTROL)
         .and_then(|value| value.to_str().ok());
-    let private = text.and_then(|text| text.strip_prefix("public"));
-    if let Some(Ok(value)) = private.map(|rest| HeaderValue::try_from(format!("private{rest}"))) {
+    let private = match text {
+        Some("no-cache") => Some("no-store".to_owned()),
+        text => text
+            .and_then(|text| text.strip_prefix("public"))
+            .map(|rest| format!("private{rest}")),
+    };
+    if let Some(Ok(value)) = private.map(HeaderValue::try_from) {
         headers.insert(header::CACHE_CONTROL, value);
     }
 }

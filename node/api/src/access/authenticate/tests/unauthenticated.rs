@@ -1,8 +1,9 @@
 //! Requests every route as a remote client behind a proxy on the same machine.
 
 use axum::http::StatusCode;
+use serde_json::Value;
 
-use super::{Node, SOCKET, code};
+use super::{FAR, Node, SOCKET, code, read};
 use crate::routes::PERMISSIONS;
 
 /// The headers that nginx sends with `proxy_pass http://127.0.0.1:8130;` alone.
@@ -80,6 +81,38 @@ async fn an_api_token_does_not_open_local_routes() {
         let answer = node.ask("127.0.0.1", line, &headers, "").await;
         assert_eq!(code(answer).await, (403, "not_local".to_owned()), "{line}");
     }
+}
+
+#[tokio::test]
+async fn only_authenticated_clients_learn_why_a_node_is_not_ready() {
+    let node = Node::new(true);
+    let token = node.token("alice", "null").await;
+    let headers = [("authorization", token.as_str())];
+    node.catalog.simulate_outage(true);
+
+    for (headers, has_details) in [(&[][..], false), (&headers[..], true)] {
+        let answer = node.ask(FAR, "GET /readyz", headers, "").await;
+        let body: Value = read(answer).await;
+        let reason = body["reasons"][0].as_str().unwrap();
+        assert_eq!(!reason.contains("sign in"), has_details, "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn a_tokens_changes_are_audited_without_users() {
+    let node = Node::new(true);
+    let token = node.token("alice", "null").await;
+    assert_eq!(node.upload(&token, 3).await.status(), StatusCode::CREATED);
+    let video = node.catalog.read(|all| all.videos().next().unwrap().id);
+
+    let headers = [("authorization", token.as_str())];
+    let delete = format!("DELETE /api/v1/videos/{video}");
+    node.ask(FAR, &delete, &headers, "").await;
+
+    let log: Value = read(node.ask(FAR, "GET /api/v1/trail", &headers, "").await).await;
+    let newest = &log["items"][0];
+    assert_eq!(newest["who"], "alice", "{log}");
+    assert_eq!(newest["action"], "video.delete");
 }
 
 #[tokio::test]

@@ -291,7 +291,7 @@ async fn a_bin_does_not_move_into_one_that_is_not_seen() {
 async fn names_of_damaged_originals_reach_those_who_see_the_video() {
     let (node, _) = Node::studio().await;
     node.api.blobs.report_damage(&BlobHash::of(ORIGINAL));
-    let ready = node.get("/readyz").await;
+    let ready = node.by("outsider", "GET", "/readyz", "").await;
     let text = String::from_utf8_lossy(&ready.body).into_owned();
     assert!(
         !text.contains("Reel") && text.contains("disk: 1."),
