@@ -385,6 +385,7 @@ impl Error {
             grant::Refusal::Expired => "grant_expired",
             grant::Refusal::Forged => "grant_forged",
             grant::Refusal::UnknownKey => "grant_key_unknown",
+            grant::Refusal::Revoked => "grant_revoked",
         };
         let what = sentence(&refusal);
         let detail = format!("{what} Request a new grant with POST /api/v1/videos/{{id}}/grant.");

@@ -6,19 +6,20 @@ use std::time::{Duration, Instant};
 
 use api_types::playback::{FrameHint, Grant, SigningKey};
 use api_types::problem::Problem;
-use axum::extract::State;
+use axum::extract::{Extension, State};
 use axum::http::StatusCode;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
+use catalog::access::users::Permission;
 use catalog::playback::{AddKey, DeliveryCommand, RequestUnit, Secret};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self};
-use node_auth::signed_url::grant::{self, Key};
+use node_auth::signed_url::grant::{self, Holder, Key, Refusal, Scheme};
 pub use node_auth::signed_url::key_derivation::{Announced, Options};
 use node_base::authority;
 use node_base::runtime::spawn;
-use protocol::id::{GenerationId, VideoId};
+use protocol::id::{GenerationId, ReviewLinkId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
@@ -27,6 +28,7 @@ use tracing::warn;
 use super::hls_audio_sync;
 use super::on_demand::{self, Client};
 use crate::access::audit_log;
+use crate::access::authenticate::Identity;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
@@ -41,12 +43,6 @@ const HINT_INTERVAL: Duration = Duration::from_secs(5);
 /// Number of videos whose last hint is remembered.
 const HINTS_MAX: usize = 256;
 
-/// Path prefix of a grant: `/hls/s/{grant}/{video}/…`.
-fn prefix(api: &Api, catalog: &Catalog, video: VideoId, grant: &str) -> String {
-    let base = api.live.location().base_url(catalog, video);
-    format!("{base}/hls/s/{grant}/")
-}
-
 fn keys(catalog: &Catalog) -> impl DoubleEndedIterator<Item = Key<'_>> {
     let keys = catalog.signing_keys().iter();
     keys.map(|key| Key {
@@ -55,8 +51,46 @@ fn keys(catalog: &Catalog) -> impl DoubleEndedIterator<Item = Key<'_>> {
     })
 }
 
-/// Lifetime of a guest's grant. A revoked review link stops playing within ten minutes.
-const GUEST_LIFE: Span = Span::from_secs(8 * 60);
+/// How long a CDN or a cache can serve a video without asking a node. With the rounding of
+/// expiries, access ends there within ten minutes.
+const UNCHECKED_LIFE: Span = Span::from_secs(8 * 60);
+
+/// What a grant is issued for.
+struct Terms {
+    video: VideoId,
+    holder: Option<Holder>,
+    life: Span,
+    ends_at: Option<Timestamp>,
+    /// Whether the player bypasses the CDN.
+    is_direct: bool,
+}
+
+/// Signs a grant, whose `hls_url` is left empty. Returns `None` if there is no signing key yet.
+fn issue(api: &Api, catalog: &Catalog, terms: &Terms, now: Timestamp) -> Option<Grant> {
+    let key = keys(catalog).next_back()?;
+    let scheme = api.delivery.read().scheme;
+    let cdn = api.live.location().base_url(catalog, terms.video);
+    let base = if terms.is_direct { "" } else { cdn };
+
+    // A CDN can't tell whether a holder still has access, so its viewers share a short grant.
+    let is_for_cdn = !terms.is_direct && (!base.is_empty() || scheme == Scheme::NginxMd5);
+    let (holder, life) = if is_for_cdn {
+        (None, terms.life.min(UNCHECKED_LIFE))
+    } else {
+        let holder = terms.holder.filter(|_| catalog.level().binds_grants());
+        (holder, terms.life)
+    };
+
+    let expires_at = grant::expiry(now, life);
+    let expires_at = terms.ends_at.map_or(expires_at, |end| end.min(expires_at));
+    let grant = grant::sign_for(holder, scheme, key, terms.video, expires_at);
+    Some(Grant {
+        hls_url: None,
+        prefix: format!("{base}/hls/s/{grant}/"),
+        expires_at,
+        renew_at: now + Span::from_millis(expires_at.since(now).as_millis() / 2),
+    })
+}
 
 /// A playback grant for a guest.
 pub(crate) struct GuestGrant {
@@ -77,6 +111,7 @@ impl GuestGrant {
 pub(crate) fn for_guests(
     api: &Api,
     catalog: &Catalog,
+    link: ReviewLinkId,
     video: VideoId,
     now: Timestamp,
     ends_at: Option<Timestamp>,
@@ -84,47 +119,89 @@ pub(crate) fn for_guests(
     if !catalog.is_playback_private() {
         return None;
     }
-    let key = keys(catalog).next_back()?;
-    let expires = grant::expiry(now, GUEST_LIFE);
-    let expires = ends_at.map_or(expires, |end| end.min(expires));
-    let left = expires.since(now).as_millis();
-    let grant = grant::sign(api.delivery.read().scheme, key, video, expires);
-    Some(GuestGrant {
-        prefix: prefix(api, catalog, video, &grant),
-        renew_at: now + Span::from_millis(left / 2),
-    })
+    let terms = Terms {
+        video,
+        holder: Some(Holder::ReviewLink(link)),
+        life: UNCHECKED_LIFE,
+        ends_at,
+        is_direct: false,
+    };
+    let Grant {
+        prefix, renew_at, ..
+    } = issue(api, catalog, &terms, now)?;
+    Some(GuestGrant { prefix, renew_at })
 }
 
-/// Verifies that `grant` is currently valid for `video`, and returns its remaining lifetime.
+/// Verifies that `grant` is currently valid for `video`. Returns how long a response can be cached.
 pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Error> {
-    let now = api.catalog.time_of_day();
-    let checked = api.catalog.read(|catalog| {
+    let (now, cluster_time) = (api.catalog.time_of_day(), api.catalog.now());
+    let is_stale = api.out_of_contact.read() > api.stale_for;
+    api.catalog.read(|catalog| {
         // Also accept the next key, because the node that signed the grant may already use it.
         let options = api.delivery.read();
         let announced = options.announced(catalog);
         let keys = keys(catalog).chain(announced.as_ref().map(Announced::key));
-        grant::verify(options.scheme, keys, grant, video, now)
-    });
-    match checked {
-        Ok(expires) => Ok(expires.since(now)),
-        Err(refusal) => Err(Error::grant_refused(refusal)),
+        let verified = grant::verify(options.scheme, keys, grant, video, now);
+        let (expires, holder) = verified.map_err(Error::grant_refused)?;
+
+        if is_stale && catalog.has_users() {
+            return Err(Error::out_of_contact());
+        }
+        if holder.is_some_and(|holder| !can_watch(catalog, holder, video, cluster_time)) {
+            return Err(Error::grant_refused(Refusal::Revoked));
+        }
+        Ok(expires.since(now).min(UNCHECKED_LIFE))
+    })
+}
+
+fn can_watch(catalog: &Catalog, holder: Holder, video: VideoId, now: Timestamp) -> bool {
+    match holder {
+        Holder::Secret(prefix) => catalog
+            .authenticate_prefix(prefix, now)
+            .zip(catalog.video(video))
+            .is_some_and(|(account, video)| {
+                let permissions = catalog.permissions(&account);
+                catalog.permits(&permissions, Permission::Watch, video.project)
+            }),
+        Holder::ReviewLink(id) => catalog
+            .open_review_link(id, now)
+            .is_some_and(|link| catalog.shares_video(link, video)),
     }
+}
+
+/// Selects where a video is played from.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct GrantQuery {
+    /// Play from the node instead of the CDN. Use this for a player that can't renew its grant,
+    /// because a grant for a CDN lasts only about eight minutes.
+    #[serde(default)]
+    direct: bool,
 }
 
 /// Issue a playback grant for a video
 ///
 /// One grant covers all of the video's playlists, segments, stills and subclips. Request a new one
-/// after `renew_at`, and continue with the new prefix.
+/// after `renew_at`, and continue with the new prefix. A grant stops working when the session or
+/// token that requested it loses access to the video.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/grant", tag = "videos",
-    params(("id" = VideoId, Path)),
+    params(("id" = VideoId, Path), GrantQuery),
     responses((status = 200, body = Grant), (status = 404, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn give(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
+    Extension(identity): Extension<Identity>,
+    Query(GrantQuery { direct }): Query<GrantQuery>,
 ) -> Result<Json<Grant>, Error> {
     let now = api.catalog.time_of_day();
     last_use::opened(&api, [id]);
-    let Options { scheme, life, .. } = api.delivery.read();
+    let terms = Terms {
+        video: id,
+        holder: identity.secret.map(Holder::of_secret),
+        life: api.delivery.read().life,
+        ends_at: None,
+        is_direct: direct,
+    };
     api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
@@ -132,22 +209,13 @@ pub(crate) async fn give(
         if !catalog.is_playback_private() {
             return Err(Error::playback_public());
         }
-        let key = keys(catalog)
-            .next_back()
-            .ok_or_else(Error::no_signing_key)?;
-        let expires_at = grant::expiry(now, life);
-        let prefix = prefix(&api, catalog, id, &grant::sign(scheme, key, id, expires_at));
-        let plays = view::plays(catalog, video);
-        let left = expires_at.since(now).as_millis();
-        Ok(Json(Grant {
-            hls_url: plays.map(|generation| {
-                let url = hls_audio_sync::master_url(catalog, id, generation);
-                format!("{prefix}{}", url.strip_prefix("/hls/").unwrap_or(&url))
-            }),
-            prefix,
-            expires_at,
-            renew_at: now + Span::from_millis(left / 2),
-        }))
+        let grant = issue(&api, catalog, &terms, now).ok_or_else(Error::no_signing_key)?;
+        let hls_url = view::plays(catalog, video).map(|generation| {
+            let url = hls_audio_sync::master_url(catalog, id, generation);
+            let name = url.strip_prefix("/hls/").unwrap_or(&url);
+            format!("{}{name}", grant.prefix)
+        });
+        Ok(Json(Grant { hls_url, ..grant }))
     })
 }
 
@@ -340,7 +408,7 @@ impl HintTimes {
     }
 }
 
-/// Caps the `max-age` in `cache_control` at `left`, the remaining lifetime of the request's grant.
+/// Caps the `max-age` in `cache_control` at `left`, which [`check`] returns.
 pub(crate) fn cap_max_age(cache_control: &str, left: Span) -> String {
     let left_s = left.as_millis() / 1000;
     let directives = cache_control.split(',').map(str::trim);

@@ -3,6 +3,9 @@
 //! A grant is a path segment, `{key}.{expiry}.{signature}`, in front of the video's id. Playlists
 //! use relative URLs, so segments, stills and playlists of subclips inherit it, without cookies or
 //! queries. Anything that has the key, such as a CDN, can verify a grant by itself.
+//!
+//! A grant that only nodes verify is `{key}.{expiry}.{holder}.{signature}`. It ends with its
+//! holder's access.
 
 #![deny(
     clippy::disallowed_methods,
@@ -10,16 +13,18 @@
     clippy::iter_over_hash_type
 )]
 
+use std::fmt;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use md5::{Digest as _, Md5};
-use protocol::id::VideoId;
+use protocol::id::{BlobHash, ReviewLinkId, VideoId};
 use protocol::time::{Span, Timestamp};
 use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
-/// Longest accepted grant in bytes; real ones have at most 65.
-const GRANT_MAX: usize = 100;
+/// Longest accepted grant in bytes; real ones have at most 102.
+const GRANT_MAX: usize = 128;
 
 /// Signature scheme.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,6 +41,35 @@ pub struct Key<'a> {
     pub secret: &'a [u8; 32],
 }
 
+/// The session, API token or review link that a grant was issued to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Holder {
+    /// The start of the hash of a secret. The whole hash of a token would sign its upload tickets.
+    Secret([u8; 8]),
+    ReviewLink(ReviewLinkId),
+}
+
+impl Holder {
+    pub fn of_secret(hash: BlobHash) -> Self {
+        Self::Secret(std::array::from_fn(|index| hash.as_bytes()[index]))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let secret = u64::from_str_radix(text, 16).ok();
+        let secret = secret.map(|prefix| Self::Secret(prefix.to_be_bytes()));
+        secret.or_else(|| text.parse().ok().map(Self::ReviewLink))
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Secret(prefix) => write!(f, "{:016x}", u64::from_be_bytes(*prefix)),
+            Self::ReviewLink(id) => write!(f, "{id}"),
+        }
+    }
+}
+
 /// Why a grant is rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
@@ -45,6 +79,8 @@ pub enum Refusal {
     Forged,
     #[error("the grant was signed with a key that is no longer in use")]
     UnknownKey,
+    #[error("the session, API token or review link that got the grant no longer has access")]
+    Revoked,
 }
 
 /// Expiry of a grant that is issued at `now` and must last for `life`. Expiries are rounded up, so
@@ -59,15 +95,28 @@ pub fn expiry(now: Timestamp, life: Span) -> Timestamp {
     Timestamp::from_millis((end + step - 1).div_euclid(step) * step * 1000)
 }
 
-/// Signs a grant for `video` that is valid until `expires`, in whole seconds.
+/// Signs a grant without a holder, which a CDN can verify.
 pub fn sign(scheme: Scheme, key: Key<'_>, video: VideoId, expires: Timestamp) -> String {
-    let head = format!("{}.{}", key.id, expires.as_millis().div_euclid(1000));
+    sign_for(None, scheme, key, video, expires)
+}
+
+/// Signs a grant for `video` that is valid until `expires`, in whole seconds.
+pub fn sign_for(
+    holder: Option<Holder>,
+    scheme: Scheme,
+    key: Key<'_>,
+    video: VideoId,
+    expires: Timestamp,
+) -> String {
+    let holder = holder.map_or_else(String::new, |holder| format!(".{holder}"));
+    let seconds = expires.as_millis().div_euclid(1000);
+    let head = format!("{}.{seconds}{holder}", key.id);
     let signature = signature(scheme, key, &head, video);
     format!("{head}.{}", URL_SAFE_NO_PAD.encode(signature))
 }
 
-/// Returns the expiry of `grant` if one of `keys` signed it for `video` and it has not expired at
-/// `now`.
+/// Returns the expiry and the holder of `grant` if one of `keys` signed it for `video` and it has
+/// not expired at `now`.
 ///
 /// # Errors
 /// The grant is invalid or has expired.
@@ -77,12 +126,16 @@ pub fn verify<'a>(
     grant: &str,
     video: VideoId,
     now: Timestamp,
-) -> Result<Timestamp, Refusal> {
+) -> Result<(Timestamp, Option<Holder>), Refusal> {
     if grant.len() > GRANT_MAX {
         return Err(Refusal::Forged);
     }
     let (head, signed) = grant.rsplit_once('.').ok_or(Refusal::Forged)?;
-    let (id, expiry) = head.split_once('.').ok_or(Refusal::Forged)?;
+    let (id, rest) = head.split_once('.').ok_or(Refusal::Forged)?;
+    let (expiry, holder) = match rest.split_once('.') {
+        Some((expiry, holder)) => (expiry, Some(Holder::parse(holder).ok_or(Refusal::Forged)?)),
+        None => (rest, None),
+    };
     let number = |text: &str| text.parse::<u32>().ok().filter(|n| n.to_string() == text);
     let id = number(id).ok_or(Refusal::Forged)?;
     let seconds: i64 = expiry.parse().map_err(|_| Refusal::Forged)?;
@@ -104,7 +157,7 @@ pub fn verify<'a>(
     if expires <= now {
         return Err(Refusal::Expired);
     }
-    Ok(expires)
+    Ok((expires, holder))
 }
 
 /// The secret in the notation of an nginx configuration.
@@ -151,7 +204,23 @@ mod tests {
     }
 
     fn check(scheme: Scheme, grant: &str, of: char, now: i64) -> Result<Timestamp, Refusal> {
-        verify(scheme, [OLD, NEW], grant, video(of), at(now))
+        verify(scheme, [OLD, NEW], grant, video(of), at(now)).map(|(expires, _)| expires)
+    }
+
+    #[test]
+    fn the_holder_is_signed() {
+        let (scheme, expires) = (Scheme::HmacSha256, at(NOW + 5000));
+        let link = Holder::ReviewLink(video('2').to_string().parse().unwrap());
+        for holder in [Holder::Secret([0, 1, 2, 3, 4, 5, 6, 7]), link] {
+            let grant = sign_for(Some(holder), scheme, NEW, video('1'), expires);
+            let verified = verify(scheme, [NEW], &grant, video('1'), at(NOW));
+            assert_eq!(verified, Ok((expires, Some(holder))));
+
+            for other in ["", ".ff"] {
+                let changed = grant.replace(&format!(".{holder}"), other);
+                assert_eq!(check(scheme, &changed, '1', NOW), Err(Refusal::Forged));
+            }
+        }
     }
 
     #[test]

@@ -21,7 +21,7 @@ pub const KEYS: [&str; 21] = [
     ARCHIVE_COPIES,
     "cluster.copies",
     "delivery.base_url",
-    "delivery.private",
+    PRIVATE,
     "limits.filename_chars",
     "limits.trash",
     "limits.upload_expiry",
@@ -44,6 +44,7 @@ pub const OPTIONAL_KEYS: [&str; 3] = [ARCHIVE_COPIES, DISABLE_PASSWORDS, REQUIRE
 const ARCHIVE_COPIES: &str = "cluster.archive_copies";
 pub const DISABLE_PASSWORDS: &str = "auth.disable_passwords";
 pub const REQUIRE_TOTP: &str = "auth.require_totp";
+const PRIVATE: &str = "delivery.private";
 const PRESETS: &str = "render.presets.";
 /// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
@@ -65,7 +66,7 @@ impl Config {
             copies: self.cluster.copies,
             archive_copies: Some(self.cluster.archive_copies).filter(|copies| *copies != 1),
             delivery_base_url: self.delivery.base_url.clone(),
-            delivery_private: self.delivery.private,
+            delivery_private: self.delivery.private || self.auth.require_token,
             // Store the default as `None`, because nodes at the first format level don't know this
             // setting.
             trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != TRASH_KEPT_FOR),
@@ -78,8 +79,10 @@ impl Config {
 
     /// The cluster-wide settings of the file.
     pub fn shared(&self) -> Shared {
+        let settings = self.settings();
         let mut shared = by_key(self);
-        shared.extend([sites_entry(&self.settings())]);
+        shared.insert(PRIVATE.to_owned(), json!(settings.delivery_private));
+        shared.extend([sites_entry(&settings)]);
         shared.extend(self.render.presets().iter().map(preset_entry));
         shared.extend(self.rules.iter().map(|rule| rule_entry(&rule.plain())));
         shared
@@ -359,6 +362,13 @@ mod tests {
         refused("limits.upload_expiry", json!("500ms"));
         refused("limits.disk_reserve", json!("1GiB"));
         refused("node.name", json!("a"));
+    }
+
+    #[test]
+    fn requiring_a_token_makes_playback_private() {
+        let file: Config = toml::from_str("[auth]\nrequire_token = true").unwrap();
+        let (settings, _) = change(&Settings::default(), &file.shared()).unwrap();
+        assert!(settings.delivery_private);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 // Grants for the thumbnails and waveforms of private videos. The player renews its own.
 
 import { fetchAnywhere } from "../../api/endpoint";
-import { requestGrant, withGrant, type Grant } from "./grant";
+import { RENEW_MS, requestGrant, withGrant, type Grant } from "./grant";
 
 interface Known {
   grant: Promise<Grant>;
@@ -14,14 +14,9 @@ const known = new Map<string, Known>();
 function grantOf(video: string): Promise<Grant> {
   const old = known.get(video);
   if (old && Date.now() < old.until) return old.grant;
-  const asked: Known = { grant: requestGrant(video), until: Infinity };
+  const asked: Known = { grant: requestGrant(video), until: Date.now() + RENEW_MS };
   known.set(video, asked);
-  asked.grant.then(
-    ({ renew_at }) => {
-      asked.until = Date.parse(renew_at);
-    },
-    () => known.delete(video),
-  );
+  asked.grant.catch(() => known.delete(video));
   return asked.grant;
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { GrantRenewal, withGrant } from "./grant";
+import { GrantRenewal, RENEW_MS, withGrant } from "./grant";
 
 const NEW = "/hls/s/2.1800000000.sig/";
 
@@ -23,31 +23,29 @@ afterEach(() => {
 });
 
 it("renews the grant until it is stopped, also after a failure", async () => {
-  const at = (ms: number) => new Date(ms).toISOString();
-  const grant = (name: string, renew: number) => ({
+  const grant = (name: string) => ({
     hls_url: null,
     prefix: `/hls/s/${name}/`,
-    expires_at: at(renew * 2),
-    renew_at: at(renew),
+    expires_at: "",
+    renew_at: "",
   });
   const answers = [
     () => Promise.reject(new TypeError("no network")),
-    () => Promise.resolve(Response.json(grant("b", 200_000))),
-    () => Promise.resolve(Response.json(grant("c", 400_000))),
+    ...["b", "b", "c"].map((name) => () => Promise.resolve(Response.json(grant(name)))),
   ];
   const fetched = vi.fn(() => answers[fetched.mock.calls.length - 1]?.());
   vi.stubGlobal("fetch", fetched);
-  const renewal = new GrantRenewal("v", grant("a", 60_000));
+  const renewal = new GrantRenewal("v", grant("a"));
   renewal.onRenew = vi.fn();
   expect(renewal.url("/hls/v/x")).toBe("/hls/s/a/v/x");
-  await vi.advanceTimersByTimeAsync(60_000);
+  await vi.advanceTimersByTimeAsync(RENEW_MS);
   expect(renewal.url("/hls/v/x")).toBe("/hls/s/a/v/x");
-  await vi.advanceTimersByTimeAsync(15_000);
+  await vi.advanceTimersByTimeAsync(RENEW_MS);
   expect(renewal.url("/hls/s/a/v/x")).toBe("/hls/s/b/v/x");
-  await vi.advanceTimersByTimeAsync(125_000);
+  await vi.advanceTimersByTimeAsync(2 * RENEW_MS);
   expect(renewal.url("/hls/s/a/v/x")).toBe("/hls/s/c/v/x");
   renewal.stop();
   await vi.advanceTimersByTimeAsync(1_000_000);
-  expect(fetched).toHaveBeenCalledTimes(3);
+  expect(fetched).toHaveBeenCalledTimes(4);
   expect(renewal.onRenew).toHaveBeenCalledTimes(2);
 });

@@ -5,9 +5,11 @@ import type { components } from "../../api/generated";
 
 export type Grant = components["schemas"]["Grant"];
 
-/** Shortest interval, in case the clock of this computer is fast. */
-const RENEW_MIN_MS = 10_000;
-const RETRY_MS = 15_000;
+/**
+ * A third of the shortest life of a grant. Unlike `renew_at`, a fixed interval also works with a wrong clock, after the
+ * computer has slept, and after a new password has replaced the session that a grant belongs to.
+ */
+export const RENEW_MS = 20_000;
 
 export const requestGrant = (video: string) => request<Grant>("POST", `/videos/${encode(video)}/grant`);
 
@@ -19,7 +21,7 @@ export function withGrant(url: string, prefix: string): string {
 
 /** Renews a grant until it is stopped. */
 export class GrantRenewal {
-  /** Called after each renewal. */
+  /** Called when the prefix has changed. */
   onRenew: (() => void) | null = null;
   private prefix: string;
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -30,7 +32,7 @@ export class GrantRenewal {
     grant: Grant,
   ) {
     this.prefix = grant.prefix;
-    this.schedule(Date.parse(grant.renew_at) - Date.now());
+    this.schedule();
   }
 
   url(url: string): string {
@@ -42,21 +44,18 @@ export class GrantRenewal {
     clearTimeout(this.timer);
   }
 
-  private schedule(ms: number) {
-    // Timers are limited to 24 days, but a grant lasts a week at most.
-    this.timer = setTimeout(() => void this.renew(), Math.max(ms, RENEW_MIN_MS));
+  private schedule() {
+    this.timer = setTimeout(() => void this.renew(), RENEW_MS);
   }
 
   private async renew() {
-    let wait = RETRY_MS;
-    try {
-      const grant = await requestGrant(this.video);
-      this.prefix = grant.prefix;
-      if (!this.stopped) this.onRenew?.();
-      wait = Date.parse(grant.renew_at) - Date.now();
-    } catch {
-      // The current grant is still valid: it is renewed after half of its time.
-    }
-    if (!this.stopped) this.schedule(wait);
+    // After a failure, the current grant is still valid.
+    const { prefix } = (await requestGrant(this.video).catch(() => null)) ?? { prefix: this.prefix };
+    if (this.stopped) return;
+
+    this.schedule();
+    if (prefix === this.prefix) return;
+    this.prefix = prefix;
+    this.onRenew?.();
   }
 }

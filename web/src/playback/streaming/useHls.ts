@@ -99,10 +99,10 @@ export function useHls(
     let isPlayPending = false;
     let update: typeof import("../sequence/update") | null = null;
     let renewal: GrantRenewal | null = null;
-    const grantRequest = privateId === null ? null : requestGrant(privateId);
-    grantRequest?.catch(() => undefined);
     // hls.js is the largest script of the page, so it is loaded only after the first interaction.
     const wish = isWanted ? Promise.resolve() : firstInteraction();
+    // An earlier grant could expire while the page waits.
+    const grantRequest = privateId === null ? null : wish.then(() => requestGrant(privateId));
     const scripts = wish.then(() =>
       Promise.all([import("./createHls"), import("./onDemand"), numbering && import("../sequence/update")]),
     );

@@ -1,6 +1,7 @@
 //! Tests of authentication, users, projects, permissions and the audit log.
 
 pub(crate) mod audit_log;
+mod revocation;
 pub(crate) mod safety;
 pub(crate) mod sign_in_log;
 pub(crate) mod sso;
