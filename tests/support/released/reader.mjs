@@ -22,8 +22,9 @@ const NEW_WORDING = new Map([
   ],
 ]);
 
-/** A warning that releases before 585cf39e don't give: a guest's subtitle file is waiting for a member. */
-const NEW_WARNING = /^The subtitle file "talk[^"]*" came through an upload link, so it isn't used yet\./;
+/** Warnings that earlier releases don't give: a guest's subtitle file is waiting, or DPX frames have no rate. */
+const NEW_WARNING =
+  /^(The subtitle file "talk[^"]*" came through an upload link, so it isn't used yet\.|The frames have no frame rate,)/;
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
@@ -55,7 +56,9 @@ function* differences(then, now, path = "") {
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
     for (const [key, value] of Object.entries(corrected(then))) {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
-      if (!isText) yield* differences(value, now[key], `${path}.${key}`);
+      // Up to 0.4.0, a card with too few copies was safe to erase.
+      const hasTooFewCopies = key === "safe_to_erase" && value && (now.is_single_copy || now.shortfall);
+      if (!isText && !hasTooFewCopies) yield* differences(value, now[key], `${path}.${key}`);
     }
   } else if (typeof then === "function") {
     if (!then(now)) yield `${path}: ${JSON.stringify(now)} is not accepted`;
