@@ -48,7 +48,8 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-const ME = { has_people: true, projects: ["B", "A"].map((id) => ({ id, level: "editor" })) };
+const LIBRARY = "00000000-0000-0000-0000-000000000000";
+const ME = { has_people: true, projects: ["B", LIBRARY].map((id) => ({ id, level: "editor" })) };
 const CARD = { id: "card", key: "key", name: "Day", files: 2 };
 const SHOT = {
   path: "a.#.dpx",
@@ -157,7 +158,7 @@ it("asks for the project before it records anything", async () => {
 });
 
 it.each([
-  ["A", null],
+  [LIBRARY, null],
   ["B", "B"],
 ])(
   "lets a moved shot keep its project unless another than the default is chosen: %s",
@@ -182,7 +183,7 @@ it.each([
 
 it("lets shots follow from the Upload page's default project, without asking", async () => {
   responses = [ME, plan([]), plan([])];
-  setDestination("A", null, null, true);
+  setDestination(LIBRARY, null, null, true);
   const listing = { name: "Day", files: [], unreadable: [], emptyFolders: [], isMixed: false };
   await startIngest({ listing, options: uploadOptions() });
   expect(requests[2]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
