@@ -48,6 +48,8 @@ pub enum WebhookOff {
     /// The webhook was restored from a backup, and might have been deleted after the backup was
     /// made.
     Restored,
+    /// The user who created it was disabled or removed. Enabling it makes you its creator.
+    CreatorLeft,
 }
 
 impl WebhookOff {
@@ -57,6 +59,7 @@ impl WebhookOff {
             Self::Gone => "disabled: the receiver returned 410 Gone",
             Self::Failing => "disabled: deliveries failed for three days",
             Self::Restored => "disabled: restored from a backup",
+            Self::CreatorLeft => "disabled: its creator was disabled or removed",
         }
     }
 }

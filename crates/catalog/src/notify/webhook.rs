@@ -9,7 +9,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{MessageId, ProjectId, WebhookId};
+use protocol::id::{MessageId, ProjectId, UserId, WebhookId};
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
 
@@ -78,6 +78,8 @@ pub struct Webhook {
     /// Whether it receives the starts and ends of alerts.
     #[since(4)]
     pub alerts: bool,
+    #[since(7)]
+    pub created_by: Option<UserId>,
 }
 
 /// Why a webhook is disabled. Append only.
@@ -91,6 +93,9 @@ pub enum Off {
     Failing = 2,
     /// The webhook was restored from a backup, and may have been deleted after the backup was made.
     Restored = 3,
+    /// The user who created it was disabled or removed.
+    #[since(7)]
+    CreatorLeft = 4,
 }
 
 /// Failed attempts since the last successful delivery.
@@ -266,6 +271,9 @@ impl Catalog {
             failing: None,
             dropped: 0,
             alerts: command.alerts,
+            created_by: self
+                .calling_user(context)
+                .filter(|_| self.level.disables_with_creator()),
         };
         webhook.check()?;
         self.put_webhook(context, webhook);
@@ -285,7 +293,10 @@ impl Catalog {
         webhook.alerts = command.alerts.unwrap_or(webhook.alerts);
         webhook.check()?;
         match command.is_on {
-            Some(true) => webhook.off = None,
+            Some(true) => {
+                webhook.off = None;
+                self.take_over(context, &mut webhook.created_by);
+            }
             Some(false) => webhook.off = webhook.off.or(Some(Off::ByHand)),
             None => {}
         }
@@ -466,6 +477,12 @@ impl Catalog {
             self.drop_waiting(&mut webhook);
             self.notify.webhooks.insert(webhook.id, webhook);
         }
+    }
+
+    pub(crate) fn disable_orphaned_webhook(&mut self, context: &mut Context, mut webhook: Webhook) {
+        webhook.off = Some(Off::CreatorLeft);
+        self.drop_waiting(&mut webhook);
+        self.put_webhook(context, webhook);
     }
 
     fn enqueue(&mut self, context: &mut Context, webhook: &mut Webhook, event: Event) {

@@ -211,7 +211,7 @@ impl Catalog {
         change: ChangeUploadLink,
     ) -> Result<Reply, Rejection> {
         let old = self.link_or_refuse(change.id)?;
-        let link = UploadLink {
+        let mut link = UploadLink {
             title: change.title.unwrap_or_else(|| old.title.clone()),
             message: change.message.unwrap_or_else(|| old.message.clone()),
             expires_at: change.expires_at.unwrap_or(old.expires_at),
@@ -219,6 +219,9 @@ impl Catalog {
             is_disabled: change.is_disabled.unwrap_or(old.is_disabled),
             ..*old
         };
+        if change.is_disabled == Some(false) {
+            self.take_over(context, &mut link.created_by);
+        }
         if link == *old {
             return Ok(Reply::Already);
         }
@@ -263,6 +266,7 @@ impl Catalog {
         let scope = Some(Scope {
             projects: Some([(link.project, AccessLevel::Editor)].into()),
             valid_until: Some(valid_until),
+            ..Default::default()
         });
         let name = format!("{} (upload link)", link.title);
         let (limit_bytes, created_at, link) = (link.limit_bytes, link.created_at, Box::new(link));

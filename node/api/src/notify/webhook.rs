@@ -42,6 +42,7 @@ fn shown(catalog: &Catalog, webhook: &Known) -> Webhook {
             Off::Gone => WebhookOff::Gone,
             Off::Failing => WebhookOff::Failing,
             Off::Restored => WebhookOff::Restored,
+            Off::CreatorLeft => WebhookOff::CreatorLeft,
         }),
         waiting: waiting.count() as u64,
         dropped: webhook.dropped,

@@ -290,6 +290,7 @@ fn state(webhook: &Webhook) -> String {
                 WebhookOff::Gone => "disabled: the receiver responded with 410 Gone",
                 WebhookOff::Failing => "disabled after failing for three days",
                 WebhookOff::Restored => "disabled after a backup was restored",
+                WebhookOff::CreatorLeft => off.as_str(),
             };
             table::term(text, off.as_str()).to_owned()
         }
