@@ -69,6 +69,7 @@ impl Renderer {
     fn due(&mut self, catalog: &Handle) -> Vec<StringoutCommand> {
         let (began, now) = (Instant::now(), catalog.now());
         let mut timelines = catalog.read(|all| all.needed_timelines(now));
+        catalog.read(|all| timelines.extend(all.offered_mp4_timelines(now)));
         let mut due: Vec<_> = timelines
             .iter()
             .copied()

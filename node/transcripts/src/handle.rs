@@ -55,6 +55,15 @@ pub struct Text {
 }
 
 impl Text {
+    /// Whether it is a drone's telemetry, by its name or by the coordinates in its first cue.
+    pub fn is_flight_data(&self) -> bool {
+        const KEYS: [&str; 2] = ["[latitude:", "gps("];
+
+        let first = self.cues.first().map_or("", |cue| cue.text.as_str());
+        let first = first.to_ascii_lowercase().replace(' ', "");
+        self.info.is_flight_data || KEYS.iter().any(|key| first.contains(key))
+    }
+
     /// Signs that the text doesn't fit its video, its corrections or the search index.
     pub async fn warnings(self: Arc<Self>) -> Vec<String> {
         blocking(move || {

@@ -42,7 +42,11 @@ export async function finishRenders(node, { level6: notes }, headers) {
 
   const queued = [...(await get("jobs?state=waiting")).items, ...(await get("jobs?state=running")).items];
   const [clip, proxied] = [await get(`clips/${subclip}`), (await get(`proxies/${proxy}`)).video_id];
+  // The link to a subclip now gives only its frames, which are rendered for it.
+  const link = (await get("shares")).items.find(({ url }) => url.endsWith(notes.link));
+  const shared = await get(`clips/${link.items[0].clip}`);
   const isExpected = (job) =>
+    (job.video === shared.video_id && job.kind === "stringout") ||
     job.video === video ||
     (job.video === proxied && job.kind.startsWith("proxy")) ||
     (job.video === clip.video_id && job.kind === "clip");

@@ -77,8 +77,18 @@ async function everything(node, notes, work, [admin, viewer, manager, editor], t
   return found;
 }
 
-/** Checks the credentials, and compares the node with `snapshot`. Returns the request headers of each user. */
-async function compare(what, node, notes, work, snapshot) {
+/** Existing links now give only the frames of a subclip, so its guest gets a new render and can't approve it. */
+function withRestrictedSubclips(recorded) {
+  const snapshot = JSON.parse(JSON.stringify(recorded, (key, value) => key === "restrict_subclips" || value));
+  delete snapshot.guests?.["to a subclip"];
+  const timeline = snapshot.level3?.guest?.subclip?.review.videos?.[0]?.timeline;
+  if (timeline?.can_approve) timeline.can_approve = false;
+  return snapshot;
+}
+
+/** Checks the credentials, and compares the node with `recorded`. Returns the request headers of each user. */
+async function compare(what, node, notes, work, recorded) {
+  const snapshot = withRestrictedSubclips(recorded);
   const sessions = await checkCredentials(node, notes);
   const readers = ["ana", "vic", "max", "eve"].map((user) => new Reader(node.url, sessions[user]));
   if (notes.level6) {

@@ -126,7 +126,8 @@ test.describe("a video that is still rendering", () => {
         in_frame: 20_070,
         out_frame: 20_170,
       });
-      await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
+      const whole = { items: [{ clip: clip.id }], restrict_subclips: false };
+      await openLink(page, (await createLink(api, [], whole)).url);
       await press(page, "Shift+5");
       await expectPosition(20_120, "00:13:24:20");
     });

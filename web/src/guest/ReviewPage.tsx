@@ -296,7 +296,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
         />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
-        {review.verdicts && film.url && (timeline?.can_approve ?? true) && (
+        {review.verdicts && film.url && (timeline?.can_approve ?? !video.clip) && (
           <Verdict session={session} video={video} />
         )}
         <Notes

@@ -194,6 +194,7 @@ pub struct SubclipOrder {
 
 /// A comment on a frame or a range of frames. The API calls comments markers, and their replies
 /// comments.
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Marker))]
 pub struct Comment {
@@ -236,6 +237,10 @@ pub struct Comment {
     /// Whether guests with a review link can see the comment.
     #[serde(default)]
     pub shared: bool,
+    /// Whether the guests of all review links see what guests write in this thread. Otherwise, only
+    /// each author's own link shows it.
+    #[serde(default)]
+    pub all_links: bool,
     /// Whether a guest wrote the comment through a review link.
     #[serde(default)]
     pub guest: bool,
@@ -342,9 +347,14 @@ pub struct CommentChange {
     /// current text differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_text: Option<String>,
-    /// Whether guests with a review link can see the comment.
+    /// Whether guests with a review link can see the comment. `false` also hides its copies on other
+    /// versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared: Option<bool>,
+    /// Whether the guests of all review links see what guests write in this thread. `true` implies
+    /// `shared`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub all_links: Option<bool>,
     /// `true` resolves the comment, `false` reopens it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolved: Option<bool>,

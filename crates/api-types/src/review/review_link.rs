@@ -58,7 +58,7 @@ pub struct ReviewLink {
     pub is_open: bool,
     /// Whether guests can comment and draw.
     pub comments: bool,
-    /// Whether guests can approve or request changes.
+    /// Whether guests can approve videos and string-outs, or request changes.
     #[serde(rename = "verdicts")]
     pub approvals: bool,
     /// The kinds of files that guests can download.
@@ -142,9 +142,9 @@ pub struct NewReviewLink {
     /// The string-outs that the link shows before its `items`. Guests get only their frames.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stringouts: Vec<StringoutId>,
-    /// Whether guests get only the frames of a subclip, which is rendered for them. Otherwise they
-    /// can fetch its whole video.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    /// Whether guests get only the frames of a subclip, which is rendered for them. With `false`,
+    /// they can fetch its whole video.
+    #[serde(default = "yes")]
     pub restrict_subclips: bool,
     /// Whether the player overlays the guest's name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -179,7 +179,8 @@ pub struct ReviewLinkChange {
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Timestamp>))]
     pub ends_at: Option<Option<Timestamp>>,
-    /// `true` disables the link immediately, `false` enables it again.
+    /// `true` disables the link immediately, `false` enables it again. If its creator was disabled
+    /// or removed, you become its creator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -433,7 +434,7 @@ pub struct ReviewVideo {
     #[serde(rename = "verdicts")]
     pub approvals: Vec<ReviewApproval>,
     pub files: Vec<ReviewFile>,
-    /// The URL of an MP4 download, if the link allows it and the video is ready.
+    /// The URL of an MP4 download, if the link allows it and the file is ready.
     #[serde(default)]
     pub mp4_url: Option<String>,
     /// Set for a string-out or a restricted subclip. `id` is then its ID instead of a video's, and

@@ -93,10 +93,15 @@ impl Catalog {
         let had_folders = self.level.has_folders();
         let kept_files_with_video = self.level.keeps_files_with_video();
         let reconciled_archives = self.level.reconciles_archives();
+        let restricted_subclips = self.level.restricts_subclips();
         self.level = *to;
         self.queue_all_subtitles(context);
         self.detect_all_documents(context);
         self.record_earlier_private_guests();
+        self.disable_orphans(context);
+        if !restricted_subclips && self.level.restricts_subclips() {
+            self.restrict_all_subclips();
+        }
         if !had_folders {
             self.assign_all_folders(context);
         }

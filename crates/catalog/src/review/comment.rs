@@ -55,6 +55,9 @@ pub struct Comment {
     /// Set if this comment was carried over from an older version.
     #[since(2)]
     pub carried: Option<Carried>,
+    /// Whether every link shows what guests have written in this thread, and not only their own.
+    #[since(7)]
+    pub is_on_all_links: bool,
 }
 
 /// The origin of a comment that was carried over from an older version.
@@ -123,6 +126,8 @@ pub struct ChangeComment {
     pub previous: Option<String>,
     #[since(2)]
     pub is_shared: Option<bool>,
+    #[since(7)]
+    pub is_on_all_links: Option<bool>,
 }
 
 /// Replies to a comment.
@@ -262,6 +267,7 @@ impl Catalog {
             by,
             previous,
             is_shared,
+            is_on_all_links,
         } = command;
         let old = self.comment_or_refuse(id)?;
         let mut comment = old.clone();
@@ -283,6 +289,8 @@ impl Catalog {
         if let Some(is_shared) = is_shared {
             comment.is_shared = is_shared;
         }
+        comment.is_on_all_links =
+            comment.is_shared && is_on_all_links.unwrap_or(comment.is_on_all_links);
         // Mark a carried-over comment's position as confirmed, because a user who moves or edits it
         // has seen its frame.
         if is_edited && let Some(carried) = &mut comment.carried {
@@ -301,6 +309,9 @@ impl Catalog {
         }
         let changed = comment.clone();
         self.put_comment(context, comment);
+        if (changed.is_shared, changed.is_on_all_links) < (old.is_shared, old.is_on_all_links) {
+            self.hide_copies(context, &changed);
+        }
         // The web UI creates an empty comment first, so notify when it gets its text.
         if old.text.is_empty() {
             self.notify_of_comment(
@@ -440,6 +451,9 @@ impl Catalog {
             self.check_room(context, reply.video, &text)?;
             reply.text = text;
             reply.edited_at = Some(context.at);
+        }
+        if reply.is_shared && !is_shared {
+            self.hide_reply_copies(context, &reply);
         }
         reply.is_shared = is_shared;
         self.put_reply(context, reply);

@@ -1,16 +1,19 @@
-//! Pure: the string-outs and restricted subclips of review links.
+//! Pure: the string-outs, restricted subclips and rendered downloads of review links.
 //!
-//! Their sources don't count as shared videos, so guests get no playback grant, poster or file for
-//! them.
+//! The sources of the first two don't count as shared videos, so guests get no playback grant, poster
+//! or file for them.
 
 use std::collections::BTreeSet;
 
 use protocol::id::{StringoutId, VideoId};
 use protocol::media::FrameRange;
+use protocol::stringout::ItemKind;
+use protocol::time::Timestamp;
 
 use super::review_link::{ReviewLink, ReviewLinkItem};
 use crate::Catalog;
-use crate::editing::stringout::timeline::{Timeline, TimelineId};
+use crate::editing::colour_transform::ColourTransform;
+use crate::editing::stringout::timeline::{Timeline, TimelineId, footage_probe};
 
 impl Catalog {
     /// The timelines that a link currently shows, in order.
@@ -30,6 +33,28 @@ impl Catalog {
             .filter(|(id, project)| *project == review_link.project && seen.insert(*id))
             .map(|(id, _)| id)
             .collect()
+    }
+
+    /// The timeline that a guest's MP4 of a video must be rendered from, because their player applies
+    /// a LUT or a grade. `None` if a rendition has the same colours.
+    pub fn mp4_timeline(&self, id: VideoId) -> Option<TimelineId> {
+        let video = self.video(id)?;
+        footage_probe(video, ItemKind::Video)?;
+
+        let has_lut = self
+            .colour_transform(video)
+            .is_some_and(|(transform, _)| transform != ColourTransform::Off);
+        (has_lut || video.grade_before_lut().is_some()).then_some(TimelineId::Video(id))
+    }
+
+    /// The [`Self::mp4_timeline`]s that open links offer.
+    pub fn offered_mp4_timelines(&self, now: Timestamp) -> impl Iterator<Item = TimelineId> {
+        self.review_links()
+            .filter(|link| link.options.offers_mp4 && self.level.renders_guest_downloads())
+            .filter_map(move |link| self.open_review_link(link.id, now))
+            .flat_map(|link| self.shared(link))
+            .filter(|(_, subclip)| subclip.is_none())
+            .filter_map(|(video, _)| self.mp4_timeline(video))
     }
 
     /// Whether an active link shows this string-out.

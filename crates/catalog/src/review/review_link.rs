@@ -1,8 +1,7 @@
 //! Pure: review links, which let guests watch, comment and approve without an account.
 //!
-//! A link belongs to its project, so it keeps working after its creator leaves. Every guest request
-//! is checked against the link's current state; see [`Catalog::open_review_link`] and
-//! [`Catalog::shares_video`].
+//! Every guest request is checked against the link's current state; see
+//! [`Catalog::served_review_link`] and [`Catalog::shares_video`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -105,12 +104,6 @@ pub struct ReviewLinkOptions {
     pub restricts_subclips: bool,
     pub has_watermark: bool,
     pub offers_mp4: bool,
-}
-
-impl ReviewLinkOptions {
-    pub(crate) const fn has_timelines(&self) -> bool {
-        self.restricts_subclips || !self.stringouts.is_empty()
-    }
 }
 
 /// Changes [`ReviewLinkOptions`]. Fields that are `None` stay unchanged.
@@ -282,6 +275,12 @@ impl ReviewLink {
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.ended_at.is_none() && self.ends_at.is_none_or(|end| now < end)
     }
+
+    /// Whether it lists a string-out or a subclip.
+    pub(crate) fn can_have_timelines(&self) -> bool {
+        let is_subclip = |item: &ReviewLinkItem| matches!(item, ReviewLinkItem::Subclip(_));
+        !self.options.stringouts.is_empty() || self.items.iter().any(is_subclip)
+    }
 }
 
 impl Catalog {
@@ -317,6 +316,27 @@ impl Catalog {
         let project = self.project(review_link.project);
         let is_closed = project.is_some_and(|project| project.is_closed);
         (!is_closed).then_some(review_link)
+    }
+
+    /// Like [`Self::open_review_link`], with the options that its guests are served with.
+    pub fn served_review_link(&self, id: ReviewLinkId, now: Timestamp) -> Option<ReviewLink> {
+        let mut review_link = self.open_review_link(id, now)?.clone();
+        review_link.options.restricts_subclips = self.restricts_subclips(&review_link);
+        Some(review_link)
+    }
+
+    /// Whether guests get only the frames of a link's subclips. Earlier format levels don't record
+    /// whether a user has chosen otherwise.
+    pub const fn restricts_subclips(&self, review_link: &ReviewLink) -> bool {
+        review_link.options.restricts_subclips || !self.level.restricts_subclips()
+    }
+
+    /// Stores the restriction that earlier format levels imply.
+    pub(crate) fn restrict_all_subclips(&mut self) {
+        for mut review_link in self.review_links().cloned().collect::<Vec<_>>() {
+            review_link.options.restricts_subclips = true;
+            self.reviews.review_links.put(review_link);
+        }
     }
 
     /// Whether a link currently shows a video.
@@ -446,7 +466,10 @@ impl Catalog {
         review_link.downloads = command.downloads.unwrap_or(review_link.downloads);
         match command.is_ended {
             Some(true) => review_link.ended_at = review_link.ended_at.or(Some(context.at)),
-            Some(false) => review_link.ended_at = None,
+            Some(false) => {
+                review_link.ended_at = None;
+                self.take_over(context, &mut review_link.created_by);
+            }
             None => {}
         }
         if review_link == old {

@@ -148,6 +148,8 @@ async fn find(
         .zip(generation.parse::<GenerationId>().ok());
     let (video_id, generation_id) = ids
         .filter(|(v, g)| v.to_string() == video && g.to_string() == generation)
+        // A deleted video's files stay in the origin and in the edge cache for a while.
+        .filter(|(id, _)| api.catalog.read(|catalog| catalog.video(*id).is_some()))
         .ok_or_else(Error::object_not_found)?;
     let found = if hls_subtitles::handles(name) {
         let served = hls_subtitles::of_video(api, video_id, generation_id, name, client, headers);
@@ -193,7 +195,7 @@ pub(super) async fn file(
     let kind = Kind::of(name)
         .filter(|kind| names::is_valid(name) && (synced.is_some() || *kind != Kind::Manifest))
         .ok_or_else(Error::object_not_found)?;
-    if let Some(response) = hls_subtitles::withheld(api, video_id, name, headers) {
+    if let Some(response) = hls_subtitles::withheld(api, video_id, name, headers).await {
         return response;
     }
 

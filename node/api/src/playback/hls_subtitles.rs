@@ -27,6 +27,7 @@ use super::{hls, timeline};
 use crate::error::Error;
 use crate::server::immutable::IMMUTABLE;
 use crate::state::Api;
+use crate::transcript::subtitles::is_subtitle;
 use crate::transcript::timeline::{Choice, Sources};
 use crate::transcript::{label, times_ms};
 
@@ -47,17 +48,16 @@ pub(crate) fn handles(name: &str) -> bool {
     name.rsplit('/').next() == Some(names::MASTER) || FileRequest::parse(name).is_some()
 }
 
-/// The response for a stored file of a corrected track; `None` for any other file.
-pub(super) fn withheld(
+/// The response for a stored file of a withheld track; `None` for any other file.
+pub(super) async fn withheld(
     api: &Api,
     video: VideoId,
     name: &str,
     headers: &HeaderMap,
 ) -> Option<Result<Response, Error>> {
     let index = hls_text::stored_track(name)?;
-    let corrected = api.catalog.read(|catalog| catalog.corrected_tracks(video));
 
-    corrected.contains(&index).then(|| {
+    withheld_tracks(api, video).await.contains(&index).then(|| {
         if Kind::of(name) == Some(Kind::Playlist) {
             Err(Error::object_not_found())
         } else {
@@ -65,6 +65,28 @@ pub(super) fn withheld(
             Ok(segment(&[], &Range::default(), "no-store", headers))
         }
     })
+}
+
+/// The embedded tracks whose stored files aren't served: corrected ones, and flight data.
+async fn withheld_tracks(api: &Api, video: VideoId) -> Vec<u16> {
+    let (mut withheld, infos) = api
+        .catalog
+        .read(|catalog| (catalog.corrected_tracks(video), catalog.transcripts(video)));
+
+    for info in infos {
+        let TranscriptId::Track(index) = info.id else {
+            continue;
+        };
+        let transcripts = api.transcripts.clone();
+        let is_shown = match in_time(async move { transcripts.text(video, info.id).await }).await {
+            Some(Ok(text)) => is_subtitle(api, &text),
+            _ => api.keep_location || !info.is_flight_data,
+        };
+        if !is_shown {
+            withheld.push(index);
+        }
+    }
+    withheld
 }
 
 /// Serves a file that this module [`handles`], in the folder of a generation.
@@ -89,15 +111,15 @@ pub(super) async fn of_video(
         let subclip = subclip_frames(name);
         let mut infos = api.catalog.read(|catalog| catalog.transcripts(video));
         infos.retain(|info| needs_track(info, subclip));
-        let corrected = api.catalog.read(|catalog| catalog.corrected_tracks(video));
-        let is_rewritten = !infos.is_empty() || !corrected.is_empty();
+        let withheld = withheld_tracks(api, video).await;
+        let is_rewritten = !infos.is_empty() || !withheld.is_empty();
         let mut response = if let Some(rate) = rate.filter(|_| is_rewritten) {
             let master = hls::file(api, video, generation, name, client, &unconditional).await?;
             let tracks = in_time(tracks_of_video(api.clone(), infos, rate, subclip)).await;
             let tracks = tracks.unwrap_or_default();
             // A stored track is removed even if its replacement is empty or can't be read.
             let add = |text: &str| {
-                let text = hls_text::without_stored(text, &corrected);
+                let text = hls_text::without_stored(text, &withheld);
                 Some(hls_text::multivariant(&text, &tracks))
             };
             rewritten(master, headers, add).await?
@@ -124,6 +146,7 @@ pub(super) async fn of_video(
     let transcripts = api.transcripts.clone();
     let text = in_time(async move { transcripts.text(video, id).await }).await;
     let mut response = match (text, subclip) {
+        (Some(Ok(text)), _) if !is_subtitle(api, &text) => segment(&[], segment_ms, CACHE, headers),
         (Some(Ok(text)), None) => segment(&text.cues, segment_ms, CACHE, headers),
         (Some(Ok(text)), Some(frames)) => {
             let subclip_ms = times_ms(frames, rate);
@@ -220,7 +243,7 @@ async fn tracks_of_video(
             }
             None => !text.cues.is_empty(),
         };
-        if has_cues {
+        if has_cues && is_subtitle(&api, &text) {
             tracks.push(Track {
                 key: info.id.to_string(),
                 language: text.language.clone(),

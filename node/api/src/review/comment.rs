@@ -162,7 +162,10 @@ pub(crate) async fn change(
         resolved: change.resolved,
         by: author(&api, &access, &change.by),
         previous: change.previous_text.clone(),
-        is_shared: change.shared,
+        is_shared: change
+            .shared
+            .or_else(|| change.all_links.filter(|is_on| *is_on)),
+        is_on_all_links: change.all_links,
     });
     let changed = propose(&api, caller, command).await;
     let current = shown(&api, id)?;

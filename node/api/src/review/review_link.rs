@@ -12,6 +12,7 @@ use catalog::review::review_link::{
     LinkSecret, ReviewLinkCommand, ReviewLinkItem, ReviewLinkOptions,
 };
 use catalog::{Catalog, Command};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, ReviewLinkId, StringoutId, SubclipId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
@@ -19,6 +20,7 @@ use protocol::time::Timestamp;
 use super::guest::link;
 use crate::access::permissions::{Access, check_synced};
 use crate::access::session::new_secret;
+use crate::cluster::format_level::require_level;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
 use crate::server::client_clock::ClientClock;
@@ -107,9 +109,15 @@ pub(crate) async fn create(
     if let Some(permission) = lacking {
         return Err(Error::lacks(permission));
     }
+    let restricts_subclips = if new.items.iter().any(|item| item.subclip.is_some()) {
+        check_restriction(&api, new.restrict_subclips)?
+    } else {
+        // A subclip can be added later.
+        api.catalog.level().restricts_subclips()
+    };
     let options = ReviewLinkOptions {
         stringouts: new.stringouts,
-        restricts_subclips: new.restrict_subclips,
+        restricts_subclips,
         has_watermark: new.watermark,
         offers_mp4: new.download_mp4,
     };
@@ -177,7 +185,10 @@ pub(crate) async fn change(
     }
     let options = ChangeReviewLinkOptions {
         stringouts: change.stringouts,
-        restricts_subclips: change.restrict_subclips,
+        restricts_subclips: change
+            .restrict_subclips
+            .map(|is_restricted| check_restriction(&api, is_restricted))
+            .transpose()?,
         has_watermark: change.watermark,
         offers_mp4: change.download_mp4,
     };
@@ -228,6 +239,14 @@ pub(crate) async fn remove(
         .propose(caller, Command::ReviewLink(delete))
         .await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+fn check_restriction(api: &Api, restricts_subclips: bool) -> Result<bool, Error> {
+    if !restricts_subclips {
+        let action = "Sharing the whole video of a subclip";
+        require_level(api, FormatLevel::restricts_subclips, action)?;
+    }
+    Ok(restricts_subclips)
 }
 
 fn items(items: &[body::ReviewLinkItem]) -> Result<Vec<ReviewLinkItem>, Error> {
@@ -394,7 +413,7 @@ impl LinkContext {
             created_by: created_by.map(|user| user.shown().to_owned()),
             visits,
             stringouts: review_link.options.stringouts.clone(),
-            restrict_subclips: review_link.options.restricts_subclips,
+            restrict_subclips: catalog.restricts_subclips(review_link),
             watermark: review_link.options.has_watermark,
             download_mp4: review_link.options.offers_mp4,
             approves_stringouts: review_link.approves_stringouts,

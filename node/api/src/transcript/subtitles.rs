@@ -6,11 +6,12 @@ use api_types::transcript::{PlayerCue, PlayerSubtitles};
 use axum::extract::State;
 use media::hls::transcript::language_tag;
 use media::transcript::Edge;
+use node_transcripts::Text;
 use protocol::id::{StringoutId, VideoId};
 use protocol::transcript::Cue;
 
 use super::timeline::Sources;
-use super::{check_exists, label, readable};
+use super::{Readable, check_exists, label, readable};
 use crate::editing::stringout;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
@@ -29,7 +30,7 @@ pub(crate) async fn list_subtitles(
 ) -> Result<Json<Page<PlayerSubtitles>>, Error> {
     check_exists(&api, id)?;
     api.transcripts.check_file(id).await?;
-    let found = readable(&api, id).await;
+    let found = of_video(&api, id).await;
     let tracks = found.texts.iter().filter_map(|text| {
         let language = text.language.as_deref();
         for_player(label(&text.info, language), language, &text.cues)
@@ -51,6 +52,19 @@ pub(crate) async fn list_stringout_subtitles(
     let timeline = stringout::timeline(&api, id)?;
     let sources = Sources::read(&api, &timeline, 0..u64::MAX).await;
     page(sources.player_subtitles(Edge::Overlapping), sources.outage)
+}
+
+/// Whether a transcript can be a subtitle. Flight data has the recording's location, and guests get
+/// the same HLS files as users.
+pub(crate) fn is_subtitle(api: &Api, text: &Text) -> bool {
+    api.keep_location || !text.is_flight_data()
+}
+
+/// The readable transcripts of a video that can be subtitles.
+pub(crate) async fn of_video(api: &Api, video: VideoId) -> Readable {
+    let mut found = readable(api, video).await;
+    found.texts.retain(|text| is_subtitle(api, text));
+    found
 }
 
 /// An `outage` is an error only if it leaves no track, so that it doesn't hide the other tracks.

@@ -13,7 +13,7 @@ use node_transcripts::Text;
 use protocol::id::VideoId;
 use protocol::transcript::{Cue, TranscriptId};
 
-use super::{readable, subtitles, times_ms};
+use super::{subtitles, times_ms};
 use crate::state::Api;
 
 /// Number of videos whose transcripts one request reads concurrently.
@@ -105,7 +105,7 @@ impl Sources {
         for batch in videos.chunks(READS_AT_ONCE) {
             let mut reads = Vec::new();
             for &video in batch {
-                reads.push(readable(api, video));
+                reads.push(subtitles::of_video(api, video));
             }
             for (&video, found) in batch.iter().zip(futures::future::join_all(reads).await) {
                 texts.insert(video, found.texts);

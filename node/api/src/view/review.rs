@@ -35,6 +35,7 @@ pub(crate) fn comment(catalog: &Catalog, comment: &Comment) -> body::review::Com
         author: comment.author.clone(),
         author_id: user(comment.by),
         shared: comment.is_shared,
+        all_links: comment.is_on_all_links,
         guest: is_guest(comment.by),
         strokes: strokes(catalog, comment.id),
         carried_from: comment.carried.map(|carried| carried.from),

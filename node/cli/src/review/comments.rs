@@ -90,6 +90,11 @@ enum Action {
         /// New text.
         #[arg(long)]
         text: Option<String>,
+        /// Whether the guests of all review links see what guests write in this thread. By default,
+        /// only each author's own link shows it.
+        #[arg(long, value_name = "BOOL", action = clap::ArgAction::Set)]
+        #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+        all_links: Option<bool>,
         #[command(flatten)]
         details: Details,
     },
@@ -219,7 +224,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             visibility,
             author,
         } => reply(shared, &client, id, text, &visibility, author.name).await,
-        Action::Edit { id, text, details } => edit(shared, &client, id, text, &details).await,
+        Action::Edit {
+            id,
+            text,
+            all_links,
+            details,
+        } => edit(shared, &client, id, text, all_links, &details).await,
         Action::Resolve { comments, author } => {
             set_resolved(shared, &client, &comments.ids, true, author.name).await
         }
@@ -256,7 +266,7 @@ async fn list(
             author_name(&comment.author, comment.guest),
             comment.text.clone(),
             status(comment).to_owned(),
-            audience(comment.shared).to_owned(),
+            thread_audience(comment).to_owned(),
             comment.replies.len().to_string(),
             comment.id.to_string(),
         ]
@@ -287,7 +297,7 @@ async fn show(shared: &Shared, client: &Client, id: CommentId) -> Result<(), Err
         ("Author", author_name(&comment.author, comment.guest)),
         ("Created", table::time(comment.created_at)),
         ("Status", status(&comment).to_owned()),
-        ("Visibility", audience(comment.shared).to_owned()),
+        ("Visibility", thread_audience(&comment).to_owned()),
         ("Colour", comment.colour.as_str().to_owned()),
     ];
     let mut lines = Vec::from(fields.map(|(name, value)| format!("{name:<12}{value}")));
@@ -382,10 +392,14 @@ async fn edit(
     client: &Client,
     id: CommentId,
     text: Option<String>,
+    all_links: Option<bool>,
     details: &Details,
 ) -> Result<(), Error> {
     let is_shared = details.visibility.is_shared();
-    let changes_comment = details.at.is_some() || details.out.is_some() || details.colour.is_some();
+    let changes_comment = details.at.is_some()
+        || details.out.is_some()
+        || details.colour.is_some()
+        || all_links.is_some();
     if !changes_comment && text.is_none() && is_shared.is_none() {
         return Err(Error::new(Kind::Usage, "nothing to change")
             .hint("add --text, --at, --out, --colour, --shared or --internal"));
@@ -399,6 +413,7 @@ async fn edit(
                 colour: details.colour,
                 text,
                 shared: is_shared,
+                all_links,
                 ..CommentChange::default()
             };
             let path = format!("/markers/{id}");
@@ -406,7 +421,7 @@ async fn edit(
         }
         Err(error) if error.kind() != Kind::NotFound => return Err(error),
         Err(error) if changes_comment => {
-            return Err(error.hint("--at, --out and --colour don't apply to replies"));
+            return Err(error.hint("--at, --out, --colour and --all-links don't apply to replies"));
         }
         // The id may belong to a reply.
         Err(_) => {
@@ -502,6 +517,14 @@ fn status(comment: &Comment) -> &'static str {
         "resolved"
     } else {
         "open"
+    }
+}
+
+fn thread_audience(comment: &Comment) -> &'static str {
+    if comment.all_links {
+        "all links"
+    } else {
+        audience(comment.shared)
     }
 }
 

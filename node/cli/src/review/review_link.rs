@@ -57,12 +57,14 @@ struct CreateArgs {
     /// option for several string-outs.
     #[arg(long, value_name = "NAME")]
     stringout: Vec<String>,
-    /// Share this subclip. Repeat the option for several subclips.
+    /// Share this subclip. Guests get only its frames. Repeat the option for several subclips.
     #[arg(long, value_name = "ID")]
     subclip: Vec<SubclipId>,
-    /// Give guests only the frames of each subclip. Otherwise they can fetch its whole video.
-    #[arg(long, requires = "subclip")]
-    restrict_subclips: bool,
+    /// Whether guests get only the frames of each subclip. With `--restrict-subclips=false`, they
+    /// can fetch its whole video.
+    #[arg(long, requires = "subclip", value_name = "BOOL", action = clap::ArgAction::Set)]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    restrict_subclips: Option<bool>,
     /// Overlay the guest's name in the player.
     #[arg(long)]
     watermark: bool,
@@ -111,7 +113,7 @@ enum Action {
     /// Create a review link. Guests can watch, comment and approve without an account.
     #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy", "links create --stringout Selects --watermark --download mp4"))]
     Create(CreateArgs),
-    /// Re-enable a disabled review link.
+    /// Re-enable a disabled review link. If its creator was disabled or removed, you take it over.
     #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\""))]
     Enable {
         /// Title, URL or ID of the link.
@@ -213,7 +215,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         approvals: !args.no_approvals,
         download: args.download.iter().filter_map(kind).collect(),
         stringouts,
-        restrict_subclips: args.restrict_subclips,
+        restrict_subclips: args.restrict_subclips.unwrap_or(true),
         watermark: args.watermark,
         download_mp4: args.download.iter().any(|kind| kind == "mp4"),
     };

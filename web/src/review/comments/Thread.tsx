@@ -72,6 +72,10 @@ export function Thread(props: ThreadProps) {
     const shared = !marker.shared;
     void update(marker, { ...marker, shared }, () => changeMarker(id, { shared }));
   };
+  const toggleAllLinks = () => {
+    const all_links = !marker.all_links;
+    void update(marker, { ...marker, all_links }, () => changeMarker(id, { all_links }));
+  };
   const toggleReplyShared = (reply: Reply) => {
     const shared = !reply.shared;
     const next = comments.map((each) => (each === reply ? { ...each, shared } : each));
@@ -148,7 +152,7 @@ export function Thread(props: ThreadProps) {
     <li className="thread" data-resolved={resolved_at !== null} aria-current={isShown} onKeyDown={onKeyDown}>
       <Avatar name={marker.author} />
       <div className="thread-body">
-        <Byline item={marker} badge={badgeOf(marker)} now={now} />
+        <Byline item={marker} badge={marker.all_links ? "allLinks" : badgeOf(marker)} now={now} />
         <div className="thread-message">
           {(hasDrawing || !isStill) && (
             <button
@@ -277,6 +281,16 @@ export function Thread(props: ThreadProps) {
           </Tool>
           {!marker.guest && canModerate(user, marker) && (
             <VisibilityTool name={name} shared={marker.shared} onPress={toggleShared} />
+          )}
+          {sharesReplyByDefault(marker) && canModerate(user, marker) && (
+            <Tool
+              title={marker.all_links ? M.keepOnLink : M.shareWithAllLinks}
+              label={M.allLinksLabel(name)}
+              pressed={marker.all_links}
+              onPress={toggleAllLinks}
+            >
+              <Icon name="user" />
+            </Tool>
           )}
           {linkTool}
           {canEditText(user, marker) && (

@@ -6,7 +6,7 @@ import { ago, dayAndTime } from "../../lib/format";
 import { Icon } from "../../ui/Icon";
 import { COMMENTS as M } from "./strings";
 
-export type Badge = "guest" | "visible" | "internal" | null;
+export type Badge = "guest" | "visible" | "allLinks" | "internal" | null;
 
 interface BylineProps {
   item: Pick<Marker, "author" | "created_at" | "edited_at"> &

@@ -17,7 +17,7 @@ import { changeShare, deleteShare, useHasOptions } from "./api";
 import { CopyButton } from "./CreatedLink";
 import { kindsOf } from "./downloads";
 import { lastDay } from "./endDay";
-import { downloadsText, enteredShare, ShareFields } from "./ShareFields";
+import { canApprove, downloadsText, enteredShare, ShareFields } from "./ShareFields";
 import { REVIEW_LINKS as S } from "./strings";
 
 /** The node hides the URL of a link that offers originals from users who can't download them. */
@@ -77,7 +77,7 @@ function Permissions({ share }: { share: Share }) {
   const downloads = downloadsText(kindsOf(share));
   const allowed = [
     share.comments && S.comments,
-    share.verdicts && (share.items.length > 0 || share.approves_stringouts) && S.approvals,
+    share.verdicts && canApprove(share) && S.approvals,
     downloads && S.canDownload(downloads),
   ].filter((text): text is string => Boolean(text));
   return (

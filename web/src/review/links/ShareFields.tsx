@@ -71,11 +71,11 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
         <Choice
           name="comments"
           label={S.comments}
-          hint={items.length === 0 || share?.stringouts?.length ? S.privateCommentsHint : S.commentsHint}
+          hint={S.commentsHint}
           defaultChecked={share?.comments ?? true}
         />
-        {(items.length > 0 || (share?.approves_stringouts ?? true)) && (
-          <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
+        {canApprove(share ?? { items, approves_stringouts: items.length === 0 }) && (
+          <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
         )}
         <p className="hint">{S.subtitlesHint}</p>
         {share?.stringouts?.[0] && !share.approves_stringouts && <p className="hint">{S.oldLinkHint}</p>}
@@ -98,7 +98,7 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
           {S.needsOriginals} {can.originals ? S.chooseOriginals : S.askManager}
         </p>
       )}
-      {hasOptions ? (
+      {hasOptions && (
         <Choices label={S.protection}>
           {hasSubclips && (
             <Choice
@@ -116,8 +116,6 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
             defaultChecked={share?.watermark ?? false}
           />
         </Choices>
-      ) : (
-        hasSubclips && <p className="warn">{S.wholeVideo}</p>
       )}
       <div className="share-pair">
         <Field label={S.password}>
@@ -153,6 +151,13 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
       </Field>
     </>
   );
+}
+
+/** Whether a link has a video or a string-out that guests could approve. They can't approve a subclip. */
+export function canApprove(
+  link: Pick<Share, "approves_stringouts"> & { items: readonly ShareItem[]; stringouts?: readonly string[] },
+): boolean {
+  return link.items.some(({ clip }) => !clip) || (link.approves_stringouts && link.stringouts?.length !== 0);
 }
 
 export const downloadsText = (kinds: readonly Kind[]): string =>

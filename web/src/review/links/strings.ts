@@ -43,8 +43,7 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   create: "Create link",
   createdCopied: "Link copied to the clipboard. Send it to your reviewers.",
   existing: "Active links",
-  commentsHint: "Guests of other links to the same video see these comments too.",
-  privateCommentsHint: "Only your team and the guests of this link see these comments.",
+  commentsHint: "Only your team and the guests of this link see these comments.",
   createdOnly: "Copy the link and send it to your reviewers.",
   loopback:
     "This link works only on this computer. To share it, open Reelmesh at an address that its recipients can reach, and copy the link there.",

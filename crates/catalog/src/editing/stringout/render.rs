@@ -190,11 +190,11 @@ impl Catalog {
         let requested = self.stringouts().filter(|it| it.is_requested);
         let links = self
             .review_links()
-            .filter(|review_link| review_link.options.has_timelines());
-        let links = links.filter_map(|review_link| self.open_review_link(review_link.id, now));
+            .filter(|review_link| review_link.can_have_timelines())
+            .filter_map(|review_link| self.served_review_link(review_link.id, now));
         requested
             .map(|it| TimelineId::Stringout(it.id))
-            .chain(links.flat_map(|review_link| self.shared_timelines(review_link)))
+            .chain(links.flat_map(|review_link| self.shared_timelines(&review_link)))
             .collect()
     }
 

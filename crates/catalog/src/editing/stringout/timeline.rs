@@ -35,6 +35,9 @@ pub enum TimelineId {
     Stringout(StringoutId) = 0,
     /// A subclip on a review link that exposes only its frames.
     Subclip(SubclipId) = 1,
+    /// A whole video with its LUT and grade, which guests download as an MP4.
+    #[since(7)]
+    Video(VideoId) = 2,
 }
 
 impl TimelineId {
@@ -43,6 +46,7 @@ impl TimelineId {
         VideoId::from_uuid(match self {
             Self::Stringout(id) => *id.as_uuid(),
             Self::Subclip(id) => *id.as_uuid(),
+            Self::Video(id) => *id.as_uuid(),
         })
     }
 }
@@ -162,17 +166,25 @@ impl Catalog {
             })
     }
 
-    /// Returns `None` if the string-out or subclip doesn't exist or is in the trash.
+    /// Returns `None` if the string-out, subclip or video doesn't exist or is in the trash.
     pub fn timeline(&self, id: TimelineId) -> Option<Timeline> {
-        let subclip = match id {
+        let (video, name, frames) = match id {
             TimelineId::Stringout(id) => return Some(self.timeline_of(self.stringout(id)?)),
-            TimelineId::Subclip(id) => self.subclip(id)?,
+            TimelineId::Subclip(id) => {
+                let subclip = self.subclip(id)?;
+                let video = self.video(subclip.video)?;
+                (video, subclip.name.clone(), subclip.frames)
+            }
+            TimelineId::Video(id) => {
+                let video = self.video(id)?;
+                let end = video.probe.as_deref()?.video.frames;
+                (video, video.stem(), FrameRange { start: 0, end })
+            }
         };
-        let video = self.video(subclip.video)?;
         let probe = video.probe.as_deref()?;
         let format = default_format(probe);
         let conform = Conform {
-            source: subclip.frames,
+            source: frames,
             source_rate: probe.video.frame_rate,
             rate: format.rate,
         };
@@ -184,7 +196,7 @@ impl Catalog {
             },
             source: Some(ItemSource {
                 video: video.id,
-                name: subclip.name.clone(),
+                name: name.clone(),
                 kind: kind_of(probe),
                 conform,
                 follows_newest: false,
@@ -193,7 +205,7 @@ impl Catalog {
         };
         Some(Timeline {
             id,
-            name: subclip.name.clone(),
+            name,
             project: video.project,
             format,
             items: vec![item],

@@ -1,7 +1,8 @@
 //! Tests how open comments are carried over to the next version.
 
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
-use catalog::review::comment::CreateReply;
+use catalog::review::comment::{ChangeReply, CreateReply};
+use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, ReplyId};
 
 use super::*;
@@ -202,4 +203,46 @@ fn an_uncertain_comment_is_confirmed_when_a_user_positions_it() {
         },
     )));
     assert_eq!(is_sure(&world), Some(true));
+}
+
+#[test]
+fn hiding_a_comment_or_a_reply_hides_its_copies() {
+    for hidden in [1, 11] {
+        let mut world = World::two_versions();
+        let change = |number, is_shared| {
+            Command::Review(ReviewCommand::ChangeComment(ChangeComment {
+                is_shared: Some(is_shared),
+                ..changed_comment(number)
+            }))
+        };
+        let change_reply = |world: &World, number, is_shared| {
+            let mut replies = world.catalog.replies_of_comment(comment_id(number));
+            let reply = replies.next().unwrap();
+            Command::Review(ReviewCommand::ChangeReply(ChangeReply {
+                reply: reply.id,
+                text: reply.text.clone(),
+                previous: None,
+                is_shared: Some(is_shared),
+            }))
+        };
+        let shared = |world: &World| {
+            [1, 11].map(comment_id).map(|id| {
+                let mut replies = world.catalog.replies_of_comment(id);
+                let is_shared = world.catalog.comment(id).unwrap().is_shared;
+                (is_shared, replies.any(|it| it.is_shared))
+            })
+        };
+        for level in (2..=FormatLevel::NEWEST.number()).map(FormatLevel::new) {
+            world.apply(None, commands::raise_level(level)).unwrap();
+        }
+        world.apply_as_editor(change(1, true));
+        world.apply_as_editor(change_reply(&world, 1, true));
+        world.apply_as_editor(carried(1, 3, &[(1, 11, Some(7))]));
+        assert_eq!(shared(&world), [(true, true); 2]);
+
+        world.apply_as_editor(change_reply(&world, hidden, false));
+        assert_eq!(shared(&world), [(true, false); 2]);
+        world.apply_as_editor(change(hidden, false));
+        assert_eq!(shared(&world), [(false, false); 2]);
+    }
 }

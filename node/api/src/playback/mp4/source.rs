@@ -54,14 +54,19 @@ pub(super) struct Tracks {
 }
 
 impl Source {
-    /// A string-out gets its record timecode.
+    /// A string-out gets its record timecode, and a whole video keeps its own.
     pub(super) fn of_timeline(api: &Api, timeline: &Timeline, rendered: Rendered) -> Self {
         let recipe = rendered.audio.stringout.as_deref();
-        let has_timecode = matches!(timeline.id, TimelineId::Stringout(_))
-            && recipe.is_some_and(|recipe| recipe.has_timecode);
-        let timecode = has_timecode.then(|| {
-            api.catalog
-                .read(|catalog| record_clock(catalog, timeline).start())
+        let timecode = api.catalog.read(|catalog| match timeline.id {
+            TimelineId::Stringout(_) => recipe
+                .filter(|recipe| recipe.has_timecode)
+                .map(|_| record_clock(catalog, timeline).start()),
+            TimelineId::Subclip(_) => None,
+            TimelineId::Video(id) => {
+                let probe = catalog.video(id)?.probe.as_deref()?;
+                let rate = Some(probe.video.frame_rate).filter(|it| *it == timeline.format.rate)?;
+                Timecode::parse(&probe.timecode.as_ref()?.text, rate).ok()
+            }
         });
         Self::Timeline(rendered, timecode)
     }

@@ -203,10 +203,10 @@ pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<Status
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Stores the visit of a string-out's guest before their feedback. Webhooks find the string-out
-/// through it, and below format level 5 it also hides the feedback from other links.
-async fn store_visit(api: &Api, guest: &Guest) -> Result<(), Error> {
-    if guest.review_link.has_private_feedback() && guest.review_link.comments {
+/// Stores a guest's visit before their feedback. Webhooks find a string-out through it, and at
+/// earlier format levels it decides which link shows the feedback.
+pub(super) async fn store_visit(api: &Api, guest: &Guest) -> Result<(), Error> {
+    if guest.review_link.has_stringouts() || !api.catalog.level().keeps_feedback_on_link() {
         api.transient.visits.opened(guest, api.catalog.now());
         visits::store_first(api, guest).await?;
     }

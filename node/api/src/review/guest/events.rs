@@ -50,7 +50,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
             tokio::time::sleep(PACE).await;
             changes.borrow_and_update();
             let now = api.catalog.now();
-            let review_link = api.catalog.read(|catalog| catalog.open_review_link(guest.review_link.id, now).cloned());
+            let review_link = api.catalog.read(|catalog| catalog.served_review_link(guest.review_link.id, now));
             let Some(review_link) = review_link.filter(|review_link| review_link.password == guest.review_link.password) else {
                 yield Ok(Frame::default().event("ended").data("{}"));
                 break;

@@ -153,7 +153,18 @@ pub(super) async fn download_shared_mp4(
     if !guest.review_link.options.offers_mp4 || !guest.sees_whole(&api, id) {
         return Err(Error::video_not_found(id));
     }
-    mp4::of_video(&api, id, None, &headers).await
+    let graded = api
+        .catalog
+        .read(|catalog| catalog.timeline(catalog.mp4_timeline(id)?));
+    let Some(graded) = graded else {
+        return mp4::of_video(&api, id, None, &headers).await;
+    };
+
+    let rendered = timeline::rendered(&api, &graded).ok_or_else(|| {
+        let detail = "The MP4 file hasn't been rendered with the video's LUT and grade yet. Try again later.";
+        Error::conflict("mp4_unavailable", detail)
+    })?;
+    mp4::of_timeline(&api, &graded, rendered, &headers).await
 }
 
 impl Guest {
@@ -177,7 +188,7 @@ impl Guest {
         Ok(())
     }
 
-    fn sees_whole(&self, api: &Api, video: VideoId) -> bool {
+    pub(super) fn sees_whole(&self, api: &Api, video: VideoId) -> bool {
         api.catalog
             .read(|catalog| catalog.shared(&self.review_link).contains(&(video, None)))
     }

@@ -125,7 +125,7 @@ pub(super) fn find(api: &Api, link: &str) -> Result<ReviewLink, Error> {
     let now = api.catalog.now();
     let review_link = api
         .catalog
-        .read(|catalog| catalog.open_review_link(id, now).cloned());
+        .read(|catalog| catalog.served_review_link(id, now));
     let review_link = review_link.filter(|review_link| {
         let LinkSecret(own) = &review_link.secret;
         bool::from(hex::encode(own).as_bytes().ct_eq(secret.as_bytes()))

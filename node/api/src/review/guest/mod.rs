@@ -104,29 +104,35 @@ async fn decide(
     guest: Guest,
     Json(new): Json<NewApproval>,
 ) -> Result<Json<Vec<ReviewApproval>>, Error> {
-    let (video, revision) = match guest.timeline(&api) {
-        Some(shown) => {
-            let revision = shown.revision();
-            if new
-                .revision
-                .is_some_and(|seen| seen != revision.to_string())
-            {
-                let detail =
-                    "The video was edited after you opened it. Watch it again, then decide.";
-                return Err(Error::conflict("timeline_changed", detail));
-            }
-            let is_stringout = matches!(shown.id, TimelineId::Stringout(_));
-            if is_stringout && !guest.review_link.approves_stringouts {
-                let detail =
-                    "A string-out can't be approved through this link. Leave a comment instead.";
-                return Err(Error::not_allowed(detail));
-            }
-            (
-                timeline::approved_id(&shown),
-                is_stringout.then_some(revision),
-            )
+    let subclip_refused = || {
+        Error::not_allowed(
+            "A subclip can't be approved, because that would approve its whole video. Leave a comment, or ask for a link to a string-out.",
+        )
+    };
+    let (video, revision) = if let Some(shown) = guest.timeline(&api) {
+        let revision = shown.revision();
+        if !matches!(shown.id, TimelineId::Stringout(_)) {
+            return Err(subclip_refused());
         }
-        None => (guest.video(&api)?, None),
+        if new
+            .revision
+            .is_some_and(|seen| seen != revision.to_string())
+        {
+            let detail = "The video was edited after you opened it. Watch it again, then decide.";
+            return Err(Error::conflict("timeline_changed", detail));
+        }
+        if !guest.review_link.approves_stringouts {
+            let detail =
+                "A string-out can't be approved through this link. Leave a comment instead.";
+            return Err(Error::not_allowed(detail));
+        }
+        (shown.id.for_guests(), Some(revision))
+    } else {
+        let video = guest.video(&api)?;
+        if !guest.sees_whole(&api, video) {
+            return Err(subclip_refused());
+        }
+        (video, None)
     };
     let set = SetApproval {
         video,
@@ -135,6 +141,7 @@ async fn decide(
         revision,
     };
     let set = Command::Review(ReviewCommand::SetApproval(set));
+    comments::store_visit(&api, &guest).await?;
     guest.propose(&api, set).await?;
     let approvals = api
         .catalog

@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
 use crate::transcript::timeline::Sources;
-use crate::transcript::{label, readable, subtitles, times_ms};
+use crate::transcript::{label, subtitles, times_ms};
 
 /// List the subtitles of a video, a string-out or a subclip
 ///
@@ -37,7 +37,7 @@ pub(super) async fn list_shared_subtitles(
     let ranges = api
         .catalog
         .read(|catalog| shared_times_ms(catalog, &guest, video));
-    let found = readable(&api, video).await;
+    let found = subtitles::of_video(&api, video).await;
     let tracks = found.texts.iter().filter_map(|text| {
         let cues: Vec<Cue> = match &ranges {
             None => text.cues.clone(),

@@ -78,11 +78,6 @@ fn subclip_video(timeline: &Timeline) -> Option<VideoId> {
     matches!(timeline.id, TimelineId::Subclip(_)).then_some(source.video)
 }
 
-/// The ID under which a timeline's approvals are stored: a subclip's video, or the string-out.
-pub(super) fn approved_id(timeline: &Timeline) -> VideoId {
-    subclip_video(timeline).unwrap_or_else(|| timeline.id.for_guests())
-}
-
 pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> body::ReviewVideo {
     let id = timeline.id.for_guests();
     let (status, progress_permille, key) = match catalog.render_state(timeline) {
@@ -132,13 +127,13 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         version: 1,
         versions: 1,
         comments,
-        approvals: view::approvals(catalog, guest, approved_id(timeline)),
+        approvals: view::approvals(catalog, guest, id),
         files: Vec::new(),
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),
         timeline: Some(body::ReviewTimeline {
             is_stringout,
-            can_approve: !is_stringout || guest.review_link.approves_stringouts,
-            start_timecode: matches!(timeline.id, TimelineId::Stringout(_))
+            can_approve: is_stringout && guest.review_link.approves_stringouts,
+            start_timecode: is_stringout
                 .then(|| record_clock(catalog, timeline).start().to_string()),
             revision: timeline.revision().to_string(),
             progress_permille,

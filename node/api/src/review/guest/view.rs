@@ -42,7 +42,7 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
         let visit = catalog.visit(review_link.id, guest.id);
         let videos = catalog.shared_by_name(review_link).into_iter();
         let videos = videos.filter_map(|(id, subclip)| {
-            let grant = grants::for_guests(api, catalog, id, now, ends_at);
+            let grant = grants::for_guests(api, catalog, guest.review_link.id, id, now, ends_at);
             video(catalog, location, guest, id, subclip, grant.as_ref())
         });
         let timelines = catalog.shared_timelines(review_link).into_iter();
@@ -123,8 +123,8 @@ fn video(
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
         None => peaks_url(catalog, id, generation),
     };
-    let has_mp4 = video.published.is_some() && probe.is_some_and(|probe| !probe.is_still());
-    let offers_mp4 = guest.review_link.options.offers_mp4 && subclip.is_none() && has_mp4;
+    let offers_mp4 =
+        guest.review_link.options.offers_mp4 && subclip.is_none() && has_mp4(catalog, video);
     Some(body::ReviewVideo {
         id,
         filename: video.filename.clone(),
@@ -161,12 +161,20 @@ fn video(
         comments: comments
             .map(|comment| shared_comment(catalog, guest, comment))
             .collect(),
-        approvals: approvals(catalog, guest, id),
+        approvals: subclip.map_or_else(|| approvals(catalog, guest, id), |_| Vec::new()),
         files: files(catalog, guest, video, subclip.map(|subclip| subclip.id)),
         mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
         timeline: None,
         transcripts_revision: crate::transcript::revision(catalog, [id]),
     })
+}
+
+fn has_mp4(catalog: &Catalog, video: &Video) -> bool {
+    if let Some(id) = catalog.mp4_timeline(video.id) {
+        let timeline = catalog.timeline(id);
+        return timeline.is_some_and(|it| catalog.rendered(&it).is_some());
+    }
+    video.published.is_some() && video.probe.as_ref().is_some_and(|probe| !probe.is_still())
 }
 
 fn has_audio(catalog: &Catalog, id: GenerationId) -> bool {
@@ -205,9 +213,9 @@ pub(super) fn shared_comment(
         .filter(|reply| catalog.shares_reply(&guest.review_link, reply));
     let mut strokes = view::strokes(catalog, comment.id);
     strokes.retain(|shown| {
-        catalog
-            .stroke(comment.id, shown.id)
-            .is_some_and(|stroke| catalog.shares_feedback_by(&guest.review_link, stroke.by))
+        catalog.stroke(comment.id, shown.id).is_some_and(|stroke| {
+            catalog.shares_feedback_by(&guest.review_link, comment, stroke.by)
+        })
     });
 
     body::SharedComment {
@@ -250,6 +258,10 @@ pub(super) fn approvals(
     let approvals = catalog.approvals(video).into_iter();
     approvals
         .filter(|approval| !catalog.is_outdated_approval(approval))
+        .filter(|approval| match approval.reviewer {
+            Reviewer::Guest(other) => catalog.is_guest_of(&guest.review_link, other),
+            Reviewer::User(_) | Reviewer::Named(_) => true,
+        })
         .map(|approval| body::ReviewApproval {
             name: public_name(
                 &approval.name,

@@ -469,7 +469,7 @@ async fn guests_of_a_subclip_read_and_write_only_its_comments() {
         .review_link(json!({ "items": [{ "video": video }] }))
         .await;
     let part = node
-        .review_link(json!({ "items": [{ "clip": subclip["id"] }] }))
+        .review_link(json!({ "items": [{ "clip": subclip["id"] }], "restrict_subclips": false }))
         .await;
     let (whole, part) = (Browser::new(&node, &whole), Browser::new(&node, &part));
     let path = format!("/videos/{video}/notes");
@@ -511,7 +511,8 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     let path = format!("/api/v1/videos/{video}/clips");
     let range = r#"{"in_frame":600,"out_frame":700}"#;
     let subclip: serde_json::Value = node.by("editor", "POST", &path, range).await.json();
-    let items = serde_json::json!({ "items": [{ "clip": subclip["id"] }] });
+    let items =
+        serde_json::json!({ "items": [{ "clip": subclip["id"] }], "restrict_subclips": false });
     let guest = Browser::new(&node, &node.review_link(items).await);
     let url = guest.review().await.videos.remove(0).hls_url.unwrap();
     assert!(url.ends_with("/clips/600-700/master.m3u8"), "{url}");
@@ -598,5 +599,66 @@ async fn a_link_offers_every_file_of_a_spanned_recording() {
     ] {
         let answer = guest.get(&format!("/files/original/{part}")).await;
         answer.check_problem(404, "video_not_found");
+    }
+}
+
+#[tokio::test]
+async fn links_and_webhooks_end_with_their_creator_until_a_user_takes_them_over() {
+    use serde_json::{Value, json};
+
+    for (method, change) in [("PATCH", r#"{"is_disabled":true}"#), ("DELETE", "")] {
+        let (node, video) = Node::studio().await;
+        let project = access::users::test_project();
+        let must = async |role: &str, method: &str, path: &str, body: &str| {
+            let path = format!("/api/v1{path}");
+            let answer = node.by(role, method, &path, body).await;
+            assert!(answer.status.is_success(), "{path}: {:?}", answer.body);
+            serde_json::from_slice::<Value>(&answer.body).unwrap_or_default()
+        };
+        let active = async || {
+            let mut active = Vec::new();
+            for path in ["/shares", "/upload-links", "/webhooks"] {
+                let item = &must("manager", "GET", path, "").await["items"][0];
+                active.push(item["is_open"] == true || item.get("off") == Some(&Value::Null));
+            }
+            active
+        };
+
+        // The editor is promoted, because only managers can create webhooks.
+        let editor = access::users::user("editor");
+        let member = format!("/projects/{project}/members/{editor}");
+        must("manager", "PUT", &member, r#"{"level":"manager"}"#).await;
+        let link = node
+            .review_link(json!({ "items": [{ "video": video }] }))
+            .await;
+        let new = json!({
+            "title": "Footage", "project": project,
+            "expires_at": "2100-01-01T00:00:00Z", "limit_bytes": 1000,
+        });
+        let upload_link = must("editor", "POST", "/upload-links", &new.to_string()).await;
+        let new = json!({ "url": "https://hooks.example/", "project": project }).to_string();
+        let webhook = must("editor", "POST", "/webhooks", &new).await;
+        assert_eq!(active().await, [true; 3]);
+
+        must("admin", method, &format!("/people/{editor}"), change).await;
+        assert_eq!(active().await, [false; 3]);
+        assert_eq!(Browser::new(&node, &link).get("/review").await.status, 404);
+
+        for (path, id, body) in [
+            ("shares", &json!(link.id), r#"{"ended":false}"#),
+            (
+                "upload-links",
+                &upload_link["id"],
+                r#"{"is_disabled":false}"#,
+            ),
+            ("webhooks", &webhook["webhook"]["id"], r#"{"is_on":true}"#),
+        ] {
+            let path = format!("/{path}/{}", id.as_str().unwrap());
+            must("manager", "PATCH", &path, body).await;
+        }
+        // They stay active when another user leaves.
+        let viewer = access::users::user("viewer");
+        must("admin", method, &format!("/people/{viewer}"), change).await;
+        assert_eq!(active().await, [true; 3]);
     }
 }

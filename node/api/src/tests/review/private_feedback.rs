@@ -1,9 +1,10 @@
-//! Tests that feedback through a string-out's link reaches no other guests.
+//! Tests that feedback through a review link reaches no guests of other links.
 
 use api_types::review::review_link::ReviewLink;
 use catalog::Command;
 use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
+use catalog::review::comment::WITHDRAWN_TEXT;
 use node_storage::blob::fixture::propose;
 use protocol::id::CommentId;
 use protocol::media::FrameRange;
@@ -116,10 +117,10 @@ async fn the_guests_of_a_source_see_no_trace_of_a_stringouts_review() {
     let source: ReviewLink = post(&node, "/shares", json!({ "items": [{ "video": video }] })).await;
     let [client, interviewee] = [&own, &source].map(|link| Browser::new(&node, link));
 
+    let new = json!({ "in_frame": 1, "text": "For all", "shared": true });
+    let thread: Value = post(&node, &format!("/videos/{video}/markers"), new).await;
+    let id = thread["id"].as_str().unwrap();
     let comment = json!({ "in_frame": 1, "text": "Here", "name": "Guest" });
-    let path = format!("/videos/{video}/notes");
-    let thread: Value = interviewee.ask(Method::POST, &path, &comment).await.json();
-    let thread = format!("/notes/{}", thread["id"].as_str().unwrap());
     // The event stream reports only changes of this response.
     let before: Value = interviewee.get("/review").await.json();
 
@@ -130,7 +131,7 @@ async fn the_guests_of_a_source_see_no_trace_of_a_stringouts_review() {
     let position = json!({ "video": cut, "frame": 1, "is_playing": false, "name": "Guest" });
     for (method, path, body) in [
         (Method::POST, format!("/videos/{cut}/notes"), comment),
-        (Method::POST, format!("{thread}/comments"), reply),
+        (Method::POST, format!("/notes/{id}/comments"), reply),
         (Method::PUT, format!("/videos/{cut}/verdict"), approval),
         (Method::PUT, "/leading".to_owned(), position),
     ] {
@@ -139,9 +140,38 @@ async fn the_guests_of_a_source_see_no_trace_of_a_stringouts_review() {
     }
     assert_eq!(interviewee.get("/review").await.json::<Value>(), before);
 
-    // The reply keeps the deleted thread, but only on the client's link.
-    let deleted = interviewee.ask(Method::DELETE, &thread, &Value::Null).await;
-    assert_eq!(deleted.status, 204);
+    // The reply keeps a deleted comment's placeholder, but only on the client's link.
+    let path = format!("/api/v1/markers/{id}");
+    let placeholder = json!({ "text": WITHDRAWN_TEXT }).to_string();
+    node.json(Method::PATCH, &path, &placeholder).await;
     assert_eq!(threads(&interviewee).await.len(), 0);
     assert!(threads(&client).await.contains(&(1, 0)));
+}
+
+#[tokio::test]
+async fn a_guests_feedback_stays_with_their_link_until_the_team_shares_it() {
+    for node in [Node::at_second_level().await, Node::new().await] {
+        let (video, _) = node.ready().await;
+        let new = json!({ "items": [{ "video": video }] });
+        let own: ReviewLink = post(&node, "/shares", new.clone()).await;
+        let other: ReviewLink = post(&node, "/shares", new).await;
+        let [client, colleague, rival] = [&own, &own, &other].map(|it| Browser::new(&node, it));
+
+        let comment = json!({ "in_frame": 1, "text": "Here", "name": "Client" });
+        let path = format!("/videos/{video}/notes");
+        let thread: Value = client.ask(Method::POST, &path, &comment).await.json();
+        let approval = json!({ "decision": "approved", "name": "Client" });
+        let path = format!("/videos/{video}/verdict");
+        client.ask(Method::PUT, &path, &approval).await;
+        for (guest, count) in [(&colleague, 1), (&rival, 0)] {
+            let seen = guest.review().await.videos.remove(0);
+            assert_eq!((seen.comments.len(), seen.approvals.len()), (count, count));
+        }
+
+        let path = format!("/api/v1/markers/{}", thread["id"].as_str().unwrap());
+        node.json(Method::PATCH, &path, r#"{"all_links":true}"#)
+            .await;
+        let can_share = node.catalog.level().keeps_feedback_on_link();
+        assert_eq!(threads(&rival).await.len(), usize::from(can_share));
+    }
 }

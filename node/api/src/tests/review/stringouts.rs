@@ -4,11 +4,13 @@ use api_types::Page;
 use api_types::editing::stringout::Stringout;
 use api_types::editing::timeline_import::{Import, ImportMatch};
 use api_types::review::inbox::InboxItem;
-use api_types::review::review_link::SharedComment;
+use api_types::review::review_link::{ReviewLink, SharedComment};
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::editing::stringout::StringoutCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
+use protocol::format_level::FormatLevel;
 use protocol::id::CommentId;
 use protocol::media::FrameRange;
 use protocol::media::probe::{SourceTimecode, VideoTrack};
@@ -16,6 +18,7 @@ use serde_json::{Value, json};
 use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::guests::Browser;
+use crate::tests::playback::cmaf;
 use crate::tests::*;
 
 async fn post(node: &Node, path: &str, body: Value) -> Answer {
@@ -299,44 +302,76 @@ async fn an_item_plays_its_own_audio_track() {
 }
 
 #[tokio::test]
-async fn a_restricted_subclip_gives_no_access_to_its_video() {
-    let (node, video) = Node::studio().await;
-    let range = json!({ "in_frame": 10, "out_frame": 20, "name": "Select" });
-    let subclip: Value = post(&node, &format!("/videos/{video}/clips"), range)
-        .await
-        .json();
-    let id = subclip["id"].as_str().unwrap();
-    let link = json!({
-        "items": [{ "clip": id }], "restrict_subclips": true,
-        "download": ["original", "subclip"], "download_mp4": true,
-    });
-    let guest = Browser::new(&node, &node.review_link(link).await);
-    let contents = guest.get("/review").await.json::<Value>().to_string();
-    assert!(contents.contains("Select") && !contents.contains(&video.to_string()));
-    for path in [
-        format!("/videos/{video}/thumbnail"),
-        format!("/files/original/{video}"),
-        format!("/files/mp4/{video}"),
-        format!("/files/subclip/{id}"),
-    ] {
-        assert_eq!(guest.get(&path).await.status, 404, "{path}");
+async fn an_earlier_link_to_a_subclip_is_restricted_before_and_after_an_upgrade() {
+    let node = Node::at_second_level().await;
+    let (video, _) = node.ready().await;
+    let send = async |method: Method, path: &str, body: Value| {
+        let path = format!("/api/v1{path}");
+        node.json(method, &path, &body.to_string()).await
+    };
+    let range = json!({ "in_frame": 10, "out_frame": 20 });
+    let path = format!("/videos/{video}/clips");
+    let subclip: Value = send(Method::POST, &path, range).await.json();
+    let new = json!({ "items": [{ "video": video }] });
+    let link: ReviewLink = send(Method::POST, "/shares", new).await.json();
+
+    // This format level stores the link without a restriction, and can't record that choice.
+    let path = format!("/shares/{}", link.id);
+    let items = json!({ "items": [{ "clip": subclip["id"] }] });
+    assert_eq!(send(Method::PATCH, &path, items).await.status, 200);
+    let whole = json!({ "restrict_subclips": false });
+    let refused = send(Method::PATCH, &path, whole.clone()).await;
+    refused.check_problem(409, "format_level_too_low");
+
+    let guest = Browser::new(&node, &link);
+    loop {
+        assert_ne!(guest.review().await.videos[0].id, video);
+        let level = node.catalog.level();
+        if level == FormatLevel::NEWEST {
+            break;
+        }
+        let raise = testkit::commands::raise_level(level.next());
+        node.catalog.propose(Caller::Node, raise).await.unwrap();
     }
+
+    assert_eq!(send(Method::PATCH, &path, whole).await.status, 200);
+    assert_eq!(guest.review().await.videos[0].id, video);
     let approval = json!({ "decision": "approved", "name": "Guest" });
-    guest
-        .ask(Method::PUT, &format!("/videos/{id}/verdict"), &approval)
-        .await;
-    assert_eq!(node.catalog.read(|all| all.approvals(video).len()), 1);
+    let path = format!("/videos/{video}/verdict");
+    assert_eq!(guest.ask(Method::PUT, &path, &approval).await.status, 403);
 }
 
 #[tokio::test]
-async fn a_restriction_is_refused_instead_of_dropped_during_an_upgrade() {
-    let node = Node::at_second_level().await;
-    let (video, _) = node.ready().await;
-    let link = json!({ "items": [{ "video": video }], "restrict_subclips": true });
-    let answer = node
-        .json(Method::POST, "/api/v1/shares", &link.to_string())
-        .await;
-    assert_eq!(answer.status, StatusCode::CONFLICT);
+async fn a_guests_mp4_has_the_lut_of_the_player() {
+    let node = Node::new().await;
+    let probe = fixture::long_probe();
+    let (video, _) = fixture::probed_as(&node.catalog, 1, "log.mov", b"log", probe).await;
+    Box::pin(cmaf::render(&node, video, |_, _| true)).await;
+    Box::pin(node.play(video)).await;
+    let new = json!({ "items": [{ "video": video }], "download_mp4": true }).to_string();
+    let link = node.json(Method::POST, "/api/v1/shares", &new).await.json();
+    let guest = Browser::new(&node, &link);
+    let mp4 = format!("/files/mp4/{video}");
+    let flat = guest.get(&mp4).await;
+    assert_eq!(flat.status, 200);
+
+    let path = format!("/api/v1/videos/{video}/look");
+    node.json(Method::PUT, &path, r#"{"look":"s-log3"}"#).await;
+    assert_eq!(guest.review().await.videos[0].mp4_url, None);
+    guest.get(&mp4).await.check_problem(409, "mp4_unavailable");
+
+    let offered = |all: &Catalog| all.offered_mp4_timelines(all.at()).next();
+    let timeline = node.catalog.read(offered).unwrap();
+    // The first round renders the pieces, and the second the audio.
+    for _ in 0..2 {
+        let advance = Command::Stringout(StringoutCommand::Advance(timeline));
+        node.catalog.propose(Caller::Node, advance).await.unwrap();
+        Box::pin(cmaf::render(&node, video, |_, _| true)).await;
+    }
+    assert!(guest.review().await.videos[0].mp4_url.is_some());
+    let graded = guest.get(&mp4).await;
+    assert_eq!(graded.status, 200);
+    assert_ne!(graded.header("etag"), flat.header("etag"));
 }
 
 #[tokio::test]

@@ -285,3 +285,48 @@ async fn a_subclips_link_lists_only_its_words() {
         assert_eq!(of_video.status == StatusCode::NOT_FOUND, is_restricted);
     }
 }
+
+#[tokio::test]
+async fn flight_data_is_a_subtitle_only_with_keep_location() {
+    const FLIGHT: &str = "1\n00:00:00,100 --> 00:00:00,400\n[iso: 100] [latitude: 48.8577]\n";
+
+    for keep_location in [false, true] {
+        let mut node = Node::new().await.with_spool();
+        node.api.keep_location = keep_location;
+        node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+        let mut probe = fixture::probe();
+        probe.subtitles.push(SubtitleTrack {
+            source: None,
+            codec: "tx3g".to_owned(),
+            language: None,
+            label: None,
+        });
+        let (video, _) = fixture::probed_as(&node.catalog, 1, "DJI_0001.MP4", b"1", probe).await;
+        Box::pin(node.play(video)).await;
+        let imported = node.import_subtitles(video, "aerial.srt", FLIGHT).await;
+        let file = imported.json::<Transcript>().id;
+
+        let items = json!([{ "video": video }]);
+        let new = json!({ "name": "Aerials", "items": items });
+        let stringout = node.post_value("/stringouts", new).await;
+        let cut = stringout["id"].as_str().unwrap();
+        let link = link(&node, json!({ "items": items, "stringouts": [cut] })).await;
+        let master = hls_url(&node, video).await;
+        let variants = node.get(&master).await;
+        let variant = variants.utf8().lines().rfind(|it| !it.starts_with('#'));
+        let stem = beside(&master, variant.unwrap().trim_end_matches(".m3u8"));
+
+        for (url, text) in [
+            (format!("{link}/videos/{video}/subtitles"), "latitude"),
+            (format!("{link}/videos/{video}/subtitles"), "embedded"),
+            (format!("{link}/videos/{cut}/subtitles"), "latitude"),
+            (format!("{stem}.text-{file}.0-2000.vtt"), "latitude"),
+            (beside(&master, "text-0/media.m3u8"), "#EXTM3U"),
+            (master, "SUBTITLES"),
+        ] {
+            let answer = node.get(&url).await;
+            let body = String::from_utf8_lossy(&answer.body);
+            assert_eq!(body.contains(text), keep_location, "{url}");
+        }
+    }
+}

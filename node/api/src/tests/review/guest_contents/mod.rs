@@ -4,6 +4,7 @@
 //! route with which an editor can change something, or the reason why it has none.
 
 mod changes;
+mod narrow_link;
 mod snapshot;
 mod studio;
 

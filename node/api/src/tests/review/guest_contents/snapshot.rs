@@ -14,7 +14,7 @@ use crate::tests::*;
 /// comments, its approvals and its version numbers. `docs/reference/review.md` has the same list.
 const EXCEPTIONS: [&str; 4] = ["notes", "verdicts", "version", "versions"];
 
-const COOKIE: &str = "reelmesh_guest=0123456789abcdef0123456789abcdef.";
+pub(super) const COOKIE: &str = "reelmesh_guest=0123456789abcdef0123456789abcdef.";
 
 /// The responses by URL, without the playback grants, which change over time.
 pub(super) struct Snapshot(BTreeMap<String, Fetched>);
@@ -38,7 +38,7 @@ impl Snapshot {
                 continue;
             }
 
-            let answer = fetch(&studio.node, &url).await;
+            let answer = send(&studio.node, COOKIE, &Method::GET, &url, "").await;
             queue.extend(stored_urls(&studio.node, &url));
             let fetched = Fetched {
                 status: answer.status,
@@ -81,7 +81,15 @@ fn route_urls(studio: &Studio) -> Vec<String> {
             .collect()
     });
 
-    let mut templates = PATHS.clone();
+    PATHS
+        .iter()
+        .flat_map(|path| urls_of(studio, path))
+        .collect()
+}
+
+/// The URLs of a guest route, with all combinations of its parameters.
+pub(super) fn urls_of(studio: &Studio, path: &str) -> Vec<String> {
+    let mut templates = vec![path.to_owned()];
     let mut urls = Vec::new();
     while let Some(path) = templates.pop() {
         let Some(parameter) = path.split('/').find(|part| part.starts_with('{')) else {
@@ -93,6 +101,9 @@ fn route_urls(studio: &Studio) -> Vec<String> {
             "{video}" => &["$video", "$source", "$spare", "$stringout"],
             "{clip}" => &["$clip"],
             "{proxy}" => &["$proxy"],
+            "{note}" => &["$note"],
+            "{comment}" => &["$reply"],
+            "{stroke}" => &["$stroke"],
             // The valid values of a stream's parameters are in other responses.
             "{number}" | "{render}" | "{name}" => &["0"],
             _ => panic!("add values for {parameter} in {path}"),
@@ -102,11 +113,20 @@ fn route_urls(studio: &Studio) -> Vec<String> {
     urls
 }
 
-async fn fetch(node: &Node, url: &str) -> Answer {
-    let request = Request::get(url)
+pub(super) async fn send(
+    node: &Node,
+    cookie: &str,
+    method: &Method,
+    url: &str,
+    body: &str,
+) -> Answer {
+    let request = Request::builder()
+        .method(method)
+        .uri(url)
         .header(header::HOST, "localhost:8080")
-        .header(header::COOKIE, COOKIE)
-        .body(Body::empty())
+        .header(header::CONTENT_TYPE, "application/json")
+        .header(header::COOKIE, cookie)
+        .body(Body::from(body.to_owned()))
         .unwrap();
     let response = node.router.clone().oneshot(request).await.unwrap();
     let (parts, body) = response.into_parts();

@@ -44,7 +44,7 @@ const REVIEW_LINK: &str = r#"POST /shares {
 /// `$recording` is synced to `$video`, and `$spare` isn't shared.
 pub(super) struct Studio {
     pub(super) node: Node,
-    variables: BTreeMap<&'static str, String>,
+    pub(super) variables: BTreeMap<&'static str, String>,
 }
 
 impl Studio {
@@ -94,14 +94,19 @@ impl Studio {
         }
         Box::pin(studio.render_files(video, source)).await;
 
-        let review_link: Value = studio.must(REVIEW_LINK).await.json();
+        studio.share(REVIEW_LINK).await;
+        studio
+    }
+
+    /// Creates a review link, which becomes `$link`.
+    pub(super) async fn share(&mut self, request: &str) {
+        let review_link: Value = self.must(request).await.json();
         let (_, link) = review_link["url"]
             .as_str()
             .unwrap()
             .split_once("/r/")
             .unwrap();
-        studio.variables.insert("$link", link.to_owned());
-        studio
+        self.variables.insert("$link", link.to_owned());
     }
 
     /// Sends a request of the form `METHOD PATH [BODY]`. If it is a `POST` that returns an ID, that
