@@ -237,7 +237,8 @@ fn hiding_a_comment_or_a_reply_hides_its_copies() {
         }
         world.apply_as_editor(change(1, true));
         world.apply_as_editor(change_reply(&world, 1, true));
-        world.apply_as_editor(carried(1, 3, &[(1, 11, Some(7))]));
+        let carry = carried(1, 3, &[(1, 11, Some(7))]);
+        world.apply(None, carry).unwrap();
         assert_eq!(shared(&world), [(true, true); 2]);
 
         world.apply_as_editor(change_reply(&world, hidden, false));
