@@ -30,7 +30,7 @@ done
 codecs=(-lx264 -lavcodec -lavutil)
 
 compile nvidia libcuda.so.1 common/*.c nvidia/*.c "${codecs[@]}"
-for name in libnvidia-encode.so.1 libnvcuvid.so.1 libnvrtc.so; do ln -sf libcuda.so.1 "$output/nvidia/$name"; done
+for name in libnvidia-{encode,ml}.so.1 libnvcuvid.so.1 libnvrtc.so; do ln -sf libcuda.so.1 "$output/nvidia/$name"; done
 
 compile va standin_drv_video.so common/*.c va/{capabilities,decode,driver,encode,objects,process,surfaces}.c "${codecs[@]}"
 # Separate from the driver, because FFmpeg's libraries load libva-drm themselves.

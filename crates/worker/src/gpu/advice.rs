@@ -11,14 +11,15 @@ use std::io;
 use protocol::gpu::Api;
 
 use super::devices::{Device, NVIDIA_CONTROL, Plugin};
+use super::nvidia::Cuda;
 
 /// Why GStreamer has no elements for `device`. `open_error` is the result of opening its device
-/// file, and `has_uvm` tells whether `/dev/nvidia-uvm` exists.
+/// file.
 pub(super) fn no_elements(
     device: &Device,
     open_error: Option<&io::Error>,
     plugin: &Plugin,
-    has_uvm: bool,
+    cuda: &Cuda,
 ) -> String {
     if device.id == NVIDIA_CONTROL {
         return "The NVIDIA driver is loaded, but no GPU was found. Check that `nvidia-smi` lists one, and that a container is given its device file, such as /dev/nvidia0.".to_owned();
@@ -29,28 +30,52 @@ pub(super) fn no_elements(
         (Some(error), _) if error.kind() == io::ErrorKind::PermissionDenied => format!(
             "Reelmesh doesn't have permission to open {path}. Add its user to the group that owns this file (usually `render` or `video`), and restart the node."
         ),
-        (Some(error), _) => format!("{path} can't be opened: {error}. Check that the GPU's kernel driver is loaded."),
+        (Some(error), _) => format!(
+            "{path} can't be opened: {error}. Check that the GPU's kernel driver is loaded."
+        ),
         (None, Plugin::Unloadable(file)) => format!(
             "The GStreamer plugin for this GPU is installed but can't be loaded. Run `gst-inspect-1.0 {}` as the node's user to see why.",
             file.display()
         ),
         (None, Plugin::Missing) => {
-            "The GStreamer plugin for this GPU is missing. Install gstreamer1.0-plugins-bad.".to_owned()
+            "The GStreamer plugin for this GPU is missing. Install gstreamer1.0-plugins-bad."
+                .to_owned()
         }
-        _ if device.api == Api::Nvidia && !has_uvm => {
+        _ if device.api == Api::Nvidia => no_nvidia_elements(cuda),
+        _ => format!(
+            "No VA-API driver for video was found for {path}. {}",
+            va_driver(device)
+        ),
+    }
+}
+
+fn no_nvidia_elements(cuda: &Cuda) -> String {
+    let in_brackets = |error: &Option<String>| match error {
+        Some(error) => format!(" ({error})"),
+        None => String::new(),
+    };
+    match cuda {
+        Cuda::NoUvm => {
             "CUDA can't start because /dev/nvidia-uvm is missing. Run `nvidia-modprobe -u -c 0` as root at boot.".to_owned()
         }
-        _ if device.api == Api::Nvidia => {
-            "CUDA did not start. Install libcuda1, libnvidia-encode1 and libnvcuvid1 in the version of the kernel driver, and check that `nvidia-smi` works.".to_owned()
+        Cuda::Failed(error) => format!(
+            "CUDA did not start{}. Install libcuda1, libnvidia-encode1 and libnvcuvid1 in the version of the kernel driver, and check that `nvidia-smi` works.",
+            in_brackets(error)
+        ),
+        Cuda::FailedInSandbox(error) => format!(
+            "CUDA works outside the worker sandbox, but not inside it{}. If the driver's libraries are outside /usr and /lib, add their folder to the node's LD_LIBRARY_PATH. Otherwise, please report this with the output of `reelmesh doctor --gpu`.",
+            in_brackets(error)
+        ),
+        Cuda::Started => {
+            "CUDA works, but this GPU offers no video decoder or encoder. Install libnvcuvid1, and check that the GPU has free memory. With drivers 570 and 580, give a container all of the host's GPUs, and select one with CUDA_VISIBLE_DEVICES.".to_owned()
         }
-        _ => format!("No VA-API driver for video was found for {path}. {}", va_driver(device)),
     }
 }
 
 pub(super) fn no_encoder(device: &Device) -> String {
     let advice = match device.api {
         Api::Nvidia => {
-            "Install libnvidia-encode1; a container needs the `video` driver capability. Some models have no encoder, and it is also missing while other programs hold all NVENC sessions."
+            "Install libnvidia-encode1; a container needs the `video` driver capability. The encoder is also missing while other programs hold all NVENC sessions."
         }
         _ => va_driver(device),
     };
@@ -142,32 +167,36 @@ mod tests {
         let denied = io::ErrorKind::PermissionDenied.into();
         for (text, expected) in [
             (
-                no_elements(&amd, Some(&denied), &Plugin::Missing, false),
+                no_elements(&amd, Some(&denied), &Plugin::Missing, &Cuda::NoUvm),
                 "permission to open /dev/dri/renderD129",
             ),
             (
-                no_elements(&amd, None, &Plugin::Missing, false),
+                no_elements(&amd, None, &Plugin::Missing, &Cuda::NoUvm),
                 "gstreamer1.0-plugins-bad",
             ),
             (
-                no_elements(&amd, None, &unloadable, false),
+                no_elements(&amd, None, &unloadable, &Cuda::NoUvm),
                 "gst-inspect-1.0 /lib/libgstva.so",
             ),
             (
-                no_elements(&control, None, &Plugin::Loaded, true),
+                no_elements(&control, None, &Plugin::Loaded, &Cuda::Failed(None)),
                 "no GPU was found",
             ),
             (
-                no_elements(&amd, None, &Plugin::Loaded, false),
+                no_elements(&amd, None, &Plugin::Loaded, &Cuda::NoUvm),
                 "mesa-va-drivers",
             ),
             (
-                no_elements(&nvidia, None, &Plugin::Loaded, false),
+                no_elements(&nvidia, None, &Plugin::Loaded, &Cuda::NoUvm),
                 "nvidia-modprobe",
             ),
             (
-                no_elements(&nvidia, None, &Plugin::Loaded, true),
+                no_elements(&nvidia, None, &Plugin::Loaded, &Cuda::Failed(None)),
                 "libcuda1",
+            ),
+            (
+                no_elements(&nvidia, None, &Plugin::Loaded, &Cuda::Started),
+                "all of the host's GPUs",
             ),
         ] {
             assert!(text.contains(expected), "{text}");

@@ -4,6 +4,7 @@ mod advice;
 mod devices;
 pub(crate) mod elements;
 pub(crate) mod ladder;
+mod nvidia;
 pub mod plan;
 pub(crate) mod report;
 pub(crate) mod setup;

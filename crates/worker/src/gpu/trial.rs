@@ -4,7 +4,6 @@
 //! image, and some put keyframes in the wrong places. So each one processes test frames with the
 //! settings of a real task, and the result is compared with what software produces.
 
-use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
@@ -15,6 +14,7 @@ use protocol::worker::{Encoder, Output};
 
 use super::devices::{self, Device};
 use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
+use super::nvidia::{self, Cuda};
 use super::{advice, plan, visible};
 use crate::cpu_wait::Timeout;
 use crate::encode::encoder::{self, RateControl};
@@ -106,10 +106,9 @@ pub(crate) fn run(gpus: bool, progress: &mut dyn FnMut(u64, u64)) -> Output {
         }
     }
 
-    let devices = if gpus { devices::find() } else { Vec::new() };
     Output::Hardware {
         software,
-        gpus: devices.iter().map(|device| trial.gpu(device)).collect(),
+        gpus: if gpus { trial.gpus() } else { Vec::new() },
         failures,
         missing_elements: installed::missing(),
     }
@@ -137,7 +136,16 @@ impl Trial<'_> {
         Some(result.inspect_err(failed))
     }
 
-    fn gpu(&mut self, device: &Device) -> Gpu {
+    fn gpus(&mut self) -> Vec<Gpu> {
+        let cuda = Cuda::start();
+        let devices = devices::find();
+        devices
+            .iter()
+            .map(|device| self.gpu(device, &cuda))
+            .collect()
+    }
+
+    fn gpu(&mut self, device: &Device, cuda: &Cuda) -> Gpu {
         let mut gpu = Gpu {
             id: device.id.clone(),
             name: device.name.clone(),
@@ -150,13 +158,7 @@ impl Trial<'_> {
         };
         if device.elements.is_empty() {
             let (error, plugin) = (device.open_error(), device.plugin());
-            let has_uvm = Path::new("/dev/nvidia-uvm").exists();
-            gpu.problems = vec![advice::no_elements(
-                device,
-                error.as_ref(),
-                &plugin,
-                has_uvm,
-            )];
+            gpu.problems = vec![advice::no_elements(device, error.as_ref(), &plugin, cuda)];
             return gpu;
         }
         match self.best_encoder(device) {
@@ -173,7 +175,8 @@ impl Trial<'_> {
         gpu
     }
 
-    /// The best encoder of `device` that passes, or the reasons why none does.
+    /// The best encoder of `device` that passes, or the reasons why none does. A model without an
+    /// encoder needs no reason.
     fn best_encoder(&mut self, device: &Device) -> Result<GpuEncoder, Vec<String>> {
         let mut errors = Vec::new();
         let mut fixed_only = None;
@@ -200,7 +203,8 @@ impl Trial<'_> {
             }
         }
         let mut problems = advice::encoders_failed(&errors);
-        if problems.is_empty() {
+        let is_expected = || device.api == Api::Nvidia && nvidia::lacks_encoder(&device.id);
+        if problems.is_empty() && !is_expected() {
             problems.push(advice::no_encoder(device));
         }
         fixed_only

@@ -108,9 +108,11 @@ pub enum Refusal {
 
 impl Entry {
     /// Whether another trial could find more. NVIDIA's encoder is missing from a trial during which
-    /// other programs hold all sessions.
+    /// other programs hold all sessions, which is a problem. A model without an encoder has none.
     fn may_improve(&self) -> bool {
-        !self.gpu.is_usable() || (self.gpu.api == Api::Nvidia && self.gpu.encoder.is_none())
+        let gpu = &self.gpu;
+        let misses_encoder = gpu.encoder.is_none() && !gpu.problems.is_empty();
+        !gpu.is_usable() || (gpu.api == Api::Nvidia && misses_encoder)
     }
 
     fn state(&self, now_ms: u64) -> GpuState {

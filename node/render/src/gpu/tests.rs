@@ -240,7 +240,12 @@ fn a_driver_that_opens_nothing_is_disabled() {
 
 #[test]
 fn an_encoder_that_had_no_session_for_its_trial_is_tested_again() {
-    let mut pool = pool(vec![fallback::without_encoder(&nvidia(8))]);
+    let mut gpu = fallback::without_encoder(&nvidia(8));
+    // Without a problem, it is a model that has no encoder.
+    assert!(!pool(vec![gpu.clone()]).begin_trial(60 * MINUTE));
+
+    gpu.problems.push("No encoder was found.".to_owned());
+    let mut pool = pool(vec![gpu]);
     assert!(!pool.begin_trial(59 * MINUTE));
     assert!(pool.begin_trial(60 * MINUTE));
 }

@@ -25,6 +25,7 @@ static bool can_name_thread(void) {
 }
 
 int cuInit(unsigned) {
+    if (setting("init_error", OK)) return setting("init_error", OK);
     if (setting("socket", 1) && !can_listen()) return OS_CALL_FAILED;
     if (setting("comm", 1) && !can_name_thread()) return OS_CALL_FAILED;
     return setting("devices", 1) ? OK : NO_DEVICE;
