@@ -43,9 +43,16 @@ pub(super) const fn gpu_caps(api: Api) -> &'static str {
 /// Parser and decoder. They output frames with `caps`, in the GPU's or in system memory.
 ///
 /// The first error stops the decoder. By default it would go on and output garbage.
+///
+/// Hardware decoders don't report the chroma siting, so frames get the default of H.264 and HEVC.
+/// GStreamer would take small frames for centred, and x264 would write that into the stream.
 pub(super) fn decode(decoder: &Decoder, caps: &str) -> String {
     let parser = VideoCodec::named(&decoder.codec).map_or("identity", |codec| codec.parser);
-    format!("{parser} ! {} max-errors=0 ! {caps}", decoder.element)
+    let siting = "capssetter caps=\"video/x-raw,chroma-site=(string)mpeg2\"";
+    format!(
+        "{parser} ! {} max-errors=0 ! {caps} ! {siting}",
+        decoder.element
+    )
 }
 
 /// Outputs one progressive frame per coded frame; see [`Pipeline::DEINTERLACER`].
@@ -146,7 +153,7 @@ pub(super) fn copy_if_changed(video: &VideoTrack) -> &'static str {
     match video.bit_depth {
         _ if !colour::converts_range(video) => "",
         8 => " ! videoconvert ! video/x-raw,format=I420",
-        _ => " ! videoconvert ! video/x-raw,format=I420_10LE",
+        _ => " ! videoconvert dither=none ! video/x-raw,format=I420_10LE",
     }
 }
 

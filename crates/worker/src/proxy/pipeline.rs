@@ -238,7 +238,7 @@ pub(super) fn plan_without_decoder(task: &ProxyTask, frames: FrameRange) -> Resu
 
 /// The elements that decode the source of `task`; `None` if its preset can't share them.
 pub(crate) fn software_decoder(task: &ProxyTask, threads: u16) -> Option<String> {
-    let (decoder, _) = decoder_and_scaler(task, None, threads).ok()?;
+    let (decoder, _) = software_decoder_and_scaler(task, threads).ok()?;
     task.preset.can_share_decode().then_some(decoder)
 }
 
@@ -312,43 +312,52 @@ fn decoder_and_scaler(
     gpu: Option<&ProxyPlan<'_>>,
     decoder_threads: u16,
 ) -> Result<(String, String), Error> {
-    let (video, preset, size) = (&task.probe.video, &task.preset, task.size);
-    Ok(match gpu.and_then(|gpu| proxy_decoder(gpu, video, size)) {
-        // The frames have their final size, so this scaler passes them through.
-        Some(decoder) if gpu.is_some_and(|gpu| gpu.scale.is_some()) || size == video.coded => {
-            (decoder, "videoscale add-borders=false".to_owned())
-        }
-        // Our own scaler needs planar frames.
-        Some(decoder) => (decoder, format!("videoconvert ! {}", scaler(video))),
-        None if converts_while_scaling(video) => {
-            // The LUT works in RGB, so keep the precision until then.
-            let format = if preset.lut.is_some() {
-                VideoFormat::I42210le
-            } else {
-                pixel_format(preset.codec)
-            };
-            let largest = turned(size, video.rotation);
-            let scale = Pipeline::SCALE;
-            (
-                reducing_decoder(video, largest, format, decoder_threads)?,
-                format!("{UNPACK} ! {scale} ! capsfilter caps=video/x-raw,format={format}"),
-            )
-        }
-        None => {
-            let decoder = video_decoder(video, decoder_threads)?;
-            let (scale, format) = (scaler(video), pixel_format(preset.codec));
-            // `videoconvert` would raise the levels of 8-bit frames: grey gets 514 instead of 512.
-            let is_direct = preset.lut.is_none();
-            if is_direct && scale == Pipeline::SCALE && format == VideoFormat::I42210le {
-                (
-                    decoder,
-                    format!("{scale} ! capsfilter caps=video/x-raw,format={format}"),
-                )
-            } else {
-                (decoder, scale.to_owned())
-            }
-        }
-    })
+    let video = &task.probe.video;
+    let (decoder, scaler) = software_decoder_and_scaler(task, decoder_threads)?;
+    let Some(on_gpu) = gpu.and_then(|gpu| proxy_decoder(gpu, video, task.size)) else {
+        return Ok((decoder, scaler));
+    };
+
+    // The GPU's frames get the software decoder's format, and then the same conversions. Otherwise
+    // the levels would change between pieces from different nodes.
+    let format = match (video.bit_depth, video.chroma.as_str()) {
+        (8, _) => VideoFormat::I420,
+        (_, "4:2:0") => VideoFormat::I42010le,
+        _ => VideoFormat::I42210le,
+    };
+    let scaler = format!("{UNPACK} ! capsfilter caps=video/x-raw,format={format} ! {scaler}");
+    Ok((on_gpu, scaler))
+}
+
+fn software_decoder_and_scaler(
+    task: &ProxyTask,
+    decoder_threads: u16,
+) -> Result<(String, String), Error> {
+    let (video, preset) = (&task.probe.video, &task.preset);
+    if converts_while_scaling(video) {
+        // The LUT works in RGB, so keep the precision until then.
+        let format = if preset.lut.is_some() {
+            VideoFormat::I42210le
+        } else {
+            pixel_format(preset.codec)
+        };
+        let largest = turned(task.size, video.rotation);
+        let scale = Pipeline::SCALE;
+        return Ok((
+            reducing_decoder(video, largest, format, decoder_threads)?,
+            format!("{UNPACK} ! {scale} ! capsfilter caps=video/x-raw,format={format}"),
+        ));
+    }
+
+    let (scale, format) = (scaler(video), pixel_format(preset.codec));
+    // `videoconvert` would raise the levels of 8-bit frames: grey gets 514 instead of 512.
+    let is_direct = preset.lut.is_none();
+    let scaler = if is_direct && scale == Pipeline::SCALE && format == VideoFormat::I42210le {
+        format!("{scale} ! capsfilter caps=video/x-raw,format={format}")
+    } else {
+        scale.to_owned()
+    };
+    Ok((video_decoder(video, decoder_threads)?, scaler))
 }
 
 /// The frames of a review file: upright, progressive Rec.709 with square pixels. Those of an image

@@ -138,6 +138,7 @@ fn colour_box(bytes: &[u8]) -> &[u8] {
 pub(super) struct Frame {
     /// Size, pixel aspect ratio and colorimetry.
     format: String,
+    pub(super) chroma_site: gst_video::VideoChromaSite,
     planes: [Vec<u8>; 3],
 }
 
@@ -179,6 +180,7 @@ pub(super) fn decode(file: &Path) -> Vec<Frame> {
                 info.par(),
                 info.colorimetry()
             ),
+            chroma_site: info.chroma_site(),
             planes: [0, 1, 2].map(plane),
         }
     });

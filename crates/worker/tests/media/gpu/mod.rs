@@ -17,13 +17,15 @@ use testkit_base::samples;
 use self::conformance::{assert_similar, check, compare, decode, source};
 use self::machine::{Machine, Rendered, lacks_namespaces};
 use crate::named_or_all;
-use crate::render::{ladder, probe};
+use crate::render::{joined, ladder, probe};
 
 const X264: &str = "x264enc speed-preset=superfast key-int-max=20 ! h264parse";
 const X265: &str =
     "x265enc speed-preset=ultrafast option-string=frame-threads=1 log-level=none ! h265parse";
 /// Writes no colour description, and keeps it from the muxer too.
 const UNTAGGED: &str = "openh264enc bitrate=4000000 ! capssetter replace=true caps=video/x-h264,stream-format=byte-stream,alignment=au,framerate=24/1 ! h264parse";
+/// The chroma siting of camera files. GStreamer ignores it in caps without a colorimetry.
+const LEFT_SITED: &str = "format=I420,colorimetry=bt709,chroma-site=mpeg2";
 const INTERLACED_CAPS: &str = "format=I420,interlace-mode=interleaved";
 const INTERLACED: &str = "x264enc interlaced=true ! h264parse";
 /// Number of frames of the sources that test one feature each.
@@ -160,7 +162,7 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
     let cases = [
         (
             "sdr.mov",
-            "format=I420_10LE,colorimetry=bt709",
+            "format=I420_10LE,colorimetry=bt709,chroma-site=mpeg2",
             X265,
             frames,
             0,
@@ -179,7 +181,7 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
             frames,
             frames,
         ),
-        ("rotated.mov", "format=I420", X264, frames, rotation_uploads),
+        ("rotated.mov", LEFT_SITED, X264, frames, rotation_uploads),
         ("prores.mov", "format=I422_10LE", "avenc_prores", 0, frames),
     ];
     let names = ["sdr.mov", "hdr.mov", "rotated.mov"];
@@ -209,6 +211,15 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
         let expected = frames_of(machine.render(&input, &task, None));
         assert_similar(&frames_of(rendered), &expected, "an export");
     }
+
+    // These proxies aren't scaled, so they must be equal. 8-bit sources were once brighter.
+    for name in ["sdr.mov", "rotated.mov"] {
+        let input = machine.path(name);
+        let task = proxy(&whole(&input).probe, "prores-proxy");
+        let [found, expected] =
+            [Some(gpu), None].map(|gpu| frames_of(machine.render(&input, &task, gpu)));
+        assert!(found == expected, "the proxies of {name} differ");
+    }
 }
 
 #[test]
@@ -233,6 +244,31 @@ fn nvidia_renders_every_kind_of_source_and_task() {
         let (result, ..) = machine.run(&input, &Task::Ladder(task.clone()), Some(&gpu));
         assert_ne!(result.expect_err(setting).detail, "");
     }
+}
+
+#[test]
+fn x264_writes_the_same_chroma_siting_after_a_hardware_decoder() {
+    if lacks_namespaces() || lacks_cuda_scaler() {
+        return;
+    }
+
+    let machine = Machine::new("nvidia", "encoder=0");
+    let gpu = only_gpu(&machine);
+    let without_scaler = Gpu {
+        filters: Filters::default(),
+        ..gpu.clone()
+    };
+    let (input, task) = short(&machine, "source.mov", LEFT_SITED, X264);
+    let task = Task::Ladder(task);
+    let siting = |gpu| {
+        let rendered = machine.render(&input, &task, gpu);
+        decode(&joined(&rendered.folder, &rendered.manifest.tracks[0]))[0].chroma_site
+    };
+
+    assert_eq!(
+        [Some(&gpu), Some(&without_scaler)].map(siting),
+        [siting(None); 2]
+    );
 }
 
 /// NVIDIA's encoders accept only progressive caps, and its GPUs have no deinterlacer.
@@ -369,6 +405,43 @@ fn an_encoder_that_fails_its_trial_is_explained() {
         !gpu.problems.concat().contains("update its driver"),
         "{gpu:?}"
     );
+}
+
+#[test]
+fn a_missing_encoder_is_a_problem_only_if_the_model_has_one() {
+    if lacks_namespaces() {
+        return;
+    }
+
+    for (setting, is_problem) in [("encoder=0", false), ("sessions=0", true)] {
+        let machine = Machine::new("nvidia", &format!("{setting}\nnvrtc=0"));
+        let gpu = machine.gpus().remove(0);
+        assert!(gpu.is_usable() && gpu.encoder.is_none(), "{gpu:?}");
+        let problems = gpu.problems.concat();
+        assert_eq!(problems.contains("encoder"), is_problem, "{problems}");
+    }
+}
+
+#[test]
+fn a_failure_of_cuda_has_its_code_and_says_whether_the_scan_worked() {
+    if lacks_namespaces() {
+        return;
+    }
+
+    let error = "init_error=304";
+    let problem = |machine: &Machine| machine.gpus().remove(0).problems.concat();
+    let machine = Machine::new("nvidia", "sessions=1\ndecoder=0\nnvrtc=0");
+    assert!(machine.gpus()[0].is_usable());
+    // The registry still lists the elements, as it does if only the sandbox stops CUDA.
+    machine.configure(error);
+    let in_sandbox = problem(&machine);
+    assert!(
+        in_sandbox.contains("not inside it") && in_sandbox.contains("0x130"),
+        "{in_sandbox}"
+    );
+
+    let everywhere = problem(&Machine::new("nvidia", error));
+    assert!(everywhere.starts_with("CUDA did not start"), "{everywhere}");
 }
 
 #[test]
