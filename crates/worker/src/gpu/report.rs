@@ -17,22 +17,25 @@ use crate::pipeline::{Pipeline, Running, internal};
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check;
 
+/// The rendered part of each source. It starts at a B-frame whose GOP is open, so a decoder has to
+/// seek to the GOP before it; see `samples/generate.sh`.
+const RENDERED: FrameRange = FrameRange { start: 25, end: 75 };
 const FRAMES: u32 = 50;
 const GOP_FRAMES: u32 = 25;
-const X265: &str =
-    "x265enc speed-preset=ultrafast option-string=frame-threads=1 log-level=none ! h265parse";
 
-/// Name, pixel format, colorimetry and encoder of each 1080p sample source.
-const SOURCES: [(&str, &str, &str, &str); 4] = [
+/// Name and MOV file of each 1080p sample source. The files are stored because not every node has an
+/// HEVC encoder. The ProRes file is too large for that, and is generated.
+const SOURCES: [(&str, Option<&[u8]>); 4] = [
+    ("H.264", Some(include_bytes!("samples/report-h264.mov"))),
     (
-        "H.264",
-        "I420",
-        "bt709",
-        "x264enc speed-preset=ultrafast bitrate=20000 ! h264parse",
+        "HEVC 10-bit",
+        Some(include_bytes!("samples/report-hevc.mov")),
     ),
-    ("HEVC 10-bit", "I420_10LE", "bt709", X265),
-    ("HEVC 10-bit HDR", "I420_10LE", "bt2100-hlg", X265),
-    ("ProRes 422", "I422_10LE", "bt709", "avenc_prores"),
+    (
+        "HEVC 10-bit HDR",
+        Some(include_bytes!("samples/report-hlg.mov")),
+    ),
+    ("ProRes 422", None),
 ];
 
 /// Compares `gpu` with software for each sample source. Works in `output`, and reports progress,
@@ -48,7 +51,7 @@ pub(crate) fn run(
         progress(ticks, ticks + 1);
     };
     let mut comparisons = Vec::new();
-    for (name, format, colorimetry, encoder) in SOURCES {
+    for (name, stored) in SOURCES {
         let mut comparison = Comparison {
             source: name.to_owned(),
             stages: Vec::new(),
@@ -57,11 +60,8 @@ pub(crate) fn run(
             software_ms: 0,
             problem: None,
         };
-        let text = format!(
-            "videotestsrc num-buffers={FRAMES} pattern=smpte75 horizontal-speed=8 ! video/x-raw,format={format},width=1920,height=1080,framerate=25/1,colorimetry={colorimetry} ! {encoder} ! qtmux ! filesink name=file"
-        );
         let folder = output.subfolder("sample")?;
-        let result = generate(&Pipeline { text }, &folder, &mut tick)
+        let result = generate(stored, &folder, &mut tick)
             .map_err(|error| format!("The sample could not be generated: {}.", reason(error)))
             .and_then(|(input, task)| {
                 compare(&task, &input, gpu, &folder, &mut comparison, &mut tick)
@@ -75,18 +75,15 @@ pub(crate) fn run(
 
 /// Writes a sample source. Returns its path and the task that renders it.
 fn generate(
-    pipeline: &Pipeline,
+    stored: Option<&[u8]>,
     folder: &Output,
     tick: &mut dyn FnMut(),
 ) -> Result<(String, LadderTask), Failure> {
-    let input = folder.path(&folder.write("source", "mov", &[])?);
-    let running = Running::build(pipeline)?;
-    gst::prelude::ObjectExt::set_property(&running.element("file")?, "location", &input);
-    running.run(|| {
-        tick();
-        true
-    })?;
-    drop(running);
+    let input = folder.path(&folder.write("source", "mov", stored.unwrap_or_default())?);
+    if stored.is_none() {
+        encode_prores(&input, tick)?;
+    }
+
     let probe = crate::probe::run(&Request {
         input: input.clone(),
         parts: Vec::new(),
@@ -106,17 +103,14 @@ fn generate(
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let task = LadderTask {
         probe,
-        frames: FrameRange {
-            start: 0,
-            end: FRAMES.into(),
-        },
+        frames: RENDERED,
         renditions: renditions.into(),
         kept: None,
         cuts: Vec::new(),
         first_segment: 0,
         keys: Vec::new(),
         gop_frames: GOP_FRAMES,
-        segment_frames: FRAMES,
+        segment_frames: GOP_FRAMES,
         threads: u16::try_from(cores).unwrap_or(u16::MAX),
         cells: None,
         by_index: true,
@@ -124,6 +118,20 @@ fn generate(
         proxy: None,
     };
     Ok((input, task))
+}
+
+fn encode_prores(path: &str, tick: &mut dyn FnMut()) -> Result<(), Failure> {
+    let text = format!(
+        "videotestsrc num-buffers={} pattern=smpte75 horizontal-speed=48 ! video/x-raw,format=I422_10LE,width=1920,height=1080,framerate=25/1,colorimetry=bt709 ! avenc_prores ! qtmux ! filesink name=file",
+        RENDERED.end
+    );
+    let running = Running::build(&Pipeline { text })?;
+    gst::prelude::ObjectExt::set_property(&running.element("file")?, "location", path);
+    running.run(|| {
+        tick();
+        true
+    })?;
+    Ok(())
 }
 
 /// Renders `task` in both ways, and records the stages and times in `comparison`.
