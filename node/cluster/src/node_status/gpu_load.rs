@@ -3,7 +3,7 @@
 //! AMD and Intel drivers list the usage of each process and engine in `/proc` (`drm-usage-stats` in
 //! the kernel documentation); NVIDIA provides it through NVML.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::time::Instant;
@@ -131,8 +131,8 @@ fn busiest(before: &EngineUse, now: &EngineUse, passed_ns: u128) -> BTreeMap<Str
 enum Owner {
     Node,
     Other,
-    /// Not in `/proc`: inside a container, process ids differ from those of the host, which the
-    /// driver reports.
+    /// Not in `/proc`: it has exited, or the node is in a container, whose process ids differ from
+    /// those of the host, which the driver reports.
     Unknown,
 }
 
@@ -147,17 +147,35 @@ fn owner(processes: &Path, own: u32, id: u32) -> Owner {
     }
 }
 
-/// Load that other programs put on one GPU, from `uses` in percent. Unknown processes
-/// count as this node's while it encodes on the GPU; otherwise the node would pause because of its
-/// own renders.
-fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
-    let is_others = |owner| match owner {
-        Owner::Node => false,
-        Owner::Other => true,
-        Owner::Unknown => !node_encodes,
-    };
-    let others = uses.iter().filter(|(owner, _)| is_others(*owner));
-    others.map(|(_, percent)| percent).sum()
+/// What earlier readings of an NVIDIA GPU found.
+#[derive(Debug, Default)]
+struct History {
+    /// Timestamp of the newest sample.
+    seen: u64,
+    /// The unknown processes of the last reading, if the node wasn't using the GPU.
+    unknown: BTreeSet<u32>,
+}
+
+impl History {
+    /// Load that other programs put on the GPU, from each process's id, owner and use in percent.
+    ///
+    /// Unknown processes count as this node's while it encodes on the GPU, and for one more reading,
+    /// which has the last samples of workers that have exited. Otherwise the node would pause because
+    /// of its own renders.
+    fn others_percent(&mut self, uses: &[(u32, Owner, u32)], node_encodes: bool) -> u32 {
+        let unknown = uses
+            .iter()
+            .filter(|(_, owner, _)| *owner == Owner::Unknown && !node_encodes);
+        let before = std::mem::replace(&mut self.unknown, unknown.map(|(id, ..)| *id).collect());
+
+        let is_others = |id: &u32, owner| match owner {
+            Owner::Node => false,
+            Owner::Other => true,
+            Owner::Unknown => !node_encodes && before.contains(id),
+        };
+        let others = uses.iter().filter(|(id, owner, _)| is_others(id, *owner));
+        others.map(|(.., percent)| percent).sum()
+    }
 }
 
 /// Whether a child of `own` has an NVIDIA GPU open. The sandbox makes only CUDA workers
@@ -180,8 +198,8 @@ fn has_gpu_open(processes: &Path, own: u32) -> bool {
 #[derive(Debug)]
 struct Nvidia {
     library: Nvml,
-    /// Timestamp of the newest sample, by GPU index.
-    seen: BTreeMap<u32, u64>,
+    /// By GPU index.
+    histories: BTreeMap<u32, History>,
 }
 
 impl Nvidia {
@@ -193,7 +211,7 @@ impl Nvidia {
             .init();
         Some(Self {
             library: library.ok()?,
-            seen: BTreeMap::new(),
+            histories: BTreeMap::new(),
         })
     }
 
@@ -204,22 +222,24 @@ impl Nvidia {
             let Ok(device) = self.library.device_by_index(gpu) else {
                 continue;
             };
-            let seen = self.seen.entry(gpu).or_default();
-            let samples = device.process_utilization_stats(*seen).unwrap_or_default();
+            let history = self.histories.entry(gpu).or_default();
+            let samples = device
+                .process_utilization_stats(history.seen)
+                .unwrap_or_default();
             // The newest sample of each process, in percent.
             let mut newest = BTreeMap::new();
             for sample in &samples {
-                *seen = sample.timestamp.max(*seen);
+                history.seen = sample.timestamp.max(history.seen);
                 let percent = sample.sm_util.max(sample.enc_util).max(sample.dec_util);
                 newest.insert(sample.pid, percent.min(100));
             }
             let uses: Vec<_> = newest
                 .into_iter()
-                .map(|(id, percent)| (owner(processes, own, id), percent))
+                .map(|(id, percent)| (id, owner(processes, own, id), percent))
                 .collect();
-            let is_unknown = uses.iter().any(|(owner, _)| *owner == Owner::Unknown);
+            let is_unknown = uses.iter().any(|(_, owner, _)| *owner == Owner::Unknown);
             let node_encodes = is_unknown && has_gpu_open(processes, own);
-            let percent = others_percent(&uses, node_encodes).min(100);
+            let percent = history.others_percent(&uses, node_encodes).min(100);
             let id = format!("nvidia{}", device.minor_number().unwrap_or(gpu));
             load.insert(id, u16::try_from(percent * 10).unwrap_or(1000));
         }
@@ -272,14 +292,36 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         process(folder.path(), 7, 1, "");
         process(folder.path(), 101, 100, "");
-        let uses = [7, 101, 81_234].map(|id| (owner(folder.path(), 100, id), 40));
-        let owners = uses.map(|(owner, _)| owner);
+        let uses = [7, 101, 81_234].map(|id| (id, owner(folder.path(), 100, id), 40));
+        let owners = uses.map(|(_, owner, _)| owner);
         assert_eq!(owners, [Owner::Other, Owner::Node, Owner::Unknown]);
         assert!(!has_gpu_open(folder.path(), 100));
-        assert_eq!(others_percent(&uses, false), 80);
+        let mut history = History::default();
+        history.others_percent(&uses, false);
+        assert_eq!(history.others_percent(&uses, false), 80);
         symlink("/dev/nvidia0", folder.path().join("101/fd/6")).unwrap();
         assert!(has_gpu_open(folder.path(), 100));
-        assert_eq!(others_percent(&uses, true), 40);
+        assert_eq!(history.others_percent(&uses, true), 40);
+    }
+
+    #[test]
+    fn a_worker_that_has_exited_is_not_another_program() {
+        let mut history = History::default();
+        for (id, owner, node_encodes) in [
+            (101, Owner::Node, true),
+            (101, Owner::Unknown, false),
+            // This one started and exited between two readings.
+            (102, Owner::Unknown, false),
+            // In a container, a running worker is unknown too.
+            (103, Owner::Unknown, true),
+            (103, Owner::Unknown, false),
+        ] {
+            assert_eq!(
+                history.others_percent(&[(id, owner, 90)], node_encodes),
+                0,
+                "{id}"
+            );
+        }
     }
 
     #[test]
