@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help run cluster test lint browser-test system-test long-test bench screenshots fix setup setup-node clean
-.PHONY: package portable image wheel cold-build release-check release
+.PHONY: package portable gpu-kit image wheel cold-build release-check release
 
 # scripts/setup.sh installs Node.js there if the system has no suitable version.
 export PATH := $(CURDIR)/target/tools/node-bin:$(PATH)
@@ -61,6 +61,10 @@ package: ## Build the .deb and .rpm packages in target/package
 portable: ## Build a worker with its own GStreamer in target/portable, for render farms
 	@scripts/setup.sh run web conda
 	@binary=$$(scripts/build.sh release) && rm -rf target/portable && scripts/portable.sh "$$binary" target/portable
+
+gpu-kit: ## Build a folder in target/gpu-kit that tests and measures an NVIDIA GPU on any machine
+	@scripts/setup.sh run web conda
+	@binary=$$(scripts/build.sh release) && rm -rf target/gpu-kit && scripts/portable.sh --gpu-kit "$$binary" target/gpu-kit
 
 image: ## Build the container image, with Podman, Docker or Buildah (CONTAINER_ENGINE=name selects one)
 	$(if $(CONTAINER_ENGINE),,$(error Building the image needs Podman, Docker or Buildah))

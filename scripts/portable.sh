@@ -2,8 +2,9 @@
 # Builds the portable worker: a relocatable folder with the binary, GStreamer from conda-forge, and fonts.
 # Needs `scripts/setup.sh run web conda`.
 #
-#     scripts/portable.sh BINARY [FOLDER]    FOLDER must not exist; without it, this replaces target/portable
-#     scripts/portable.sh --update-lock      locks the newest packages of GStreamer 1.28
+#     scripts/portable.sh BINARY [FOLDER]            FOLDER must not exist; without it, this replaces target/portable
+#     scripts/portable.sh --gpu-kit BINARY FOLDER    adds ffmpeg, and a script that tests and measures a GPU
+#     scripts/portable.sh --update-lock              locks the newest packages of GStreamer 1.28
 set -euo pipefail
 shopt -s inherit_errexit
 # Farm jobs run as other users.
@@ -53,7 +54,7 @@ copy_libraries() {
       *ld-linux*) continue ;;
     esac
     [[ $path == "$prefix"/* ]] || fail "the library $name ($path) is in none of the locked packages"
-    [ -e "$work/lib/$name" ] || install "$path" "$work/lib/$name"
+    [ -e "$work/lib/$name" ] || install --strip "$path" "$work/lib/$name"
   done <<<"$libraries"
 }
 
@@ -67,7 +68,7 @@ copy_gstreamer() {
     esac
   done
 
-  install -D --target-directory "$work/lib/gstreamer-1.0" "${plugins[@]}"
+  install -D --strip --target-directory "$work/lib/gstreamer-1.0" "${plugins[@]}"
   install -D "$prefix/$scanner" "$work/$scanner"
   copy_libraries "$binary" "$prefix/$scanner" "${plugins[@]}"
 }
@@ -84,6 +85,12 @@ copy_fonts() {
   install -D --mode 644 --target-directory "$work/fonts/conf.d" "$prefix"/etc/fonts/conf.d/*.conf
 }
 
+copy_gpu_kit() {
+  install --strip "$prefix"/bin/{ffmpeg,ffprobe} "$work/libexec"
+  copy_libraries "$prefix"/bin/{ffmpeg,ffprobe}
+  install "$repository/packaging/portable/test-gpu.sh" "$work"
+}
+
 [ "$(uname -m)" = x86_64 ] || fail "the portable worker is only available for x86-64"
 if [ "$*" = --update-lock ]; then
   install_packages gstreamer=1.28 gst-plugins-{base,good,bad,ugly} gst-libav
@@ -92,7 +99,12 @@ if [ "$*" = --update-lock ]; then
   exit
 fi
 
-[[ $# == [12] ]] || { sed -n '2,6s/^# \?//p' "$0" >&2; exit 2; }
+is_gpu_kit=false
+if [[ $# == 3 && $1 == --gpu-kit ]]; then
+  is_gpu_kit=true
+  shift
+fi
+[[ $# == [12] && $1 != -* ]] || { sed -n '2,7s/^# \?//p' "$0" >&2; exit 2; }
 binary=$(realpath --canonicalize-existing "$1")
 folder=$(realpath --canonicalize-missing "${2:-$repository/target/portable}")
 [ $# = 2 ] || rm -rf "$repository/target/portable"
@@ -106,6 +118,7 @@ chmod 755 "$work"
 
 copy_gstreamer
 copy_fonts
+if $is_gpu_kit; then copy_gpu_kit; fi
 install --strip "$binary" "$work/libexec/reelmesh"
 install "$repository/packaging/portable/launcher.sh" "$work/reelmesh"
 install --mode 644 "$lock" "$repository"/LICENSE* "$work"
@@ -115,4 +128,8 @@ version=$("$work/reelmesh" --version)
 glibc=$(objdump --dynamic-syms "$binary" | grep -oP 'GLIBC_\K[0-9.]+' | sort --version-sort | tail -n 1)
 mv --no-target-directory "$work" "$folder"
 echo "Built $folder with $version. It needs glibc $glibc or later."
-echo "Copy it to a share, and run on a farm machine: FOLDER/reelmesh work --join-file TOKEN_FILE"
+if $is_gpu_kit; then
+  echo "Copy it to a machine with an NVIDIA GPU, and run there: FOLDER/test-gpu.sh"
+else
+  echo "Copy it to a share, and run on a farm machine: FOLDER/reelmesh work --join-file TOKEN_FILE"
+fi
