@@ -38,8 +38,8 @@ const SOURCES: [(&str, Option<&[u8]>); 4] = [
     ("ProRes 422", None),
 ];
 
-/// Compares `gpu` with software for each sample source. Works in `output`, and reports progress,
-/// whose total is not known.
+/// Compares `gpu` with software for each sample source that it has a stage for. Works in `output`,
+/// and reports progress, whose total is not known.
 pub(crate) fn run(
     gpu: &Gpu,
     output: &Output,
@@ -68,7 +68,9 @@ pub(crate) fn run(
             });
         comparison.problem = result.err();
         folder.remove()?;
-        comparisons.push(comparison);
+        if !comparison.stages.is_empty() || comparison.problem.is_some() {
+            comparisons.push(comparison);
+        }
     }
     Ok(comparisons)
 }
@@ -144,6 +146,10 @@ fn compare(
     tick: &mut dyn FnMut(),
 ) -> Result<(), String> {
     comparison.stages = stage_names(LadderPlan::new(task, &task.renditions, gpu).stages());
+    if comparison.stages.is_empty() {
+        return Ok(());
+    }
+
     let mut render = |gpu: Option<&Gpu>, name: &str, ms: &mut u64| {
         let mut run = || {
             let output = folder.subfolder(name)?;
