@@ -235,7 +235,7 @@ await test("an incomplete result is listed, and fails without --partial", () => 
     "grades import show.ccc",
     `comments import ${id} markers.edl --start 00:00:00:00`,
   ];
-  assertCovers(lines, commandsWith("--partial`"), ["upload", "cards download", "stringouts create", "stringouts add"]);
+  assertCovers(lines, commandsWith("--partial`"), ["upload", "cards download"]);
   for (const line of lines) {
     assert.match(cli(line, 1).stderr, /^Missing: .*--partial/ms, line);
     assert.match(cli(`${line} --partial --json`).stdout, /"event":"missing"/, line);

@@ -97,9 +97,10 @@ fn commands(condition: impl Fn(&clap::Command) -> bool) -> BTreeSet<String> {
 }
 
 fn has_option(command: &clap::Command, name: &str) -> bool {
-    command
+    let names = command
         .get_arguments()
-        .any(|it| it.get_long() == Some(name))
+        .filter_map(Arg::get_long_and_visible_aliases);
+    names.flatten().any(|long| long == name)
 }
 
 /// Whether the command takes a list, selects videos, imports a file's items, or waits.

@@ -48,6 +48,10 @@ pub(crate) struct Args {
     /// 1001,1005.
     #[arg(long, value_name = "RANGE", allow_hyphen_values = true, conflicts_with_all = ["proxies", "all"])]
     frames: Option<FrameSet>,
+    /// In a ZIP archive, put different files with the same name into separate folders, so that an NLE
+    /// doesn't link to the wrong one. With `=false`, they are numbered instead [default: true].
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", conflicts_with_all = ["mp4", "all"])]
+    separate_names: Option<bool>,
     #[command(flatten)]
     partial: missing::Args,
     /// Replace an existing file.
@@ -213,9 +217,11 @@ async fn save(
         let source = source(client, &videos[0], args.proxies).await?;
         client.download_observed(&source, &mut part, &mut see).await
     } else {
-        client
-            .download_form("/archive", &form, &mut part, &mut see)
-            .await
+        let path = match args.separate_names {
+            Some(false) => "/archive?separate_names=false",
+            _ => "/archive",
+        };
+        client.download_form(path, &form, &mut part, &mut see).await
     }?;
     progress.clear();
     part.commit()?;

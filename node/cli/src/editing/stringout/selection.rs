@@ -41,7 +41,7 @@ pub(super) struct Selection {
     #[arg(long, requires = "timeline")]
     best_match: bool,
     /// Leave out events that need review or have no match, and matching videos that aren't analysed.
-    #[arg(long, visible_alias = "matched-only")]
+    #[arg(long = "matched-only", visible_alias = "partial")]
     partial: bool,
     /// Always show the newest version of each video, including versions added later.
     #[arg(long)]
