@@ -82,7 +82,7 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             .collect();
         let scope = (size < PROJECTS).then_some(Scope {
             projects: Some(levels),
-            valid_until: None,
+            ..Default::default()
         });
         let create = AccessCommand::CreateToken(CreateApiToken {
             token: secret(size).hash(),

@@ -235,6 +235,7 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
         scope: Some(Scope {
             projects: Some([(project(2), AccessLevel::Viewer)].into()),
             valid_until: Some(at_ms(50_000)),
+            ..Default::default()
         }),
     });
     world.apply(None, Command::Access(scope)).expect("limited");

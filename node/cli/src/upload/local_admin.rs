@@ -103,6 +103,7 @@ impl TemporaryTokens {
             access: TokenAccess {
                 projects: project.map(|id| BTreeMap::from([(id, AccessLevel::Editor)])),
                 valid_until: Some(now() + TOKEN_LIFETIME),
+                ..Default::default()
             },
         };
         let client = Client::new(shared)?;

@@ -35,6 +35,7 @@ impl AttemptContext {
             return Ok(Vec::new());
         };
         match transcripts.text(video, transcript.id).await {
+            Ok(text) if text.is_flight_data() && !self.keep_location => Ok(Vec::new()),
             Ok(text) => match language.zip(text.language.as_deref()) {
                 Some((chosen, detected)) if !is_same_language(chosen, detected) => Ok(Vec::new()),
                 _ => for_task(&text.cues),

@@ -20,7 +20,7 @@ impl Generator<'_> {
     pub(super) fn access(&mut self, command: &mut AccessCommand) -> Option<()> {
         let scope = Some(Scope {
             projects: Some([(self.rng.project(), AccessLevel::Editor)].into()),
-            valid_until: None,
+            ..Default::default()
         });
         let token = blob(self.rng.fresh());
         // The samples all name the same API token.
