@@ -37,7 +37,9 @@ export async function finishUploads(node, notes, files, token) {
   await finishTus(node, notes.tus, files, notes.sha256, token);
   await finishTus(node, notes.tus_unknown_length, files, notes.sha256, token);
   const auth = token ? ["--api-token", token] : [];
-  await run(node.program, ["upload", "--json", "--to", node.url, ...auth, join(files, notes.quic.file)]);
+  // The file is in another folder than when its upload began, so detection would take it for another video.
+  const options = ["--json", "--detect", "none", "--to", node.url, ...auth];
+  await run(node.program, ["upload", ...options, join(files, notes.quic.file)]);
   const hash = await originalOf(node, notes.quic.video, token);
   assert.equal(hash, notes.sha256[notes.quic.file], "the same video has the whole file");
 }

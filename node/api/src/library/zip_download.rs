@@ -73,15 +73,23 @@ pub(crate) struct ArchiveForm {
     summary: bool,
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct LayoutQuery {
+    /// Put different files with the same name into separate folders, so that an NLE doesn't link to
+    /// the wrong one. This is the default; with `false`, they are numbered instead.
+    #[param(nullable = false)]
+    separate_names: Option<bool>,
+}
+
 /// Download the files of several videos as a ZIP archive
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
 /// paths. The original of a spanned recording includes all of its `parts`, and an image sequence is
 /// a folder of frames.
-/// Different files with the same path are put into separate folders.
 /// Files that are unfinished or can't be read are listed in `MISSING FILES.txt`, and the header
 /// `Reelmesh-Missing-Files` has their number. Stills and audio files need no proxy.
-#[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
+#[utoipa::path(post, path = "/api/v1/archive", tag = "videos", params(LayoutQuery),
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
@@ -92,6 +100,7 @@ pub(crate) async fn of_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     let parse = |text: &str| {
@@ -122,7 +131,7 @@ pub(crate) async fn of_videos(
     let unfinished = api
         .catalog
         .read(|catalog| unfinished(catalog, form.media, &ids, &files));
-    if !form.summary {
+    if layout.separate_names.unwrap_or(true) && !form.summary {
         let catalog = api.catalog.read(Catalog::clone);
         files = blocking(move || with_separate_names(&catalog, &access, &ids, files)).await;
     }
@@ -161,7 +170,7 @@ pub(crate) async fn of_videos(
 ///
 /// The same as `POST /api/v1/archive` without `summary`. Use it in generated clients, which expect
 /// one type of response for each operation.
-#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos",
+#[utoipa::path(post, path = "/api/v1/archive.zip", tag = "videos", params(LayoutQuery),
     request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, content_type = "application/zip"),
@@ -170,12 +179,20 @@ pub(crate) async fn download_zip(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(layout): Query<LayoutQuery>,
     Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     if form.summary {
         return Err(Error::bad_query("For a summary, use POST /api/v1/archive."));
     }
-    Box::pin(of_videos(State(api), caller, access, Form(form))).await
+    Box::pin(of_videos(
+        State(api),
+        caller,
+        access,
+        Query(layout),
+        Form(form),
+    ))
+    .await
 }
 
 /// The names of the videos `ids` that should have an entry in `files` but don't, with the reason.

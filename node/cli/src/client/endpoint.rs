@@ -208,8 +208,11 @@ impl Endpoint {
     }
 
     /// The body of `/readyz`, whatever its status; `None` if no node answers.
-    pub(super) async fn readiness(&self) -> Option<Vec<u8>> {
-        let request = self.http.get(format!("{}/readyz", self.base));
+    pub(super) async fn readiness(&self, token: Option<Secret>) -> Option<Vec<u8>> {
+        let mut request = self.http.get(format!("{}/readyz", self.base));
+        if let Some(token) = token {
+            request = request.bearer_auth(token);
+        }
         let response = request.send().await.ok()?;
         self.body(response).await.ok()
     }

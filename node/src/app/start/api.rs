@@ -212,6 +212,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         pages: pages.behind(config.http.public_url.clone()),
         raise_level_after: config.cluster.raise_level_after(),
         require_token: config.auth.require_token,
+        keep_location: config.render.keep_location,
         oidc: oidc::Provider::new(config.oidc.clone()),
         mailer: notify::mailer(config, &environment),
         stale_for: config.auth.access_while_disconnected().into(),

@@ -179,4 +179,8 @@ async fn equal_names_get_separate_folders() {
 
     let expected = (format!("{video}/Reel é.mov"), ORIGINAL.to_vec());
     assert_eq!(files(&answer.body)[0], expected);
+
+    let path = "/api/v1/archive?separate_names=false";
+    let numbered = node.call(Method::POST, path, &FORM, &form).await;
+    assert_eq!(files(&numbered.body)[0].0, "Reel é.mov");
 }
