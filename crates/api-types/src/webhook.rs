@@ -48,7 +48,7 @@ pub enum WebhookOff {
     /// The webhook was restored from a backup, and might have been deleted after the backup was
     /// made.
     Restored,
-    /// The user who created it was disabled or removed. Enabling it makes you its creator.
+    /// The user who created it no longer has access. Enabling it makes you its creator.
     CreatorLeft,
 }
 
@@ -59,7 +59,7 @@ impl WebhookOff {
             Self::Gone => "disabled: the receiver returned 410 Gone",
             Self::Failing => "disabled: deliveries failed for three days",
             Self::Restored => "disabled: restored from a backup",
-            Self::CreatorLeft => "disabled: its creator was disabled or removed",
+            Self::CreatorLeft => "disabled: its creator lost access",
         }
     }
 }

@@ -93,7 +93,7 @@ pub enum Off {
     Failing = 2,
     /// The webhook was restored from a backup, and may have been deleted after the backup was made.
     Restored = 3,
-    /// The user who created it was disabled or removed.
+    /// The user who created it was disabled or removed, or lost the role that it needs.
     #[since(7)]
     CreatorLeft = 4,
 }
@@ -295,7 +295,7 @@ impl Catalog {
         match command.is_on {
             Some(true) => {
                 webhook.off = None;
-                self.take_over(context, &mut webhook.created_by);
+                webhook.created_by = self.next_creator(context, &webhook);
             }
             Some(false) => webhook.off = webhook.off.or(Some(Off::ByHand)),
             None => {}

@@ -4,7 +4,7 @@
 pub mod approval;
 mod audience;
 pub mod carry_comments;
-mod creator;
+pub mod creator;
 pub mod drawing;
 pub mod inbox;
 mod link_reach;

@@ -466,11 +466,12 @@ impl Catalog {
         review_link.downloads = command.downloads.unwrap_or(review_link.downloads);
         match command.is_ended {
             Some(true) => review_link.ended_at = review_link.ended_at.or(Some(context.at)),
-            Some(false) => {
-                review_link.ended_at = None;
-                self.take_over(context, &mut review_link.created_by);
-            }
+            Some(false) => review_link.ended_at = None,
             None => {}
+        }
+        // Adding originals to a link can exceed its creator's role too.
+        if review_link.ended_at.is_none() {
+            review_link.created_by = self.next_creator(context, &review_link);
         }
         if review_link == old {
             return Ok(Reply::Already);

@@ -220,7 +220,7 @@ impl Catalog {
             ..*old
         };
         if change.is_disabled == Some(false) {
-            self.take_over(context, &mut link.created_by);
+            link.created_by = self.next_creator(context, &link);
         }
         if link == *old {
             return Ok(Reply::Already);

@@ -15,6 +15,7 @@ use super::token::Quota;
 use super::users::{find_user, print};
 use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
+use crate::review::active_links::Links;
 use crate::storage::kept_copies;
 use crate::storage::restriction;
 use crate::{Error, Kind, Shared, examples, progress, table};
@@ -190,7 +191,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             project,
             name,
             level,
-        } => set_member(shared, &client, &project, &name, &level).await,
+        } => Box::pin(set_member(shared, &client, &project, &name, &level)).await,
         Projects::Set { project, settings } => update(shared, &client, &project, settings).await,
         Projects::Move {
             project,
@@ -335,18 +336,22 @@ async fn set_member(
     let project = find_project(client, project).await?;
     let member = find_member(client, &project, name).await?;
     let path = format!("/projects/{}/members/{member}", project.id);
-    let Ok(level) = role.parse::<AccessLevel>() else {
+    let links = Links::list(client).await?;
+
+    if let Ok(level) = role.parse::<AccessLevel>() {
+        let body = MemberLevel { level };
+        let project: Project = client.send_json(Method::PUT, &path, &body).await?;
+        print(shared, &project, || {
+            format!("{name} now has the {role} role in {}.", project.name)
+        });
+    } else {
         client.delete(&path).await?;
         print(shared, &serde_json::json!({ "removed": member }), || {
             format!("Removed {name} from {}.", project.name)
         });
-        return Ok(());
-    };
-    let body = MemberLevel { level };
-    let project: Project = client.send_json(Method::PUT, &path, &body).await?;
-    print(shared, &project, || {
-        format!("{name} now has the {role} role in {}.", project.name)
-    });
+    }
+
+    links.print_disabled(shared, client).await;
     Ok(())
 }
 

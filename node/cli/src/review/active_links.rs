@@ -1,4 +1,4 @@
-//! Lists the review links, upload links and webhooks that were disabled along with a user.
+//! Lists the review links, upload links and webhooks that were disabled because their creator lost access.
 
 use api_types::Page;
 use api_types::review::review_link::ReviewLink;
@@ -9,35 +9,54 @@ use crate::access::users::print;
 use crate::client::Client;
 use crate::{Error, Shared};
 
-/// The active links and webhooks that the caller can manage.
+/// The links and webhooks that the caller can manage.
 pub(crate) struct Links(Vec<Link>);
 
-#[derive(PartialEq, serde::Serialize)]
+#[derive(serde::Serialize)]
 struct Link {
     /// The command that manages it.
     kind: &'static str,
     id: String,
     title: String,
+    #[serde(skip)]
+    is_active: bool,
 }
 
 impl Links {
-    pub(crate) async fn active(client: &Client) -> Result<Self, Error> {
+    pub(crate) async fn list(client: &Client) -> Result<Self, Error> {
         let review_links: Page<ReviewLink> = client.fetch("/shares", &[]).await?;
         let upload_links: Page<UploadLink> = client.fetch("/upload-links", &[]).await?;
         let webhooks: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
 
         let mut links = Vec::new();
-        let mut add = |kind, id, title| links.push(Link { kind, id, title });
-        for link in review_links.items.into_iter().filter(|it| it.is_open) {
-            add("links", link.id.to_string(), link.title);
+        let mut add = |kind, id, title, is_active| {
+            links.push(Link {
+                kind,
+                id,
+                title,
+                is_active,
+            });
+        };
+        for link in review_links.items {
+            add("links", link.id.to_string(), link.title, link.is_open);
         }
-        for link in upload_links.items.into_iter().filter(|it| it.is_open) {
-            add("upload-links", link.id.to_string(), link.title);
+        for link in upload_links.items {
+            add(
+                "upload-links",
+                link.id.to_string(),
+                link.title,
+                link.is_open,
+            );
         }
-        for webhook in webhooks.items.iter().filter(|it| it.off.is_none()) {
+        for webhook in webhooks.items {
             // The rest of the URL can be a secret.
             let host = webhook.url.split(['/', '?']).nth(2).unwrap_or_default();
-            add("webhooks", webhook.id.to_string(), host.to_owned());
+            add(
+                "webhooks",
+                webhook.id.to_string(),
+                host.to_owned(),
+                webhook.off.is_none(),
+            );
         }
         Ok(Self(links))
     }
@@ -45,12 +64,15 @@ impl Links {
     /// Prints those that are no longer active.
     pub(crate) async fn print_disabled(self, shared: &Shared, client: &Client) {
         // An administrator who has removed their own account can't list them again.
-        let Ok(Self(active)) = Self::active(client).await else {
+        let Ok(Self(now)) = Self::list(client).await else {
             return;
         };
 
-        for link in self.0.iter().filter(|link| !active.contains(link)) {
-            let Link { kind, id, title } = link;
+        let was_active = |link: &&Link| self.0.iter().any(|old| old.is_active && old.id == link.id);
+        for link in now.iter().filter(|link| !link.is_active).filter(was_active) {
+            let Link {
+                kind, id, title, ..
+            } = link;
             print(shared, &serde_json::json!({ "disabled": link }), || {
                 format!("Disabled {title:?}. To take it over, run `reelmesh {kind} enable {id}`.")
             });

@@ -41,7 +41,7 @@ export default {
       gone: "Deaktiviert, weil der Empfänger mit 410 Gone geantwortet hat",
       failing: "Deaktiviert, weil Zustellungen drei Tage lang fehlgeschlagen sind",
       restored: "Deaktiviert, weil der Cluster aus einem Backup wiederhergestellt wurde",
-      creator_left: "Deaktiviert, weil sein Ersteller deaktiviert oder entfernt wurde",
+      creator_left: "Deaktiviert, weil sein Ersteller keinen Zugriff mehr hat",
     },
     failing: (since) => `Zustellungen schlagen seit ${since} fehl und werden wiederholt.`,
     waiting: (number) => `${n(number, "Zustellung", "Zustellungen")} in der Warteschlange`,

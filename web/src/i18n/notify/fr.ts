@@ -41,7 +41,7 @@ export default {
       gone: "Désactivé, car le destinataire a répondu 410 Gone",
       failing: "Désactivé après trois jours d’envois en échec",
       restored: "Désactivé, car le cluster a été restauré à partir d’une sauvegarde",
-      creator_left: "Désactivé, car son créateur a été désactivé ou supprimé",
+      creator_left: "Désactivé, car son créateur n’a plus accès",
     },
     failing: (since) => `Les envois échouent depuis le ${since}. De nouvelles tentatives sont en cours.`,
     waiting: (number) => `${n(number, "envoi", "envois")} en attente`,

@@ -39,7 +39,7 @@ export const WEBHOOKS = texts("WEBHOOKS", {
     gone: "Disabled because the receiver responded with 410 Gone",
     failing: "Disabled after three days of failed deliveries",
     restored: "Disabled because the cluster was restored from a backup",
-    creator_left: "Disabled because its creator was disabled or removed",
+    creator_left: "Disabled because its creator lost access",
   },
   failing: (since: string) => `Deliveries have been failing since ${since} and are being retried.`,
   waiting: (number: number) => `${count(number, "delivery", "deliveries")} queued`,

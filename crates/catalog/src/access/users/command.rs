@@ -201,7 +201,12 @@ impl Catalog {
         context: &mut Context,
         command: UserCommand,
     ) -> Result<Reply, Rejection> {
-        match command {
+        let can_lower_roles = !matches!(
+            command,
+            UserCommand::SignIn(_) | UserCommand::SignOut { .. } | UserCommand::MoveVideos(_)
+        );
+
+        let reply = match command {
             UserCommand::CreateUser(command) => self.create_user(context, command),
             UserCommand::ChangeUser(command) => self.change_user(context, command),
             UserCommand::RemoveUser { user } => self.remove_user(context, user),
@@ -224,6 +229,10 @@ impl Catalog {
                 Ok(Reply::Done)
             }
             UserCommand::Totp(command) => self.change_totp(context, command),
+        }?;
+        if can_lower_roles && reply != Reply::Already {
+            self.disable_orphans(context);
         }
+        Ok(reply)
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
+use super::User;
 use crate::Catalog;
 use crate::access::account::Account;
 use crate::access::api_token::Scope;
@@ -155,11 +156,12 @@ impl Catalog {
 
     /// Whether an account with these `permissions` has permission for `act` in `project`.
     pub fn permits(&self, permissions: &Permissions, act: Permission, project: ProjectId) -> bool {
-        let Some(level) = permissions.level(project) else {
-            return false;
-        };
+        permissions.level(project) >= Some(self.least_role(act, project))
+    }
+
+    pub(crate) fn least_role(&self, act: Permission, project: ProjectId) -> AccessLevel {
         let rules = self.project(project);
-        let least = match act {
+        match act {
             Permission::Watch => AccessLevel::Viewer,
             Permission::DownloadFile if rules.is_some_and(|rules| rules.viewers_download) => {
                 AccessLevel::Viewer
@@ -178,8 +180,18 @@ impl Catalog {
             | Permission::Edit
             | Permission::Share => AccessLevel::Editor,
             Permission::Moderate | Permission::Manage => AccessLevel::Manager,
-        };
-        level >= least
+        }
+    }
+
+    /// A user's role in a project, even if it is closed.
+    pub(crate) fn role_of(&self, user: &User, project: ProjectId) -> Option<AccessLevel> {
+        let roles = self.users.levels.get(&user.id);
+        let own = roles.and_then(|roles| roles.get(&project)).copied();
+        if user.is_admin && (own.is_some() || !self.is_restricted(project)) {
+            Some(AccessLevel::Manager)
+        } else {
+            own
+        }
     }
 
     /// The projects that an account can see; `None` means all.
@@ -197,13 +209,9 @@ impl Catalog {
         if self.permits(permissions, Permission::Manage, project) {
             return true;
         }
-        let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
-            return false;
-        };
-        let own = permissions.user.and_then(|id| self.users.levels.get(&id));
-        let own = own.and_then(|levels| levels.get(&project));
-        own == Some(&AccessLevel::Manager)
-            || (permissions.is_admin && (own.is_some() || !closed.is_restricted))
+        let user = permissions.user.and_then(|id| self.user(id));
+        self.project(project).is_some_and(|found| found.is_closed)
+            && user.and_then(|user| self.role_of(user, project)) == Some(AccessLevel::Manager)
     }
 
     /// Whether [`Self::manages`] can be true for any project, including a deleted one.

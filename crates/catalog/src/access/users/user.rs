@@ -234,7 +234,6 @@ impl Catalog {
             self.revoke_credentials(id, |_| true);
         }
         self.users.users.insert(id, user);
-        self.disable_orphans(context);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -262,7 +261,6 @@ impl Catalog {
         self.cancel_uploads_of(context, user.account());
         self.remove_account(user.account());
         self.users.users.remove(&id);
-        self.disable_orphans(context);
         self.forget_mail_of(id);
         self.forget_inbox_of(id);
         context.wake(Effect::AccessChanged);
