@@ -26,6 +26,7 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   await dialog.getByLabel("Always the latest version").check();
   await dialog.getByLabel("Downloads", { exact: true }).selectOption("MP4 + Proxies");
   await dialog.getByLabel("Password").fill("open sesame");
+  await expect(dialog.getByLabel("Expires")).not.toHaveValue("");
   await dialog.getByLabel("Expires").fill("2099-03-31");
   await expectAccessible(page, "share dialog");
   await dialog.getByLabel("Title").press("Enter");

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from fractions import Fraction
 from pathlib import Path
-from typing import Any, TypeVar, Union, overload
+from typing import Any, Literal, TypeVar, Union, overload
 from urllib.parse import quote
 
 from . import legacy, pull
@@ -370,7 +370,7 @@ class Client:
         *items: Video | Subclip | str,
         title: str | None = None,
         password: str | None = None,
-        expires_at: datetime | None = None,
+        expires_at: datetime | Literal["never"] | None = None,
         follow_newest: bool = False,
         restrict_subclips: bool = True,
         comments: bool = True,
@@ -378,18 +378,21 @@ class Client:
         downloads: Iterable[str] = (),
         idempotency_key: str | None = None,
     ) -> Link:
-        """Creates a review link. `downloads` can have `proxy`, `subclip` and `original`."""
+        """Creates a review link, by default for 30 days. `downloads` can have `proxy`, `subclip` and `original`."""
         video_kind = "newest_of" if follow_newest else "video"
         body = _present(
             items=[{"clip" if isinstance(item, Subclip) else video_kind: _id(item)} for item in items],
             title=title,
             passphrase=password,
-            ends_at=expires_at and expires_at.astimezone(timezone.utc).isoformat(timespec="milliseconds"),
             restrict_subclips=restrict_subclips and any(isinstance(item, Subclip) for item in items),
             comments=comments,
             verdicts=approvals,
             download=list(downloads),
         )
+        if expires_at == "never":
+            body["ends_at"] = None
+        elif expires_at:
+            body["ends_at"] = expires_at.astimezone(timezone.utc).isoformat(timespec="milliseconds")
         return Link.parse(self._http.change("POST", "/shares", body, key=idempotency_key))
 
     def list_links(self) -> list[Link]:

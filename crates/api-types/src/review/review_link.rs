@@ -130,8 +130,14 @@ pub struct NewReviewLink {
     #[serde(default)]
     #[serde(rename = "passphrase")]
     pub password: Option<String>,
-    #[serde(default)]
-    pub ends_at: Option<Timestamp>,
+    /// When the link expires; by default, after 30 days. `null` keeps it valid until it is disabled.
+    #[serde(
+        default,
+        deserialize_with = "some",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Timestamp>))]
+    pub ends_at: Option<Option<Timestamp>>,
     #[serde(default = "yes")]
     pub comments: bool,
     #[serde(default = "yes")]
@@ -179,8 +185,8 @@ pub struct ReviewLinkChange {
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Timestamp>))]
     pub ends_at: Option<Option<Timestamp>>,
-    /// `true` disables the link immediately, `false` enables it again. If its creator was disabled
-    /// or removed, you become its creator.
+    /// `true` disables the link immediately, `false` enables it again. If its creator has lost
+    /// access, you become its creator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]

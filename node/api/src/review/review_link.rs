@@ -15,7 +15,7 @@ use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, ReviewLinkId, StringoutId, SubclipId, VideoId};
 use protocol::review_link::Download;
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 
 use super::guest::link;
 use crate::access::permissions::{Access, check_synced};
@@ -32,6 +32,7 @@ use crate::view;
 /// Minimum length of a link's password in characters.
 const PASSWORD_MIN_CHARS: usize = 4;
 const PASSWORD_MAX_CHARS: usize = 200;
+const DEFAULT_EXPIRY: Span = Span::from_secs(30 * 24 * 3600);
 
 #[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -134,7 +135,10 @@ pub(crate) async fn create(
         welcome: super::comment::text(&new.welcome),
         items,
         password: hashed(&api, new.password).await?,
-        ends_at: new.ends_at.map(|date| site.clock.stored(date)),
+        ends_at: match new.ends_at {
+            Some(chosen) => chosen.map(|date| site.clock.stored(date)),
+            None => Some(api.catalog.now() + DEFAULT_EXPIRY),
+        },
         comments: new.comments,
         approvals: new.approvals,
         downloads: new.download.into_iter().collect(),

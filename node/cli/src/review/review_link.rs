@@ -1,6 +1,7 @@
 //! `reelmesh links`: manages review links for guests without an account.
 
 use std::io::IsTerminal as _;
+use std::str::FromStr;
 
 use api_types::Page;
 use api_types::review::review_link::{
@@ -11,6 +12,7 @@ use node_base::config::Span;
 use node_base::runtime::now;
 use protocol::id::SubclipId;
 use protocol::review_link::Download;
+use protocol::time::Timestamp;
 use reqwest::Method;
 
 use crate::access::users::print;
@@ -84,9 +86,9 @@ struct CreateArgs {
     #[arg(long = "password", alias = "passphrase")]
     #[arg(id = "passphrase")]
     password: bool,
-    /// Time until the link expires, such as 14d.
+    /// Time until the link expires, such as 14d, or "never". The default is 30 days.
     #[arg(long = "expires", alias = "ends-in", value_name = "DURATION")]
-    ends_in: Option<Span>,
+    ends_in: Option<Expiry>,
     /// Do not let guests comment.
     #[arg(long)]
     no_comments: bool,
@@ -97,6 +99,25 @@ struct CreateArgs {
     /// File types that guests can download, separated by commas.
     #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["mp4", "proxy", "subclip", "original"])]
     download: Vec<String>,
+}
+
+/// The time until a link expires, if it does.
+#[derive(Debug, Clone, Copy)]
+struct Expiry(Option<Span>);
+
+impl FromStr for Expiry {
+    type Err = <Span as FromStr>::Err;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let span = (text != "never").then(|| text.parse());
+        span.transpose().map(Self)
+    }
+}
+
+impl Expiry {
+    fn time(self) -> Option<Timestamp> {
+        self.0.map(|span| now() + protocol::time::Span::from(span))
+    }
 }
 
 #[derive(Debug, Subcommand)]
@@ -113,11 +134,14 @@ enum Action {
     /// Create a review link. Guests can watch, comment and approve without an account.
     #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy", "links create --stringout Selects --watermark --download mp4"))]
     Create(CreateArgs),
-    /// Re-enable a disabled review link. If its creator was disabled or removed, you take it over.
-    #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\""))]
+    /// Re-enable a disabled review link, or extend one. If its creator has lost access, you take it over.
+    #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\"", "links enable \"Trailer for approval\" --expires 14d"))]
     Enable {
         /// Title, URL or ID of the link.
         link: String,
+        /// Time from now until the link expires, such as 14d, or "never".
+        #[arg(long, value_name = "DURATION")]
+        expires: Option<Expiry>,
     },
     /// Disable a review link. This also stops any playback in progress.
     #[command(alias = "end", after_help = examples!("links disable \"Trailer for approval\""))]
@@ -162,8 +186,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print(shared, &review_link, || described(&review_link));
             Ok(())
         }
-        Action::Disable { link } => set_ended(shared, &client, &link, true).await,
-        Action::Enable { link } => set_ended(shared, &client, &link, false).await,
+        Action::Disable { link } => set_ended(shared, &client, &link, true, None).await,
+        Action::Enable { link, expires } => set_ended(shared, &client, &link, false, expires).await,
         Action::Rm { link } => {
             let review_link = find(&client, &link).await?;
             client
@@ -179,6 +203,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 }
 
+#[expect(clippy::print_stderr, reason = "this is the command line")]
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     let mut items = Vec::new();
     for name in &args.videos {
@@ -208,9 +233,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         welcome: String::new(),
         items,
         password: args.password.then(password).transpose()?,
-        ends_at: args
-            .ends_in
-            .map(|span| now() + protocol::time::Span::from(span)),
+        ends_at: args.ends_in.map(Expiry::time),
         comments: !args.no_comments,
         approvals: !args.no_approvals,
         download: args.download.iter().filter_map(kind).collect(),
@@ -221,6 +244,9 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     };
     let review_link: ReviewLink = client.post_json("/shares", &new).await?;
     print(shared, &review_link, || review_link.url.clone());
+    if args.ends_in.is_none() && review_link.ends_at.is_some() && !shared.json {
+        eprintln!("The link expires in 30 days. Use --expires for another time, or \"never\".");
+    }
     Ok(())
 }
 
@@ -238,10 +264,12 @@ async fn set_ended(
     client: &Client,
     link: &str,
     is_ended: bool,
+    expires: Option<Expiry>,
 ) -> Result<(), Error> {
     let review_link = find(client, link).await?;
     let change = ReviewLinkChange {
         ended: Some(is_ended),
+        ends_at: expires.map(Expiry::time),
         ..ReviewLinkChange::default()
     };
     let path = format!("/shares/{}", review_link.id);

@@ -7,7 +7,7 @@ import { Choice, Choices, Field } from "../../ui/Field";
 import { Select } from "../../ui/Select";
 import { downloadChoices, kindsOf, type Kind } from "./downloads";
 import { REVIEW_LINKS as S } from "./strings";
-import { endOf, lastDay } from "./endDay";
+import { defaultLastDay, endOf, lastDay } from "./endDay";
 import { useSubclipOriginals } from "./useSubclipOriginals";
 
 interface ShareFieldsProps {
@@ -135,7 +135,7 @@ export function ShareFields({ title, items, project, share, hasOptions }: ShareF
             name="day"
             type="date"
             min={share ? undefined : lastDay(new Date().toISOString())}
-            defaultValue={lastDay(share?.ends_at ?? null)}
+            defaultValue={share ? lastDay(share.ends_at) : defaultLastDay()}
           />
         </Field>
       </div>

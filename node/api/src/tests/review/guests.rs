@@ -606,9 +606,21 @@ async fn a_link_offers_every_file_of_a_spanned_recording() {
 async fn links_and_webhooks_end_with_their_creator_until_a_user_takes_them_over() {
     use serde_json::{Value, json};
 
-    for (method, change) in [("PATCH", r#"{"is_disabled":true}"#), ("DELETE", "")] {
+    let project = access::users::test_project();
+    let editor = access::users::user("editor");
+    let account = format!("/people/{editor}");
+    let settings = format!("/projects/{project}");
+    let member = format!("{settings}/members/{editor}");
+
+    // Whether the review link, the upload link and the webhook stay active.
+    for (method, path, change, expected) in [
+        ("PATCH", &account, r#"{"is_disabled":true}"#, [false; 3]),
+        ("DELETE", &account, "", [false; 3]),
+        ("DELETE", &member, "", [false; 3]),
+        ("PUT", &member, r#"{"level":"reviewer"}"#, [false; 3]),
+        ("PUT", &member, r#"{"level":"editor"}"#, [true, true, false]),
+    ] {
         let (node, video) = Node::studio().await;
-        let project = access::users::test_project();
         let must = async |role: &str, method: &str, path: &str, body: &str| {
             let path = format!("/api/v1{path}");
             let answer = node.by(role, method, &path, body).await;
@@ -625,8 +637,6 @@ async fn links_and_webhooks_end_with_their_creator_until_a_user_takes_them_over(
         };
 
         // The editor is promoted, because only managers can create webhooks.
-        let editor = access::users::user("editor");
-        let member = format!("/projects/{project}/members/{editor}");
         must("manager", "PUT", &member, r#"{"level":"manager"}"#).await;
         let link = node
             .review_link(json!({ "items": [{ "video": video }] }))
@@ -640,9 +650,10 @@ async fn links_and_webhooks_end_with_their_creator_until_a_user_takes_them_over(
         let webhook = must("editor", "POST", "/webhooks", &new).await;
         assert_eq!(active().await, [true; 3]);
 
-        must("admin", method, &format!("/people/{editor}"), change).await;
-        assert_eq!(active().await, [false; 3]);
-        assert_eq!(Browser::new(&node, &link).get("/review").await.status, 404);
+        must("admin", method, path, change).await;
+        assert_eq!(active().await, expected, "{method} {path} {change}");
+        let page = Browser::new(&node, &link).get("/review").await;
+        assert_eq!(page.status, if expected[0] { 200 } else { 404 });
 
         for (path, id, body) in [
             ("shares", &json!(link.id), r#"{"ended":false}"#),
@@ -656,9 +667,38 @@ async fn links_and_webhooks_end_with_their_creator_until_a_user_takes_them_over(
             let path = format!("/{path}/{}", id.as_str().unwrap());
             must("manager", "PATCH", &path, body).await;
         }
-        // They stay active when another user leaves.
-        let viewer = access::users::user("viewer");
-        must("admin", method, &format!("/people/{viewer}"), change).await;
+        // They outlast other changes of access.
+        for change in [
+            r#"{"editors_share":false}"#,
+            r#"{"is_closed":true}"#,
+            r#"{"is_closed":false}"#,
+        ] {
+            must("manager", "PATCH", &settings, change).await;
+        }
         assert_eq!(active().await, [true; 3]);
     }
+}
+
+#[tokio::test]
+async fn an_editors_link_to_originals_ends_with_their_permission_to_download_them() {
+    let (node, video) = Node::studio().await;
+    let new = serde_json::json!({ "items": [{ "video": video }], "download": ["original"] });
+    let link = node.review_link(new).await;
+
+    let project = format!("/api/v1/projects/{}", access::users::test_project());
+    let rule = r#"{"editors_download_originals":false}"#;
+    node.by("manager", "PATCH", &project, rule).await;
+    assert_eq!(Browser::new(&node, &link).get("/review").await.status, 404);
+}
+
+#[tokio::test]
+async fn a_new_link_expires_after_30_days_unless_it_asks_for_no_expiry() {
+    let (node, video) = Node::studio().await;
+    let mut new = serde_json::json!({ "items": [{ "video": video }] });
+    let link = node.review_link(new.clone()).await;
+    let lasts_ms = link.ends_at.unwrap().as_millis() - link.created_at.as_millis();
+    assert_eq!((lasts_ms + 43_200_000) / 86_400_000, 30);
+
+    new["ends_at"] = serde_json::Value::Null;
+    assert_eq!(node.review_link(new).await.ends_at, None);
 }
