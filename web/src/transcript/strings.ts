@@ -60,7 +60,7 @@ export const TRANSCRIPT = texts("TRANSCRIPT", {
   keys: "The arrow keys go to a word, and select text with Shift.",
   selectHint: "Select text to make a subclip.",
   afterEnd: "This text is after the end of the video, so it can’t be cut.",
-  nameHint: "A subclip is named after its words. Guests see that name, even after a trim or in a string-out.",
+  nameHint: "A subclip is named after its words.",
   correct: "Correct",
   correctAt: (timecode: string) => `Text at ${timecode}`,
   speaker: "Speaker",

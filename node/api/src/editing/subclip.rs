@@ -31,6 +31,7 @@ use crate::server::idempotency_header::new_id;
 use crate::server::immutable;
 use crate::server::wait::{self, Held, Wait};
 use crate::state::Api;
+use crate::transcript::quote;
 use crate::view;
 use media::hls::manifest;
 use media::hls::names;
@@ -127,7 +128,8 @@ pub(crate) async fn one(
 
 /// Change a subclip
 ///
-/// Changing its range or its format discards its rendered file.
+/// Changing its range or its format discards its rendered file. If a trim removes words that it is
+/// named after, it is named after the remaining ones.
 #[utoipa::path(patch, path = "/api/v1/clips/{id}", tag = "clips",
     params(("id" = SubclipId, Path), Expected), request_body = SubclipChange,
     responses((status = 200, body = Subclip), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -139,11 +141,11 @@ pub(crate) async fn change(
     Query(expected): Query<Expected>,
     Json(change): Json<SubclipChange>,
 ) -> Result<Json<Subclip>, Error> {
-    let (video, old) = api.catalog.read(|catalog| {
+    let (video, old, old_name) = api.catalog.read(|catalog| {
         let subclip = catalog
             .subclip(id)
             .ok_or_else(|| Error::subclip_not_found(id))?;
-        Ok::<_, Error>((subclip.video, subclip.frames))
+        Ok::<_, Error>((subclip.video, subclip.frames, subclip.name.clone()))
     })?;
     let source = Source::of(&api, video)?;
     let start = source.point(
@@ -165,11 +167,22 @@ pub(crate) async fn change(
             end: end.unwrap_or(old.end),
         })?),
     };
+    let name = match (&change.name, frames) {
+        (Some(name), _) => Some(checked_name(name)?),
+        (None, Some(new)) => match quote::after_trim(&api, video, &old_name, old, new).await? {
+            Some(words) if words.is_empty() => api
+                .catalog
+                .read(|catalog| Some(quote::shortened(&catalog.video(video)?.stem()))),
+            words => words,
+        },
+        (None, None) => None,
+    };
+
     let preset = change.preset.as_deref();
     let quality = Choice::parse(&api, None, change.original_quality, preset)?;
     let mut commands = vec![Command::ChangeSubclip(ChangeSubclip {
         subclip: id,
-        name: change.name.as_deref().map(checked_name).transpose()?,
+        name,
         frames,
         mode: change.mode.filter(|_| quality.is_none()),
     })];

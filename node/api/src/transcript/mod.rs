@@ -5,6 +5,7 @@ pub(crate) mod export;
 pub(crate) mod import;
 pub(crate) mod model_download;
 pub(crate) mod paper_edit;
+pub(crate) mod quote;
 pub(crate) mod recognition;
 pub(crate) mod replacement;
 pub(crate) mod subtitles;

@@ -61,8 +61,7 @@ export default {
     keys: "Die Pfeiltasten springen zu einem Wort und markieren mit der Umschalttaste Text.",
     selectHint: "Text für einen Subclip markieren.",
     afterEnd: "Dieser Text liegt nach dem Ende des Videos und lässt sich nicht schneiden.",
-    nameHint:
-      "Ein Subclip wird nach seinen Wörtern benannt. Gäste sehen den Namen, auch nach dem Trimmen oder in einem String-out.",
+    nameHint: "Ein Subclip wird nach seinen Wörtern benannt.",
     correct: "Korrigieren",
     correctAt: (timecode) => `Text bei ${timecode}`,
     speaker: "Sprecher",

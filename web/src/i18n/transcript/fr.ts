@@ -62,8 +62,7 @@ export default {
     keys: "Les flèches déplacent le curseur de mot en mot, et sélectionnent du texte avec Maj.",
     selectHint: "Sélectionnez le texte d’un sous-clip.",
     afterEnd: "Ce texte se trouve après la fin de la vidéo et ne peut pas être coupé.",
-    nameHint:
-      "Un sous-clip est nommé d’après ses mots. Les invités voient ce nom, même après un ajustement ou dans un bout-à-bout.",
+    nameHint: "Un sous-clip est nommé d’après ses mots.",
     correct: "Corriger",
     correctAt: (timecode) => `Texte à ${timecode}`,
     speaker: "Intervenant",

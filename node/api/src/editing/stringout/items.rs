@@ -23,6 +23,7 @@ use crate::error::Error;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
+use crate::transcript::quote;
 
 /// Room for items in one command, and the most that an item needs besides its name.
 const BATCH_BYTES: usize = 56_000;
@@ -81,13 +82,19 @@ pub(crate) async fn change_stringout_item(
     let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
     let mut items = timeline(&api, id)?.items.into_iter();
     let source = items.find(|it| it.id == item).and_then(|it| it.source);
+    let mut name = change.name.map(|name| name.trim().to_owned());
     if let Some(source) = &source {
         let has_points = change.in_frame.is_some() || change.out_frame.is_some();
         check_timing(source.kind, has_points, change.hold_frames)?;
-        Source::of(&api, source.video)?.checked(FrameRange {
-            start: change.in_frame.unwrap_or(source.conform.source.start),
-            end: change.out_frame.unwrap_or(source.conform.source.end),
+        let old = source.conform.source;
+        let new = Source::of(&api, source.video)?.checked(FrameRange {
+            start: change.in_frame.unwrap_or(old.start),
+            end: change.out_frame.unwrap_or(old.end),
         })?;
+
+        if name.is_none() {
+            name = quote::after_trim(&api, source.video, &source.name, old, new).await?;
+        }
     }
 
     let mut edits = Vec::new();
@@ -101,7 +108,7 @@ pub(crate) async fn change_stringout_item(
     }
     let change = ChangeItem {
         item,
-        name: change.name.map(|name| name.trim().to_owned()),
+        name,
         start: change.in_frame,
         end: change.out_frame.or(change.hold_frames),
         follows_newest: change.follow_newest,

@@ -195,6 +195,41 @@ async fn a_review_file_warns_if_the_video_lacks_the_subtitles_of_its_preset() {
 }
 
 #[tokio::test]
+async fn a_trim_removes_the_cut_words_from_the_name_of_a_subclip_or_item() {
+    let (node, video, _) = Box::pin(subtitled()).await;
+    let trim = async |path: &str, in_frame: u64| {
+        let body = json!({ "in_frame": in_frame }).to_string();
+        let answer = node.json(Method::PATCH, path, &body).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json::<Value>()
+    };
+
+    for (name, in_frame, of_subclip, of_item) in [
+        ("before inside", 10, "before inside", "before inside"),
+        ("before inside", 100, "inside", "inside"),
+        ("before ins…", 100, "inside", "inside"),
+        ("before inside", 230, "INT", "INT.mov"),
+        ("Best take", 100, "Best take", "Best take"),
+    ] {
+        let new = json!({ "in_frame": 0, "out_frame": 240, "name": name });
+        let subclip = node
+            .post_value(&format!("/videos/{video}/clips"), new)
+            .await;
+        let new = json!({ "name": "Selects", "items": [{ "clip": subclip["id"] }] });
+        let stringout = node.post_value("/stringouts", new).await;
+
+        let path = format!("/api/v1/clips/{}", subclip["id"].as_str().unwrap());
+        assert_eq!(trim(&path, in_frame).await["name"], of_subclip);
+        let (id, item) = (
+            stringout["id"].as_str().unwrap(),
+            &stringout["items"][0]["id"],
+        );
+        let trimmed = trim(&format!("/api/v1/stringouts/{id}/items/{item}"), in_frame).await;
+        assert_eq!(trimmed["items"][0]["source"]["name"], of_item);
+    }
+}
+
+#[tokio::test]
 async fn exports_have_their_own_times_and_the_source_timecodes() {
     let (node, video, _) = Box::pin(subtitled()).await;
     let export = async |owner: &str, query: &str| {
