@@ -84,6 +84,8 @@ pub(crate) const CODES: [&str; 21] = [
 pub(crate) enum Refusal {
     ChainedOgg,
     Damaged,
+    /// Without its metadata, the frames are green and purple.
+    DolbyVisionOnly,
     Empty,
     Encrypted,
     FrameRateTooHigh(FrameRate),
@@ -160,7 +162,8 @@ impl Refusal {
                 FailureCode::Undecodable
             }
             Self::Unreadable => FailureCode::SourceUnreadable,
-            Self::UnsupportedCodec { .. }
+            Self::DolbyVisionOnly
+            | Self::UnsupportedCodec { .. }
             | Self::UnsupportedAudioCodec { .. }
             | Self::UnsupportedPixelFormat { .. } => FailureCode::UnsupportedCodec,
             Self::UnsupportedContainer { .. } => FailureCode::UnsupportedContainer,
@@ -173,6 +176,7 @@ impl Refusal {
         match self {
             Self::ChainedOgg => "This Ogg file contains several streams in a row (chained Ogg), which is not supported. Convert it to one stream, for example as WAV, FLAC or MP4, and upload the new file.".into(),
             Self::Damaged => "This file's index is damaged. Copy the file from the camera or card again, or re-export it.".into(),
+            Self::DolbyVisionOnly => "This video can't be shown in its real colours, because its Dolby Vision profile, such as profile 5, has no HDR10, HLG or SDR base layer. Export it as HDR10 or Dolby Vision profile 8.".into(),
             Self::Empty => "This file is empty. Check the original and upload it again.".into(),
             Self::Encrypted => "This file is encrypted and cannot be read. Upload an unprotected copy.".into(),
             Self::FrameRateTooHigh(rate) => format!(

@@ -52,6 +52,10 @@ impl Source<'_> {
         notices: &mut Notices,
     ) -> Result<VideoTrack, Failure> {
         let mut metadata = self.metadata()?;
+        if metadata.features.contains(&Feature::DolbyVisionOnly) {
+            return Err(Refusal::DolbyVisionOnly.into());
+        }
+
         let ignored = geometry::decide(&mut video, &metadata, self.reported_aspect());
         metadata.features.extend(ignored);
 

@@ -14,9 +14,6 @@ use protocol::media::probe::Colour;
 
 /// The warnings for `features`, the most serious first.
 pub(super) fn warnings(mut features: BTreeSet<Feature>) -> impl Iterator<Item = &'static str> {
-    if features.contains(&Feature::DolbyVisionOnly) {
-        features.remove(&Feature::DolbyVision);
-    }
     // HEVC stores alpha as a second layer, like the second view of a 3D video.
     if features.contains(&Feature::UndecodedAlpha) {
         features.remove(&Feature::LayeredStereo);
@@ -34,10 +31,9 @@ pub(super) const fn is_unconverted(colour: Colour) -> bool {
 
 const fn warning(feature: Feature) -> &'static str {
     match feature {
-        Feature::DolbyVisionOnly => {
-            "The colours are wrong (typically green and purple), because this Dolby Vision profile, such as profile 5, has no HDR10, HLG or SDR base layer. Export the video as HDR10 or Dolby Vision profile 8."
+        Feature::DolbyVision | Feature::DolbyVisionOnly => {
+            "Dolby Vision metadata is not applied. The base layer is shown."
         }
-        Feature::DolbyVision => "Dolby Vision metadata is not applied. The base layer is shown.",
         Feature::Hdr10Plus => "HDR10+ metadata is not applied. The video is treated as HDR10.",
         Feature::PackedStereo => "The video is stereoscopic 3D. Both views are shown as stored.",
         Feature::LayeredStereo => "The video is stereoscopic 3D. Only one view is shown.",

@@ -21,8 +21,11 @@ fn check(video: &Video, expected: &str) {
 #[test]
 fn boxes_of_the_sample_entry() {
     for (kind, content, expected) in [
-        (b"dvcC", &[1, 0, 5 << 1, 0x0d, 0][..], "green and purple"),
-        (b"dvvC", &[1, 0, 8 << 1, 0x0d, 0x40], "base layer is shown"),
+        (
+            b"dvvC",
+            &[1, 0, 8 << 1, 0x0d, 0x40][..],
+            "base layer is shown",
+        ),
         (b"st3d", &[0, 0, 0, 0, 2], "Both views"),
         (b"lhvC", &[1], "Only one view"),
         (b"almo", &[0, 0, 1, 0], "alpha channel"),
@@ -32,6 +35,13 @@ fn boxes_of_the_sample_entry() {
     ] {
         check(&video("a.mp4", "").with_box(kind, content), expected);
     }
+}
+
+#[test]
+fn dolby_vision_without_a_base_layer_is_refused() {
+    let video = video("a.mp4", "").with_box(b"dvcC", &[1, 0, 5 << 1, 0x0d, 0]);
+    let error = crate::render::probe(&video.path).unwrap_err();
+    assert!(error.contains("profile 5"), "{error}");
 }
 
 #[test]
