@@ -153,6 +153,29 @@ impl Draft {
         });
     }
 
+    /// Whether the listing has nothing to upload but frames and their WAV files.
+    pub fn has_only_shots(&self) -> bool {
+        let mut files = self.plan.files.iter();
+        files.all(|file| is_of_shot(file) || file.action == IngestAction::Skip)
+    }
+
+    /// Skips the new files in the folder of a shot that is in another, restricted project. Call it
+    /// after [`Self::compare`], so that they count as missing from the card.
+    pub fn withhold_files_beside(&mut self, listing: &IngestListing, shot: usize) {
+        let directory = &self.shots[shot].directory;
+        for (file, listed) in self.plan.files.iter_mut().zip(&listing.files) {
+            let is_new = matches!(file.action, IngestAction::Send | IngestAction::Batch)
+                && file.video.is_none();
+            if is_new && file.shot.is_none() && split(&listed.path).0 == directory {
+                Skip::RestrictedShot.apply(file);
+            }
+        }
+
+        let files = &self.plan.files;
+        self.card_files
+            .retain(|&index| !Skip::RestrictedShot.is_reason_of(&files[index]));
+    }
+
     /// The indexes of the files whose samples identify the card: its recordings, or all its files if
     /// it has none.
     pub fn identifying_files(&self, listing: &IngestListing) -> Vec<usize> {

@@ -25,6 +25,7 @@ pub(crate) enum Skip {
     TooLarge,
     CameraFile,
     NotSelected,
+    RestrictedShot,
 }
 
 impl Skip {
@@ -65,6 +66,7 @@ impl Skip {
             Self::TooLarge => "too_large",
             Self::CameraFile => "camera_file",
             Self::NotSelected => "not_selected",
+            Self::RestrictedShot => "restricted_shot",
         }
     }
 
@@ -82,6 +84,9 @@ impl Skip {
             Self::TooLarge => return format!("it is larger than {} GiB", FILE_MAX_BYTES >> 30),
             Self::CameraFile => "it is a camera's proxy or thumbnail",
             Self::NotSelected => "the options don't select it",
+            Self::RestrictedShot => {
+                "the shot beside it was moved to a restricted project, so upload its folder to that project"
+            }
         };
         text.to_owned()
     }

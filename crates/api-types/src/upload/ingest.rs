@@ -170,7 +170,8 @@ pub struct PlannedFile {
     /// The existing video, if the file is stored or is sent to give that video a copy.
     pub video: Option<VideoId>,
     /// Why it is skipped: `system`, which isn't worth reporting, `hidden`, `too_deep`, `bad_path`,
-    /// `empty`, `incomplete`, `too_large`, `camera_file` or `not_selected`. More may be added.
+    /// `empty`, `incomplete`, `too_large`, `camera_file`, `not_selected` or `restricted_shot`. More
+    /// may be added.
     pub reason: Option<String>,
     /// The same as a clause, such as `it is hidden`.
     pub detail: Option<String>,

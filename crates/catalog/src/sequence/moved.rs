@@ -55,6 +55,31 @@ impl Catalog {
         }
     }
 
+    /// The restricted project that a render folder's file belongs in, if it is the WAV file beside
+    /// the frames of a shot that was moved there.
+    pub fn project_for_audio(
+        &self,
+        storage: Option<&str>,
+        folder: &str,
+        filename: &str,
+    ) -> Option<ProjectId> {
+        if !filename.to_ascii_lowercase().ends_with(".wav") {
+            return None;
+        }
+
+        let is_its_shot = |shot: &Sequence| {
+            shot.origin.source_storage() == storage
+                && shot.folder == folder
+                && shot.pattern.audio_match(folder, filename).is_some()
+        };
+        self.moved
+            .keys()
+            .filter_map(|id| self.original(*id))
+            .filter(|video| video.sequence().is_some_and(is_its_shot))
+            .map(|video| video.project)
+            .find(|project| self.is_restricted(*project))
+    }
+
     fn follow_shot(
         &self,
         permissions: &Permissions,

@@ -8,6 +8,6 @@ pub(crate) mod card_progress;
 pub(crate) mod ingest;
 pub(crate) mod link;
 pub(crate) mod manifest;
-mod project;
+pub(crate) mod project;
 pub mod quic;
 pub mod tus;

@@ -2,7 +2,7 @@
 
 use catalog::upload::admission::PROJECT_REQUIRED;
 use coordinator::raft::Handle;
-use protocol::id::ProjectId;
+use protocol::id::{FolderId, ProjectId};
 
 use crate::access::permissions::Access;
 use crate::error::{Error, sentence};
@@ -20,4 +20,9 @@ impl Access {
         }
         self.project(catalog, requested)
     }
+}
+
+/// Whether an upload asks for another place than the default, which is the library's top folder.
+pub(crate) fn names_destination(project: Option<ProjectId>, folder: Option<FolderId>) -> bool {
+    folder.is_some() || project.is_some_and(|id| id != ProjectId::LIBRARY)
 }

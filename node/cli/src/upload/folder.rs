@@ -8,7 +8,7 @@ use node_base::card_manifest::id_of_key;
 use node_base::checksum_files::ChecksumEntry;
 use node_base::listing::skipped::Reason;
 use node_base::upload_client::Finished;
-use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::name::folded;
 use protocol::upload::card::{CardLocation, split};
 use protocol::upload::{Detect, Intake};
@@ -35,6 +35,8 @@ pub(super) struct Item {
     pub(super) location: Option<CardLocation>,
     /// The id of its card in the API. In a project, it can differ from the id in `location`.
     pub(super) card: Option<CardId>,
+    /// The project of its plan, which can have followed a shot. `None` for the library.
+    pub(super) project: Option<ProjectId>,
     pub(super) intake: Option<Box<Intake>>,
     /// Whether the cluster acts on the intake. Otherwise [`super::legacy`] makes up for it.
     pub(super) uses_intake: bool,
@@ -183,6 +185,11 @@ impl Folder {
                         folder.skip(item.path, reason, file.detail.clone());
                     }
                 }
+                IngestAction::Skip if reason == "restricted_shot" => {
+                    let detail = file.detail.as_deref().unwrap_or(reason);
+                    let message = format!("cannot upload {}: {detail}", item.path.display());
+                    return Err(Error::new(Kind::Refused, message));
+                }
                 _ => folder.items.push(item),
             }
         }
@@ -272,6 +279,7 @@ fn item(choices: &Choices<'_>, listed: &Listed, planned: &Planned, index: usize)
     let mut item = Item {
         expected,
         duplicate_key: finds_duplicates.then(|| (folded(split(&entry.path).1), entry.size_bytes)),
+        project: Some(plan.project).filter(|id| *id != ProjectId::LIBRARY),
         intake: intake.cloned().map(Box::new),
         uses_intake: plan.uses_intake,
         checksum: listed.checksums.checksum(Path::new(&entry.path)),

@@ -35,6 +35,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use api_types::access::users::Me;
 use api_types::library::video::VideoChange;
 use api_types::upload::card::Card;
 use choices::Choices;
@@ -104,8 +105,8 @@ pub(crate) struct Args {
     /// its copies can't be repaired or are only in archives. Fails if a copy can't be read.
     #[arg(long)]
     verify: bool,
-    /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
-    /// upload to it, and otherwise to your only project.
+    /// Name or ID of the project to upload to. It is required if you can upload to several, except
+    /// with an API token that can upload to "Library".
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
     /// Folder of the project to upload into, such as "Day 2/Drone". It is created if necessary.
@@ -143,14 +144,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     result
 }
 
-/// Uploads one file to the default project, and shows only its progress.
+/// Uploads one file to the library, and shows only its progress.
 pub(crate) async fn store(shared: &Shared, path: &Path) -> Result<VideoId, Error> {
     let item = Item::single(path.to_owned());
     let statuses = KnownNodes::find(shared, None).await?;
     let mut tokens = local_admin::TemporaryTokens::default();
 
-    let source = async |secret: Option<Secret>| open(&item, secret, None).await;
-    let finished = Box::pin(tokens.send(shared, &statuses, path, None, source)).await;
+    // Without an account, the upload gets a temporary token, whose default is the library.
+    let me = Client::new(shared)?.fetch::<Me>("/me", &[]).await;
+    let project = me
+        .is_ok_and(|me| me.has_users)
+        .then_some(ProjectId::LIBRARY);
+
+    let source = async |secret: Option<Secret>| open(&item, secret, project).await;
+    let finished = Box::pin(tokens.send(shared, &statuses, path, project, source)).await;
 
     tokens.revoke(shared).await;
     statuses.close().await;
@@ -640,7 +647,7 @@ async fn open(
     let opened = blocking(move || Source::open_of_card(&owned, location)).await;
     match opened {
         Ok(Some(mut source)) => {
-            (source.secret, source.project) = (secret, project);
+            (source.secret, source.project) = (secret, item.project.or(project));
             source.hash = item.hash;
             source.intake.clone_from(&item.intake);
             Ok(Arc::new(source))

@@ -1,6 +1,6 @@
 //! Reports the changes that a scan found to the catalogue.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -9,7 +9,7 @@ use catalog::library::relink::{NewFile, NewFiles};
 use coordinator::raft;
 use protocol::id::{ProjectId, VideoId};
 use protocol::upload::FileState;
-use protocol::upload::card::is_image;
+use protocol::upload::card::{is_image, split};
 use tracing::info;
 
 use super::compare::{Changes, Deleted, Listing};
@@ -96,8 +96,10 @@ impl Service {
         }
         if !new.is_empty() {
             let project = project(&self.catalog, self.options.project.as_deref())?;
-            let caller = Caller::Node.in_project(self.catalog.node(), project);
-            self.add(caller, &new, listing).await?;
+            for (project, files) in self.by_project(project, &new) {
+                let caller = Caller::Node.in_project(self.catalog.node(), project);
+                self.add(caller, &files, listing).await?;
+            }
             self.record_refused(&new);
         }
         if count != (0, 0, 0) {
@@ -105,6 +107,27 @@ impl Service {
             info!(folder, moved, new, lost, "in-place media has changed");
         }
         Ok(!new.is_empty())
+    }
+
+    /// A file goes to the storage's `own` project, unless it follows its shot to a restricted one.
+    fn by_project(
+        &self,
+        own: ProjectId,
+        files: &[(String, FileState)],
+    ) -> BTreeMap<ProjectId, Vec<(String, FileState)>> {
+        let storage = Some(self.options.name.as_str());
+        let mut projects = BTreeMap::<_, Vec<_>>::new();
+        for file in files {
+            let (folder, name) = split(&file.0);
+            let of_shot = self
+                .catalog
+                .read(|all| all.project_for_audio(storage, folder, name));
+            projects
+                .entry(of_shot.unwrap_or(own))
+                .or_default()
+                .push(file.clone());
+        }
+        projects
     }
 
     async fn add(

@@ -144,7 +144,7 @@ impl Service {
             }
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let adopted = self.handle.adopt(
-                self.caller,
+                self.caller_for(file),
                 content,
                 stamp.size_bytes,
                 &name,
@@ -216,6 +216,21 @@ impl Service {
         catalogue.read(|all| all.video(video).is_some())
     }
 
+    /// The folder's caller, or one in the restricted project of the shot whose WAV file this is.
+    fn caller_for(&self, file: &ReadyFile) -> Caller {
+        let catalogue = self.handle.catalogue();
+        let parent = file.path.parent().unwrap_or_else(|| Path::new(""));
+        let folder = self.options.source_folder(parent);
+        let name = file.path.file_name().unwrap_or_default().to_string_lossy();
+
+        let project = catalogue.read(|all| all.project_for_audio(None, &folder, &name));
+        // A card has to keep its files.
+        match project.filter(|_| file.location.is_none()) {
+            Some(project) => self.caller.in_project(catalogue.node(), project),
+            None => self.caller,
+        }
+    }
+
     /// Copies the file into the spool and creates the video. `content` is its hash, if known.
     async fn import(
         &self,
@@ -261,7 +276,7 @@ impl Service {
             intake: ready.intake.clone().map(Box::new),
             ..Begin::default()
         };
-        let opened = self.handle.begin(self.caller, begin).await?;
+        let opened = self.handle.begin(self.caller_for(ready), begin).await?;
         let live = opened.live;
         let is_resumed = live.session().received_bytes() > 0;
         if is_resumed && content.is_none() {

@@ -132,6 +132,11 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     world.apply(None, Command::Users(restrict)).unwrap();
     assert_eq!(named(&world, EDITOR), Some(project(1)));
     assert_eq!(named(&world, REVIEWER), None);
+
+    let of_audio = |folder, name| world.catalog.project_for_audio(None, folder, name);
+    assert_eq!(of_audio("renders", "sh010.WAV"), Some(project(1)));
+    assert_eq!(of_audio("renders", "sh020.wav"), None);
+    assert_eq!(of_audio("other", "sh010.wav"), None);
 }
 
 #[test]

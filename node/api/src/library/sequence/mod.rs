@@ -30,6 +30,7 @@ use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::new_id;
 use crate::state::Api;
+use crate::upload::project::names_destination;
 
 /// Find or create an image sequence
 ///
@@ -71,7 +72,8 @@ pub(crate) async fn open(
         .collect();
     let caller = caller.in_project(api.catalog.node(), project);
     let project = api.catalog.read(|all| {
-        let names_project = request.project.is_some();
+        let into = request.intake.as_ref().and_then(|it| it.destination.into);
+        let names_project = names_destination(request.project, into);
         all.project_for_upload(caller, names_project, &request.folder, &selection.pattern)
     });
     let project = project.ok_or_else(|| {

@@ -26,6 +26,7 @@ use tokio::time::Instant;
 use crate::access::permissions::Access;
 use crate::state::Api;
 use crate::upload::card_match::matcher;
+use crate::upload::project::names_destination;
 
 /// How long one plan waits for the frame lists of sequences that have just arrived by another path.
 const INDEXED_WITHIN: Duration = Duration::from_secs(5);
@@ -43,6 +44,8 @@ pub(super) struct ProjectLibrary {
     pub(super) sampled_paths: BTreeSet<String>,
     /// The candidates of each shot.
     sequences: Vec<Vec<StoredSequence>>,
+    /// The indexes of the shots that have left `project` for a restricted one.
+    pub(super) restricted_shots: Vec<usize>,
 }
 
 impl ProjectLibrary {
@@ -55,6 +58,7 @@ impl ProjectLibrary {
             card: None,
             sampled_paths: BTreeSet::new(),
             sequences: Vec::new(),
+            restricted_shots: Vec::new(),
         }
     }
 
@@ -72,17 +76,21 @@ impl ProjectLibrary {
         }
 
         let projects = self.projects_of_shots(caller, request, draft);
-        let has_only_shots = request.options.pattern.is_some()
-            || (request.listing.name.is_some() && draft.card_name.is_none());
-        if has_only_shots
-            && let Some(&first) = projects.first()
-            && projects.iter().all(|project| *project == first)
+        if draft.has_only_shots()
+            && let Some(&Some(first)) = projects.first()
+            && projects.iter().all(|project| *project == Some(first))
         {
             self.project = first;
         }
 
         let deadline = Instant::now() + INDEXED_WITHIN;
         for (index, project) in projects.into_iter().enumerate() {
+            let is_restricted = |id| self.api.catalog.read(|all| all.is_restricted(id));
+            if project.is_none_or(|id| id != self.project && is_restricted(id)) {
+                self.restricted_shots.push(index);
+            }
+
+            let project = project.unwrap_or(self.project);
             let (videos, is_exact) = self.candidates(draft, index, project);
             let mut found = Vec::new();
             for video in videos {
@@ -208,21 +216,20 @@ impl ProjectLibrary {
         self.card = Some((StoredCard { id, key, paths }, manifest.name));
     }
 
-    /// Frames can follow a shot that was moved to another project.
+    /// Frames can follow a shot that was moved to another project. `None` for a shot that refuses
+    /// them, which is reported when it is opened.
     fn projects_of_shots(
         &self,
         caller: Caller,
         request: &IngestRequest,
         draft: &Draft,
-    ) -> Vec<ProjectId> {
-        let names_project = request.project.is_some() || request.options.into.is_some();
+    ) -> Vec<Option<ProjectId>> {
+        let names_project = names_destination(request.project, request.options.into);
         let shots = draft.shots.iter().zip(&draft.plan.shots);
         shots
             .map(|(shot, planned)| {
                 self.api.catalog.read(|all| {
-                    // Opening the shot reports a refusal.
                     all.project_for_upload(caller, names_project, &planned.folder, &shot.pattern)
-                        .unwrap_or(self.project)
                 })
             })
             .collect()

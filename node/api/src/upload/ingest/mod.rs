@@ -99,6 +99,9 @@ async fn plan(
     let listing = request.listing;
     let planned = blocking(move || {
         draft.compare(&listing, &library);
+        for &shot in &library.restricted_shots {
+            draft.withhold_files_beside(&listing, shot);
+        }
         Planned {
             listing,
             draft,
