@@ -18,7 +18,7 @@ export function ProjectPicker() {
   const [opened, setOpened] = useState(uploadTarget.into);
   const into = project === chosen ? opened : null;
   const path = useFolder(into && project, into).data?.folder.path;
-  useLayoutEffect(() => setDestination(project, into, path, into === null), [project, into, path]);
+  useLayoutEffect(() => setDestination(project, into, path), [project, into, path]);
 
   const choose = (id: string) => {
     setChosen(id);

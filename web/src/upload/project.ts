@@ -2,15 +2,12 @@
 
 import type { Me } from "../api/types";
 import { hasRole } from "../access/projectRole";
-import { DEFAULT_PROJECT } from "../library/folders/projects";
 
 export interface UploadOptions {
   /** Without one, a user who can upload to several projects is asked. */
   project: string | null;
   /** The folder; `null` for the project's top folder. */
   into: string | null;
-  /** Whether frames follow a shot that was moved to another project, if `project` is the default one. */
-  followsShots: boolean;
   findsSequences: boolean;
   /** The first frame number of video files; 0 for none. */
   firstFrame: number;
@@ -25,29 +22,20 @@ export const uploadTarget: UploadOptions & {
 } = {
   project: null,
   into: null,
-  followsShots: false,
   findsSequences: true,
   firstFrame: 0,
   importSubtitles: null,
 };
 
 /** The folder link that files are being dropped on. The page's drop handler runs next, and clears it. */
-export const dropTarget: { folder: Pick<UploadOptions, "project" | "into" | "followsShots"> | null } = {
-  folder: null,
-};
+export const dropTarget: { folder: Pick<UploadOptions, "project" | "into"> | null } = { folder: null };
 
 export const isSubtitleFile = (name: string) => /\.(srt|vtt)$/i.test(name);
 
-export function setDestination(
-  project: string | null,
-  folder: string | null = null,
-  path?: string | null,
-  followsShots = false,
-) {
+export function setDestination(project: string | null, folder: string | null = null, path?: string | null) {
   uploadTarget.project = project;
   uploadTarget.into = project && folder !== project ? folder : null;
   uploadTarget.path = path;
-  uploadTarget.followsShots = followsShots;
 }
 
 /** A copy of the current options, which doesn't change if the user opens another page during the upload. */
@@ -59,11 +47,4 @@ export function uploadOptions(): UploadOptions {
 /** The projects that the user can upload to. */
 export function uploadProjects(me: Me | undefined): Me["projects"] {
   return me?.projects.filter(({ id }) => hasRole(me, "editor", id)) ?? [];
-}
-
-/** The project that the node chooses for this user: the library, or their only project. It is unknown without users. */
-export function defaultProject(me: Me | undefined): string | undefined {
-  const ids = uploadProjects(me).map(({ id }) => id);
-  if (!me?.has_people) return undefined;
-  return ids.length === 1 ? ids[0] : ids.find((id) => id === DEFAULT_PROJECT.id);
 }

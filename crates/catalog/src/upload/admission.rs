@@ -14,11 +14,12 @@ pub const PROJECT_REQUIRED: &str =
     "you can upload to several projects, so choose one with `--project`, or `project` in the API";
 
 impl Catalog {
-    /// Whether an account has no default project for uploads: it can edit several, but not the library.
+    /// Whether an account has no default project for uploads, because it can edit several. An API
+    /// token keeps the library as its default, so that a new project stops no pipeline.
     pub fn must_name_project(&self, permissions: &Permissions) -> bool {
         let can_edit = |id: &ProjectId| self.permits(permissions, Permission::Edit, *id);
         let open = self.projects().filter(|project| !project.is_closed);
-        !can_edit(&ProjectId::LIBRARY)
+        (permissions.user.is_some() || !can_edit(&ProjectId::LIBRARY))
             && open.map(|project| project.id).filter(can_edit).count() > 1
     }
 

@@ -147,6 +147,46 @@ async fn an_editor_of_several_projects_has_to_name_one() {
     node.users(commands::set_member(other, user("editor"), role))
         .await;
     plan().await.check_problem(422, "project_required");
+
+    // The library is no exception.
+    let by_admin = node.by("admin", "POST", "/api/v1/ingest/plan", &body).await;
+    by_admin.check_problem(422, "project_required");
+}
+
+#[tokio::test]
+async fn the_files_beside_a_restricted_shot_stay_out_of_its_old_project() {
+    let node = Node::new().await;
+    let shot = node.empty_shot("/mnt/Coast").await;
+    node.add_users().await;
+    node.users(commands::move_video(shot, test_project())).await;
+    let role = Some(protocol::role::AccessLevel::Manager);
+    node.users(commands::set_member(test_project(), user("admin"), role))
+        .await;
+    let path = format!("/api/v1/projects/{}", test_project());
+    let restricted = node
+        .by("admin", "PATCH", &path, r#"{"is_restricted":true}"#)
+        .await;
+    assert_eq!(restricted.status, StatusCode::OK, "{:?}", restricted.body);
+
+    let plan = async |names: &[&str]| {
+        let files: Vec<_> = names.iter().map(|name| (*name, *name)).collect();
+        let mut body = request(&files);
+        body["project"] = json!(ProjectId::LIBRARY);
+        let answer = node
+            .by("admin", "POST", "/api/v1/ingest/prepare", &body.to_string())
+            .await;
+        let plan: IngestPlan = answer.json();
+        let reasons = plan.files.iter().map(|file| file.reason.as_deref());
+        let withheld: Vec<bool> = reasons.map(|it| it == Some("restricted_shot")).collect();
+        (plan.project, withheld)
+    };
+
+    let names = ["sh010.1001.exr", "sh010.wav", "notes.txt", "other/a.mov"];
+    assert_eq!(plan(&names[..2]).await, (test_project(), vec![false; 2]));
+    assert_eq!(
+        plan(&names).await,
+        (ProjectId::LIBRARY, vec![false, true, true, false])
+    );
 }
 
 #[tokio::test]

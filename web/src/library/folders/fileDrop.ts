@@ -8,7 +8,7 @@ import type { Drop } from "../sidebar/drag";
 export const fileDrop = ({ project, id }: ProjectFolder): Drop => ({
   type: "Files",
   onDrop: () => {
-    dropTarget.folder = { project, into: id === project ? null : id, followsShots: false };
+    dropTarget.folder = { project, into: id === project ? null : id };
   },
 });
 
@@ -16,6 +16,6 @@ export const fileDrop = ({ project, id }: ProjectFolder): Drop => ({
 export const LIBRARY_DROP: Drop = {
   type: "Files",
   onDrop: () => {
-    dropTarget.folder = { project: null, into: null, followsShots: false };
+    dropTarget.folder = { project: null, into: null };
   },
 };

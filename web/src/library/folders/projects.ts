@@ -2,7 +2,7 @@
 
 import type { Me } from "../../api/types";
 
-export const DEFAULT_PROJECT: Me["projects"][number] = {
+const DEFAULT_PROJECT: Me["projects"][number] = {
   id: "00000000-0000-0000-0000-000000000000",
   name: "Library",
   level: "manager",

@@ -6,7 +6,7 @@ import { messageOf } from "../../lib/errors";
 import { finishTrashing } from "../../lib/undoableDelete";
 import { fetchFolder } from "../../library/folders/queries";
 import { applyFirstFrame } from "../firstFrame";
-import { defaultProject, uploadProjects } from "../project";
+import { uploadProjects } from "../project";
 import { addFinished, addJobs, type Job } from "../queue/queue";
 import { changingFrames } from "../sequence/settle";
 import { isRetryable, retryDelayMs } from "../session";
@@ -54,7 +54,7 @@ export function retryIngest(ingest: Ingest) {
 /** Continues all ingests that are waiting for a project. */
 export function chooseProject(project: string) {
   for (const ingest of ingests().filter(({ phase }) => phase === "asking"))
-    void runIngest({ ...ingest, options: { ...ingest.options, project, followsShots: true } });
+    void runIngest({ ...ingest, options: { ...ingest.options, project } });
 }
 
 function runIngest(ingest: Ingest) {
@@ -65,7 +65,7 @@ function runIngest(ingest: Ingest) {
 /** Like an upload, an ingest is retried for as long as the node is unreachable. */
 async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Promise<void>) {
   const { key } = ingest;
-  const { project, followsShots } = ingest.options;
+  const { project } = ingest.options;
   const report: Report = (status) => {
     const current = ingests().find((each) => each.key === key);
     if (!current) throw new Error("The ingest was cancelled.");
@@ -86,11 +86,9 @@ async function runInTurn(ingest: Ingest, waitForTurn: (onWait: () => void) => Pr
       // A video whose deletion can still be undone would count as stored, and then go to the trash.
       await finishTrashing();
 
-      // Shots follow only if the request names no project, and the node then uses the default one for the rest.
-      const isDefault = followsShots && project === defaultProject(await fetchMe());
       const own = await ownFolder(ingest);
       const into = own ? (own.ancestors.slice(1).at(-1) ?? null) : ingest.options.into;
-      const options = { ...ingest.options, project: isDefault ? null : project, into };
+      const options = { ...ingest.options, into };
       const listing = await withoutSystemFolders(ingest.listing, options);
       const onProgress = progress(report, UPLOAD.comparing);
       const conflicts = ingest.replaces ? [] : await conflictingShots(listing, options, onProgress);
