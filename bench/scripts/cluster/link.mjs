@@ -409,7 +409,7 @@ async function fast() {
     `${about(down, up)}${(up.seconds / down.seconds).toFixed(2)} (${mbit(down)} / ${mbit(up)} Mbit/s)`;
 
   const [down, up] = await withoutLocalNode("lyon", async () => {
-    const up = await time(inLyon(berlinNode, "upload", file), "berlin", 2 * options.limit);
+    const up = await time(inLyon(berlinNode, "upload", file, "--project", "Library"), "berlin", 2 * options.limit);
     // This finishes an upload that was stopped. The second copy must not compete with the download for the CPU.
     await cluster.cli("upload", file, "--wait", "--wait-safe");
     return [await time(downloadFromBerlin("fast.mp4"), "lyon", 2 * options.limit), up];

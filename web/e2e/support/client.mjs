@@ -10,6 +10,15 @@ export const BINARY = resolve(
   process.env.REELMESH ?? resolve(import.meta.dirname, "../../../target/debug/reelmesh"),
 );
 
+const LIBRARY = "00000000-0000-0000-0000-000000000000";
+
+/** A user of several projects has to name one. */
+function libraryUpload(name, length, body) {
+  const request = uploadRequest(name, length, body);
+  request.headers["upload-metadata"] += `,project ${btoa(LIBRARY)}`;
+  return request;
+}
+
 /** Paths are relative to `/api/v1`. A request that fails throws an error. */
 export class Client {
   /** `session` is the session cookie of a user, if the node has users. */
@@ -44,13 +53,13 @@ export class Client {
   /** Uploads a file and returns the id of the video. */
   async upload(file, name = basename(file)) {
     const body = readFileSync(file);
-    const response = await this.request("/uploads", uploadRequest(name, body.length, body));
+    const response = await this.request("/uploads", libraryUpload(name, body.length, body));
     return response.headers.get("reelmesh-video-id");
   }
 
   /** Starts an upload without sending data. The library lists it as a video that is uploading. */
   async startUpload(name) {
-    await this.request("/uploads", uploadRequest(name, 1000));
+    await this.request("/uploads", libraryUpload(name, 1000));
   }
 
   /** Waits until a video has a status, and returns the video. */

@@ -74,6 +74,7 @@ export async function addLongNames(node) {
       watermarked: await api.post("/shares", { ...shared, watermark: true }),
       ended: await api.post("/shares", shared),
       upload: await api.post("/upload-links", {
+        project: main.project,
         title: name,
         message: name,
         expires_at: new Date(Date.now() + 9e8),

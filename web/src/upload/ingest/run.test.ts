@@ -148,45 +148,13 @@ it("numbers a folder that is kept beside another", () => {
 });
 
 it("asks for the project before it records anything", async () => {
-  responses = [ME, ME, plan([{ action: "send" }])];
+  responses = [ME, plan([{ action: "send" }])];
   await drop([file("a.mov")], null);
   expect([ingests()[0]?.phase, requests.length]).toEqual(["asking", 1]);
 
   chooseProject("B");
   await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
-  expect(requests[2]?.body).toMatchObject({ project: "B" });
-});
-
-it.each([
-  [LIBRARY, null],
-  ["B", "B"],
-])(
-  "lets a moved shot keep its project unless another than the default is chosen: %s",
-  async (chosen, project) => {
-    responses = [
-      ME,
-      ME,
-      plan([frame(1, "send")], { project: chosen, shots: [SHOT] }),
-      { video: "v", is_new: true },
-    ];
-    await drop([file("a.1.dpx")], null);
-    chooseProject(chosen);
-    await vi.waitFor(() => expect(ingests()[0]?.phase).toBe("queued"));
-
-    await openShot(queued.jobs[0]?.shot as Shot, () => undefined);
-    expect(requests.slice(2)).toMatchObject([
-      { body: { project } },
-      { path: "/sequences", body: { project } },
-    ]);
-  },
-);
-
-it("lets shots follow from the Upload page's default project, without asking", async () => {
-  responses = [ME, plan([]), plan([])];
-  setDestination(LIBRARY, null, null, true);
-  const listing = { name: "Day", files: [], unreadable: [], emptyFolders: [], isMixed: false };
-  await startIngest({ listing, options: uploadOptions() });
-  expect(requests[2]).toMatchObject({ path: "/ingest/prepare", body: { project: null } });
+  expect(requests[1]?.body).toMatchObject({ project: "B" });
 });
 
 it("retries while the node is unavailable, and reports a refusal", async () => {

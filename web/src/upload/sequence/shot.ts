@@ -22,7 +22,7 @@ export interface Shot extends Body<"PlannedShot"> {
 /** Finds or creates the sequence. `replaces` is whether the user must first agree to replace some of its frames. */
 export async function openShot(shot: Shot, onProgress: () => void) {
   const { pattern, folder, plan, options } = shot;
-  // Without a project, a new version follows its shot, which may have moved to a restricted one.
+  // Not the plan's project: the node decides whether the shot follows an earlier one that was moved.
   const body = { pattern, folder, project: options.project, intake: intakeOf(plan, shot) };
   const { video, is_new } =
     shot.is_duplicate && shot.video
