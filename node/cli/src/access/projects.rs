@@ -17,7 +17,6 @@ use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
 use crate::review::active_links::Links;
 use crate::storage::kept_copies;
-use crate::storage::restriction;
 use crate::{Error, Kind, Shared, examples, progress, table};
 
 #[derive(Debug, clap::Args)]
@@ -77,6 +76,9 @@ enum Projects {
         dry_run: bool,
     },
     /// Restrict a project, hiding it from administrators who are not members.
+    ///
+    /// The project gets its own copy of each backup policy for all projects, which its managers can
+    /// disable. Its files are removed from the delivery folders that don't name it.
     #[command(alias = "seal", after_help = examples!("projects restrict Documentary"))]
     Restrict {
         /// Name or ID of the project.
@@ -513,16 +515,8 @@ async fn move_videos(
 }
 
 async fn restrict(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
-    // Afterwards, an administrator who isn't a member can't see the project's own policies.
-    let project = find_project(client, name).await?;
-    let warning = Box::pin(restriction::warning(client, project.id, &project.name)).await;
-
-    let done = "Restricted project {}. Administrators can see it only if they are members.";
-    set(shared, client, name, &restricted(true), done).await?;
-    for line in &warning {
-        progress::print_notice(&table::printable(line));
-    }
-    Ok(())
+    let done = "Restricted project {}. Administrators can see it only if they are members. Any backup continues, and its files leave the delivery folders for all projects.";
+    set(shared, client, name, &restricted(true), done).await
 }
 
 fn restricted(is_restricted: bool) -> ProjectChange {

@@ -87,7 +87,9 @@ impl Permissions {
 impl Catalog {
     /// The permissions of an account.
     pub fn permissions(&self, account: &BlobHash) -> Permissions {
-        if !self.has_users() {
+        // Without users, a manager's token stands in for the administrator.
+        let scope = self.accounts.get(account).and_then(|found| found.scope());
+        if !self.has_users() && scope.is_none_or(|scope| scope.role.is_none()) {
             return Permissions {
                 account: Some(*account),
                 ..Permissions::ALL
