@@ -16,9 +16,11 @@ use node_cli::cluster::findings::{self, Finding, Severity};
 use node_cli::cluster::nodes::describe_level;
 use node_cli::{Error, Kind, Shared};
 use node_storage::origin::check::{Outcome, Step};
+use protocol::format_level::FormatLevel;
 use rustix::process::geteuid;
 use serde::Deserialize;
 
+use super::upgrade_preview::{self, Records};
 use super::{machine, origin};
 use crate::app;
 
@@ -67,7 +69,7 @@ pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
         steps.push(step);
     })
     .await;
-    for step in cluster(&client, running).await {
+    for step in cluster(&client, &config, running).await {
         origin::print_step(shared, &step);
         steps.push(step);
     }
@@ -177,7 +179,7 @@ pub(super) fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// Checks the running node and the other nodes that it knows.
-async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
+async fn cluster(client: &Client, config: &Config, running: Option<Readiness>) -> Vec<Step> {
     let step = |name, outcome, seen: String, hint: Option<String>| Step {
         name,
         outcome,
@@ -222,6 +224,19 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
                 let sentence = describe_level(&level, now());
                 if !sentence.is_empty() {
                     steps.push(step("level", Outcome::Ok, sentence, None));
+                }
+                if level.level < FormatLevel::NEWEST {
+                    steps.extend(match Box::pin(Records::fetch(client)).await {
+                        Ok(records) => upgrade_preview::changes(config, &records)
+                            .into_iter()
+                            .map(|it| {
+                                step("upgrade", Outcome::Warning, it.problem, Some(it.remedy))
+                            })
+                            .collect(),
+                        Err(error) => {
+                            vec![step("upgrade", Outcome::Skipped, error.to_string(), None)]
+                        }
+                    });
                 }
             }
             for node in &page.items {

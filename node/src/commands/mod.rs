@@ -20,6 +20,7 @@ mod serve;
 mod setup;
 #[cfg(test)]
 mod tests;
+mod upgrade_preview;
 mod work;
 mod worker;
 
