@@ -164,7 +164,7 @@ async fn the_files_beside_a_restricted_shot_stay_out_of_its_old_project() {
         .await;
     let path = format!("/api/v1/projects/{}", test_project());
     let restricted = node
-        .by("admin", "PATCH", &path, r#"{"is_restricted":true}"#)
+        .by("admin", "PATCH", &path, r#"{"is_sealed":true}"#)
         .await;
     assert_eq!(restricted.status, StatusCode::OK, "{:?}", restricted.body);
 

@@ -40,8 +40,8 @@ fn boxes_of_the_sample_entry() {
 #[test]
 fn dolby_vision_without_a_base_layer_is_refused() {
     let video = video("a.mp4", "").with_box(b"dvcC", &[1, 0, 5 << 1, 0x0d, 0]);
-    let error = crate::render::probe(&video.path).unwrap_err();
-    assert!(error.contains("profile 5"), "{error}");
+    let error = crate::probe::probe(&video.path).unwrap_err();
+    assert!(error.message.contains("profile 5"), "{error:?}");
 }
 
 #[test]
