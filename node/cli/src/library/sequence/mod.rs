@@ -290,6 +290,6 @@ pub(crate) fn print_warnings(video: &Video) {
 #[expect(clippy::print_stderr, reason = "a warning beside the output")]
 pub(crate) fn warn_of_move() {
     eprintln!(
-        "Warning: uploads of new frames and versions follow a moved image sequence only if the uploader is an editor in its new project, and --project doesn't name the old one. Otherwise, they create a video in the old project."
+        "Warning: uploads of new frames and versions follow a moved image sequence only if its new project is restricted, or if the uploader is an editor there and --project is omitted or Library. Otherwise, they create a video in the old project."
     );
 }
