@@ -260,7 +260,7 @@ impl Catalog {
         let (Some(project), Some(owner)) = (project, self.owner(video)) else {
             return true;
         };
-        !self.has_users() || self.permits(&self.permissions(&owner), Permission::Edit, project)
+        self.permits(&self.permissions(&owner), Permission::Edit, project)
     }
 
     pub(super) fn abort_upload(

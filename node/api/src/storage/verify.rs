@@ -130,7 +130,7 @@ fn prepare(
     } else if request.node.is_none() && request.archive.is_none() {
         let detail = "Give a `selection`, a `node` or an `archive`.";
         return Err(Error::bad_request("bad_selection", detail));
-    } else if access.0.is_admin || !api.catalog.read(Catalog::has_users) {
+    } else if access.0.is_admin {
         all_originals(api)
     } else {
         let detail = "Only administrators can verify a whole node or archive.";

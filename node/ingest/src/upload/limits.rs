@@ -193,14 +193,17 @@ impl Handle {
     ) -> Result<Caller, Error> {
         let catalogue = &self.inner().catalogue;
         self.check_member()?;
+        if owner.is_none() && self.requires_account() {
+            return Err(Error::Unauthorized);
+        }
         let trusted_for = Duration::from(self.options().access_while_disconnected);
         if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_users) {
             return Err(Error::OutOfContact);
         }
         let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
-            let owner = owner.filter(|_| catalogue.has_users());
             let permissions = owner.map_or(Permissions::ALL, |owner| catalogue.permissions(&owner));
+            let owner = owner.filter(|_| catalogue.has_users() || !permissions.is_admin);
             if let Some(project) = project
                 && !(catalogue.project(project).is_some() && permissions.sees(project))
             {

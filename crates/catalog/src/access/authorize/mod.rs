@@ -204,10 +204,10 @@ impl Catalog {
                 return self.check_guest_permissions(review_link, guest, authorization);
             }
         };
-        if !self.has_users() {
+        let permissions = self.permissions(&account);
+        if !self.has_users() && permissions.is_admin {
             return Ok(());
         }
-        let permissions = self.permissions(&account);
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
             Requirement::Node => !rules.has_safeguards(),
@@ -300,7 +300,8 @@ impl Catalog {
         let own = permissions
             .account
             .and_then(|account| self.author_with(&account));
-        let is_own = author.is_some() && author == own;
+        // Without users, the comments of tokens have no author.
+        let is_own = author == own && (author.is_some() || !self.has_users());
         let act = if is_own {
             Permission::Comment
         } else {

@@ -177,13 +177,13 @@ pub(crate) async fn authenticate_request(
     if permission == RouteAccess::Machine && local.is_none() {
         return Error::not_local().into_response();
     }
-    if has_users {
-        if let Err(error) = gate.permit(permission, &mut request, &permissions).await {
-            return error.into_response();
-        }
-        if permission == RouteAccess::Admin {
-            local = Some(Local::of_admin());
-        }
+    if (has_users || !permissions.is_admin)
+        && let Err(error) = gate.permit(permission, &mut request, &permissions).await
+    {
+        return error.into_response();
+    }
+    if has_users && permission == RouteAccess::Admin {
+        local = Some(Local::of_admin());
     }
     let is_audited = has_users || (owner.is_some() && gate.catalog.level().audits_tokens());
     let by = is_audited.then(|| Actor {

@@ -101,9 +101,18 @@ impl Node {
 
     async fn token(&self, name: &str, quota: &str) -> String {
         let body = format!(r#"{{"name":"{name}","quota_bytes":{quota}}}"#);
+        self.create_token(&body).await
+    }
+
+    async fn token_with_role(&self, role: &str) -> String {
+        let body = format!(r#"{{"name":"{role}","access":{{"role":"{role}"}}}}"#);
+        self.create_token(&body).await
+    }
+
+    async fn create_token(&self, body: &str) -> String {
         let json = [("content-type", "application/json")];
         let answer = self
-            .ask(SOCKET, "POST /api/v1/api-tokens", &json, &body)
+            .ask(SOCKET, "POST /api/v1/api-tokens", &json, body)
             .await;
         assert_eq!(answer.status(), StatusCode::CREATED);
         let made: NewApiToken = read(answer).await;
@@ -207,6 +216,26 @@ async fn requests_without_a_required_token_are_rejected() {
     assert_eq!(answer.status(), StatusCode::NO_CONTENT);
     let answer = node.ask(FAR, videos, &with, "").await;
     assert_eq!(answer.status(), StatusCode::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn a_token_has_only_its_role_in_a_cluster_without_users() {
+    let node = Node::new(true);
+    for (role, expected) in [
+        ("viewer", [200, 403, 403]),
+        ("editor", [200, 201, 403]),
+        ("manager", [200, 201, 200]),
+    ] {
+        let token = node.token_with_role(role).await;
+        let with = [("authorization", token.as_str())];
+
+        let answers = [
+            node.ask(FAR, "GET /api/v1/videos", &with, "").await,
+            node.upload(&token, role.len()).await,
+            node.ask(FAR, "GET /api/v1/deletions", &with, "").await,
+        ];
+        assert_eq!(answers.map(|it| it.status().as_u16()), expected, "{role}");
+    }
 }
 
 #[tokio::test]

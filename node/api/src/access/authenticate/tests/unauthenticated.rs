@@ -75,7 +75,7 @@ async fn remote_clients_behind_a_local_proxy_are_rejected() {
 #[tokio::test]
 async fn an_api_token_does_not_open_local_routes() {
     let node = Node::new(true);
-    let token = node.token("alice", "null").await;
+    let token = node.token_with_role("manager").await;
     let headers = [PROXIED[0], ("authorization", token.as_str())];
     for line in LOCAL {
         let answer = node.ask("127.0.0.1", line, &headers, "").await;
@@ -109,7 +109,7 @@ async fn a_tokens_changes_are_audited_without_users() {
     let delete = format!("DELETE /api/v1/videos/{video}");
     node.ask(FAR, &delete, &headers, "").await;
 
-    let log: Value = read(node.ask(FAR, "GET /api/v1/trail", &headers, "").await).await;
+    let log: Value = read(node.ask(SOCKET, "GET /api/v1/trail", &[], "").await).await;
     let newest = &log["items"][0];
     assert_eq!(newest["who"], "alice", "{log}");
     assert_eq!(newest["action"], "video.delete");
