@@ -283,6 +283,13 @@ impl NodeId {
     }
 }
 
+impl NodeId {
+    /// Stands for the node's name where a client has not authenticated. No name has this form.
+    pub fn pseudonym(self) -> String {
+        format!("#{self}")
+    }
+}
+
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

@@ -1,5 +1,6 @@
 //! Pure: tells an HTTP client how to reach the node's QUIC endpoint.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
@@ -32,6 +33,18 @@ pub struct Quic {
     /// The QUIC hosts and ports of the other nodes that accept the ticket.
     #[serde(default)]
     pub download_nodes: Vec<String>,
+    /// The nodes' names by their IDs, such as `#2`. If uploads need a token, a node's status over
+    /// QUIC has only the ID.
+    #[serde(default)]
+    pub names: BTreeMap<String, NodeName>,
+}
+
+/// The name and the site of a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NodeName {
+    pub name: String,
+    pub site: String,
 }
 
 impl Quic {

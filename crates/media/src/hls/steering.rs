@@ -32,7 +32,7 @@ pub fn steered(playlist: &str) -> String {
     [head, &tag, rest].concat()
 }
 
-/// Another node: its name, and the host at which players reach it.
+/// Another node: its pathway ID, and the host at which players reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Other {
     pub name: String,

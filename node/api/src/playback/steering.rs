@@ -41,9 +41,10 @@ pub(crate) async fn manifest(State(api): State<Api>, request: Request) -> Respon
                 .filter(|node| node.role != Role::Worker && !node.draining);
             serving
                 .filter_map(|node| {
-                    let (name, host) = beside.iter().find(|(name, _)| *name == node.name)?;
+                    let (_, host) = beside.iter().find(|(name, _)| *name == node.name)?;
                     Some(steering::Other {
-                        name: name.clone(),
+                        // This route needs no token, so it doesn't use the node's name.
+                        name: node.id.to_string(),
                         host: host.clone(),
                     })
                 })

@@ -1,6 +1,6 @@
 //! Uploads across nodes: recommends a node to clients, and finds uploads held by other nodes.
 
-use catalog::cluster::node::Role;
+use catalog::cluster::node::{Node, Role};
 use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
 use node_cluster::node_status;
@@ -64,6 +64,14 @@ impl Handle {
             .map(|peers| peers.statuses.borrow().clone());
         let load = statuses.and_then(|statuses| Some(statuses.get(&me)?.cpu_permille));
         let requires_account = self.requires_account();
+        // The client has not authenticated yet, so it gets no names if accounts are required.
+        let name = |node: &Node| {
+            if requires_account {
+                node.id.pseudonym()
+            } else {
+                node.name.clone()
+            }
+        };
         let outlook = inner.catalogue.read(|catalogue| {
             let node = catalogue.node(me);
             let peers = catalogue
@@ -72,20 +80,21 @@ impl Handle {
                 .filter(|node| !node.address.is_empty() && self.is_up(node.id))
                 .take(PEERS_MAX)
                 .map(|node| PeerAddress {
-                    node: node.name.clone(),
+                    node: name(node),
                     address: node.address.clone(),
                 })
                 .collect();
+            let site = node
+                .filter(|_| !requires_account)
+                .map(|node| node.site.clone());
             NodeUploadStatus {
-                node: node.map(|node| node.name.clone()).unwrap_or_default(),
-                site: node.map(|node| node.site.clone()).unwrap_or_default(),
+                node: node.map(|node| name(node)).unwrap_or_default(),
+                site: site.unwrap_or_default(),
                 free_bytes,
                 uploads: u32::try_from(uploads).unwrap_or(u32::MAX),
                 cpu_permille: load.unwrap_or(0),
                 is_closed: node.is_some_and(|node| node.draining || node.role == Role::Worker),
                 http_port: inner.peers.as_ref().map_or(0, |peers| peers.http_port),
-                // The client has not authenticated yet, so do not disclose the contents of the
-                // library if accounts are required.
                 has_same_size_file: !requires_account && catalogue.has_original_of_size(size_bytes),
                 peers,
             }

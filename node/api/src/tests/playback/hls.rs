@@ -411,7 +411,7 @@ async fn players_learn_the_other_nodes() {
     assert!(text(&node, &subclip).await.contains(manifest));
     let listed = text(&node, manifest).await;
     assert!(
-        listed.contains(r#""PATHWAY-PRIORITY":[".","alpha"]"#),
+        listed.contains(r#""PATHWAY-PRIORITY":[".","1"]"#) && !listed.contains("alpha"),
         "{listed}"
     );
 }

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use api_types::upload::quic::Quic;
+use api_types::upload::quic::{NodeName, Quic};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use node_base::authority;
@@ -56,6 +56,8 @@ pub(crate) struct KnownNodes {
 
 struct Inner {
     server_name: String,
+    /// By the pseudonyms that nodes send instead.
+    names: BTreeMap<String, NodeName>,
     /// HTTP address of the node that supplied the certificate and the upload port.
     page: String,
     /// The same address as it was given, which may include a password.
@@ -248,6 +250,7 @@ impl KnownNodes {
         let tls = tls.map_err(|error| Error::new(Kind::Unreachable, format!("{page}: {error}")))?;
         let inner = Arc::new(Inner {
             server_name: quic.server_name,
+            names: quic.names,
             page,
             base,
             is_fixed,
@@ -420,7 +423,7 @@ impl KnownNodes {
                         .get_mut(&seen.address)
                         .and_then(|entry| entry.seen.as_mut())
                     {
-                        known.outlook = outlook;
+                        known.outlook = self.with_name(outlook);
                     }
                 }
                 Ok(Err(_)) => self.lose(seen),
@@ -435,6 +438,13 @@ impl KnownNodes {
                 entry.is_queried = false;
             }
         }
+    }
+
+    fn with_name(&self, mut status: NodeUploadStatus) -> NodeUploadStatus {
+        if let Some(NodeName { name, site }) = self.inner.names.get(&status.node).cloned() {
+            (status.node, status.site) = (name, site);
+        }
+        status
     }
 
     fn ask_all(&self, size_bytes: u64) {
@@ -481,7 +491,7 @@ impl KnownNodes {
             Ok::<_, ConnectError>(ConnectedNode {
                 address: address.to_owned(),
                 channel: Channel::Quic(connection),
-                outlook,
+                outlook: self.with_name(outlook),
             })
         };
         let seen = tokio::time::timeout_at(deadline, exchange)

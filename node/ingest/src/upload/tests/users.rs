@@ -54,13 +54,17 @@ async fn an_unauthenticated_client_does_not_learn_which_files_exist() {
     let size_bytes = CHUNK + 3;
     let (path, _) = world.file("secret.mov", size_bytes);
     node.upload(&path).await.unwrap();
-    let ana = world.editor(1).await;
+    world.editor(1).await;
+    let ana = world.editor(2).await;
+    let announce = world.catalogue.announce(testkit::cluster::voter(NodeId(1)));
+    announce.await.unwrap();
 
     let connection = node.connect().await;
     let node_status = upload_client::node_status(&connection, size_bytes)
         .await
         .unwrap();
     assert!(!node_status.has_same_size_file);
+    assert_eq!([node_status.node, node_status.site], ["#1", ""]);
     let anonymous = source(&path, None);
     let known = upload_client::known(&connection, &anonymous, |_| ()).await;
     assert_eq!(known.unwrap(), None);
@@ -80,10 +84,12 @@ async fn a_user_cannot_resume_another_users_upload() {
     let world = World::new();
     let node = world.start();
     let (path, _) = world.file("reel.mov", 2 * CHUNK);
+    // The first user is an administrator, who would have to choose a project.
+    world.editor(1).await;
     let (ana, ben, cleo) = (
-        world.editor(1).await,
         world.editor(2).await,
         world.editor(3).await,
+        world.editor(4).await,
     );
     let connection = node.connect().await;
     let open = async |secret| {
