@@ -73,14 +73,14 @@ impl Cluster {
     fn write_config(&self, copies: u32, rest: &str) -> anyhow::Result<String> {
         let folder = self.folder.path().display();
         let mut text = format!(
-            "[cluster]\ncopies = {copies}\n[origin]\nurl = \"file://{folder}/origin\"\nshared = true\n"
+            "[auth]\nrequire_token = false\n[cluster]\ncopies = {copies}\n[origin]\nurl = \"file://{folder}/origin\"\nshared = true\n"
         );
         for (node, member) in (0..).zip(&self.members) {
             let (site, _, address) = member.location();
             writeln!(
                 text,
                 "[[node]]\nname = \"n{node}\"\nsite = \"{site}\"\nrole = \"{}\"\nslots = 0\n\
-                 http = \"0.0.0.0:{}\"\nquic = \"{address}:{}\"\ndata_dir = \"{folder}/n{node}\"",
+                 http = \"0.0.0.0:{}\"\nquic = \"{address}:{}\"\ncertificate = \"\"\ndata_dir = \"{folder}/n{node}\"",
                 member.role,
                 FIRST_HTTP_PORT + node,
                 FIRST_QUIC_PORT + node,

@@ -1,11 +1,19 @@
-//! Keeps binaries that support only format level 1 out of the data folder.
+//! Keeps binaries for format level 1 out of the data folder, and holds up an upgrade from level 6.
 
 use std::fs::{self, File};
 use std::{io, path::Path};
 
+use protocol::format_level::{FormatLevel, FormatLevels};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 
 use crate::app::data_folder::{HELD, LOCK};
+
+/// The format levels that a node supports while its file lacks keys that an administrator has to
+/// choose.
+pub(crate) const LEVELS_WITHOUT_CHOICES: FormatLevels = FormatLevels {
+    newest: FormatLevel::SIXTH,
+    ..FormatLevels::OWN
+};
 
 /// Replaces the lock file by a folder, and returns the locked file in it.
 pub(crate) fn lock_out_first_level(path: &Path) -> io::Result<File> {

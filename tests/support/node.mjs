@@ -158,10 +158,10 @@ export class TestNode {
     });
   }
 
-  /** Waits until the node has tested its encoders, which it does once, at its first start. */
-  async encoders() {
+  /** Waits until the node has tested its encoders, which it does once, at its first start. A worker can't be `asked`. */
+  async encoders(asked = this) {
     const haveEncoders = async () => {
-      const { items } = await fetchJson(`${this.url}/api/v1/nodes`);
+      const { items } = await fetchJson(`${asked.url}/api/v1/nodes`);
       return items.find(({ name }) => name === this.name)?.encoders?.length > 0;
     };
     await until(`${this.name} has encoders`, haveEncoders, 120);
@@ -254,11 +254,23 @@ export class TestCluster {
   }
 }
 
+const isOnNetwork = (address) => !address.startsWith("127.");
+
+/** Nodes on a network or behind a proxy need neither sign-in nor TLS, unless the test sets those keys. */
 const writeConfig = (nodes, settings) => {
-  const sections = nodes.map(
-    ({ name, http, quic, data, role, section }) =>
+  const sections = nodes.map(({ name, http, quic, data, role, section }) => {
+    const isPlain = isOnNetwork(http) && !/^certificate =/m.test(section);
+    return (
       `[[node]]\nname = "${name}"\nhttp = "${http}"\nquic = "${quic}"\ndata_dir = "${data}"\n` +
-      `${role ? `role = "${role}"\n` : ""}${section}`,
-  );
-  writeFileSync(nodes[0].config, [settings, ...sections].join("\n"));
+      `${role ? `role = "${role}"\n` : ""}${isPlain ? 'certificate = ""\n' : ""}${section}`
+    );
+  });
+
+  const addresses = nodes.flatMap(({ http, quic }) => [http, quic]);
+  let head = settings;
+  if ((head.includes("public_url") || addresses.some(isOnNetwork)) && !head.includes("require_token")) {
+    if (!head.includes("[auth]")) head += "\n[auth]";
+    head = head.replace("[auth]", "[auth]\nrequire_token = false");
+  }
+  writeFileSync(nodes[0].config, [head, ...sections].join("\n"));
 };

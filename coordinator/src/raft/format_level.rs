@@ -184,6 +184,11 @@ fn obstacles(
             let program = node.version().program;
             let why = if program.is_empty() {
                 format!("{} has not started yet", node.name)
+            } else if program == env!("CARGO_PKG_VERSION") {
+                format!(
+                    "{} needs keys in cluster.toml; `reelmesh status` lists them",
+                    node.name
+                )
             } else {
                 format!("{} runs {program}, which does not support it", node.name)
             };

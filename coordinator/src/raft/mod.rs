@@ -433,9 +433,16 @@ async fn start(
     let replica = machine.replica();
     let backlog = machine.backlog();
     let links = Links::new(Arc::clone(&network));
-    let raft = Raft::new(node.0, Arc::new(config), links, log.clone(), machine)
-        .await
-        .map_err(|e| failed(&e))?;
+    let raft = Raft::new(
+        node.0,
+        Arc::new(config),
+        links.clone(),
+        log.clone(),
+        machine,
+    )
+    .await
+    .map_err(|e| failed(&e))?;
+    links.forget_former_members(&raft);
     let alone = if raft.is_initialized().await.map_err(|e| failed(&e))? {
         let voters = raft
             .with_raft_state(|state| {

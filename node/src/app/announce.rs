@@ -23,6 +23,8 @@ pub(super) struct Service {
     pub(super) abilities: watch::Receiver<Option<Capabilities>>,
     /// Why the catalogue rejects this node, if it does.
     pub(super) refused: watch::Sender<Option<String>>,
+    /// Whether the node holds up its upgrade, by announcing only the format levels before it.
+    pub(super) holds_level: watch::Receiver<bool>,
 }
 
 impl Service {
@@ -40,6 +42,7 @@ impl Service {
             let mut is_first = true;
             loop {
                 let abilities = self.abilities.borrow_and_update().clone();
+                self.holds_level.mark_unchanged();
                 let is_url_due = self.node.has_catalogue() && !catalog.level().announces_urls();
                 let announced = self.announce(abilities, is_first).await;
                 self.refused.send_replace(match &announced {
@@ -54,6 +57,7 @@ impl Service {
                 is_first = false;
                 tokio::select! {
                     Ok(()) = self.abilities.changed() => {}
+                    Ok(()) = self.holds_level.changed() => {}
                     () = wait_for_rule(&catalog, FormatLevel::announces_urls), if is_url_due => {}
                     // The media service has ended, so nothing more will change.
                     else => std::future::pending::<()>().await,
@@ -76,6 +80,11 @@ impl Service {
         // `apply` may have changed the site since this node started.
         let placed = before.as_ref().filter(|_| !is_first);
         let has_url = self.node.has_catalogue() && self.catalog.level().announces_urls();
+        let levels = if *self.holds_level.borrow() {
+            crate::legacy::LEVELS_WITHOUT_CHOICES
+        } else {
+            FormatLevels::OWN
+        };
         let node = Node {
             id: known,
             name: self.node.name.clone(),
@@ -83,7 +92,7 @@ impl Service {
             role: role(self.node.role),
             version: Version {
                 program: env!("CARGO_PKG_VERSION").to_owned(),
-                levels: FormatLevels::OWN,
+                levels,
             }
             .to_string(),
             slots: self.node.slots.count(self.cores),
@@ -92,7 +101,7 @@ impl Service {
             sandbox: abilities.sandbox,
             draining: before.is_some_and(|node| node.draining),
             address: self.node.peer_address().unwrap_or_default(),
-            no_replica: self.node.catalogue == config::Catalogue::OwnWork,
+            no_replica: !self.node.has_catalogue(),
             url: self.node.page_url().filter(|_| has_url).unwrap_or_default(),
             ..Default::default()
         };

@@ -287,6 +287,9 @@ fn record_join(
 /// Marker file beside the keys, which records that this node has created a Raft log. If that log is
 /// lost, the node must not start with an empty one.
 const LOG_BEGUN: &str = "log-begun";
+/// Replaces [`LOG_BEGUN`] when a worker deletes its log. The cluster's first node must then not
+/// create a cluster again.
+const LOG_DELETED: &str = "log-deleted";
 
 pub(super) fn raft_options(
     node: &config::Node,
@@ -318,7 +321,7 @@ pub(super) fn raft_options(
         promise: Arc::new(move |level| promising.support(level)),
         folder_level: folder.level().context("cannot read the format level")?,
         address: node.peer_address().unwrap_or_default(),
-        bootstrap: identity.is_founder(),
+        bootstrap: identity.is_founder() && !data_dir.join("tls").join(LOG_DELETED).exists(),
         threads: Some(threads.handle()),
         ..raft::Options::new(data_dir, identity.node(), Arc::new(now))
     })
@@ -331,6 +334,17 @@ pub(super) fn mark_log_created(data_dir: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
     durable::replace(&mark, b"", 0o666).with_context(|| format!("cannot write {}", mark.display()))
+}
+
+/// Records that the node deletes its Raft log on purpose.
+pub(super) fn mark_log_deleted(data_dir: &Path) -> anyhow::Result<()> {
+    let tls = data_dir.join("tls");
+    let mark = tls.join(LOG_BEGUN);
+    if !mark.exists() {
+        return Ok(());
+    }
+    durable::rename(&mark, &tls.join(LOG_DELETED))
+        .with_context(|| format!("cannot rename {}", mark.display()))
 }
 
 /// Returns when this node's Raft log was created.

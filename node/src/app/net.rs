@@ -64,18 +64,18 @@ impl Net {
         let mut tls = identity
             .server_config(protocols.concat())
             .context("cannot use this node's keys")?;
-        let public = if node.certificate.as_os_str().is_empty() {
-            None
-        } else {
+        let public = if node.has_tls() {
             let public = if node.has_auto_certificate() {
                 Certificate::default()
             } else {
-                Certificate::open(&node.certificate, &node.private_key)
+                Certificate::open(node.certificate(), &node.private_key)
                     .context("cannot use node.certificate and node.private_key")?
             };
             public.join(&mut tls);
             tls.alpn_protocols.push(HTTP3.to_vec());
             Some(public)
+        } else {
+            None
         };
         let threads = Threads::start().context("cannot start the network threads")?;
         let endpoint =

@@ -87,7 +87,8 @@ pub(super) async fn apply_file(
 
 /// Reads the file and checks that it belongs to this cluster. Also returns its nodes.
 async fn load(catalog: &raft::Handle, file: &Path) -> anyhow::Result<(Config, Vec<NodeSpec>)> {
-    let config = Config::load(Some(file))?;
+    let mut config = Config::load(Some(file))?;
+    super::defaults::keep_open(&mut config, catalog);
     let nodes = node_specs(&config)?;
 
     catalog.linearize().await?;

@@ -320,7 +320,10 @@ impl Service {
         };
         let read = try_blocking(move || Config::load(Some(&path)));
         // The file is missing or incomplete: read it again at the next check.
-        let Ok(Ok(config)) = read.await else { return };
+        let Ok(Ok(mut config)) = read.await else {
+            return;
+        };
+        super::defaults::keep_open(&mut config, &self.catalog);
         // An emptied file must not relax a sign-in policy that only the file has so far.
         if config.outline == Outline::Empty {
             return;

@@ -73,7 +73,6 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
         file: args.machine.config,
         token: args.join_token,
     };
-    let require_token = config.auth.require_token;
     let ended = runtime.block_on(async {
         let data_dir = node.data_dir.clone();
         let app = App::load(config, node, start)
@@ -83,7 +82,7 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
             print_address(url);
         }
         if let Some(url) = app.setup_url() {
-            print_setup_link(&url, require_token);
+            print_setup_link(&url, app.requires_token);
         }
         app.run().await.map_err(super::failure)
     });

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use bincode::{Decode, Encode};
 use futures::future::BoxFuture;
+use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::error::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
@@ -33,7 +34,7 @@ use tracing::{debug, error};
 use super::blocking::blocking;
 use super::storage::record;
 use super::storage::snapshots::SnapshotFile;
-use super::types::{Snapshot, TypeConfig, Vote};
+use super::types::{Raft, Snapshot, TypeConfig, Vote};
 
 /// Destination of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -136,6 +137,7 @@ async fn send<Q: Encode>(
 }
 
 /// Creates openraft's connections to peers.
+#[derive(Clone)]
 pub(super) struct Links {
     network: Arc<dyn Network>,
     acked: Arc<Acked>,
@@ -193,6 +195,20 @@ impl Links {
             network,
             acked: Arc::default(),
         }
+    }
+
+    /// Forgets the acknowledgements of peers that leave the membership, until `raft` stops. A worker
+    /// deletes its log after it has left, and can return with an empty one.
+    pub(super) fn forget_former_members(self, raft: &Raft) {
+        let mut metrics = raft.server_metrics();
+        let acked = self.acked;
+        tokio::spawn(async move {
+            while metrics.changed().await.is_ok() {
+                let members = Arc::clone(&metrics.borrow_watched().membership_config);
+                let mut acked = acked.0.lock().expect("never poisoned");
+                acked.retain(|peer, _| members.membership().get_node(peer).is_some());
+            }
+        });
     }
 }
 

@@ -269,6 +269,13 @@ async fn process_file(
     let removed = applied_rules::removed(&api.catalog, &api.data_dir, &shared).await;
     shared.extend(removed);
     let level = api.catalog.level();
+    // An open cluster keeps its public playback while its upgrade waits for `auth.require_token`.
+    if !level.protects_by_default()
+        && !api.require_token
+        && file.omitted.iter().any(|key| key == "delivery.private")
+    {
+        shared.remove("delivery.private");
+    }
     let report = settings::apply_with(&api.catalog, caller, &shared, roles, mode)
         .await
         .map_err(|error| {

@@ -8,8 +8,10 @@ use super::{Error, Oidc, Span};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Auth {
-    /// Whether the API, the web UI and uploads require an API token.
-    pub require_token: bool,
+    /// Whether the API, the web UI and uploads require an API token. Read it with
+    /// [`super::Config::requires_token`], because the default depends on the addresses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub require_token: Option<bool>,
     /// How long a node that has lost contact with the cluster keeps serving signed-in users.
     pub stale: Span,
     /// How long users can sign in at a node that has lost contact with the cluster; 0 turns this
@@ -48,7 +50,7 @@ impl Auth {
 impl Default for Auth {
     fn default() -> Self {
         Self {
-            require_token: false,
+            require_token: None,
             stale: Span::from_millis(3_600_000),
             offline_sign_in: Span::from_millis(0),
             require_totp: RequireTotp::None,

@@ -58,7 +58,7 @@ impl Config {
         hosts.extend(public.and_then(|url| url.host_str().map(str::to_owned)));
         if hosts.is_empty() {
             return Err(invalid(
-                "it listens on all addresses; list the host names or IP addresses at which users reach it",
+                "it listens on all addresses; list the host names or IP addresses at which users reach it, or set certificate = \"\" for plain HTTP",
             ));
         }
         Names::parse_hosts(&hosts).map_err(|error| invalid(&error.to_string()))

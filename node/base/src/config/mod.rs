@@ -300,7 +300,10 @@ impl Config {
         self.ingest.check()?;
         self.delivery.check()?;
         self.http.check()?;
-        self.https_ca_names()?;
+        // A default certificate is checked when its node starts, because an upgrade doesn't use it.
+        let mut chosen = self.clone();
+        chosen.keep_plain_http();
+        chosen.https_ca_names()?;
         self.oidc.check()?;
         self.limits.check()?;
         self.backup.check(&self.archives)?;

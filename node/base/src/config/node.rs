@@ -1,7 +1,7 @@
 //! `[[node]]`: one machine of the cluster.
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -23,16 +23,18 @@ pub struct Node {
     /// Address at which other nodes reach `quic`.
     pub peer: Peer,
     pub role: Role,
-    /// How much of the catalogue this node stores.
-    pub catalogue: Catalogue,
+    /// How much of the catalogue this node stores; see [`Self::has_catalogue`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub catalogue: Option<Catalogue>,
     /// Folder for all data of this node.
     pub data_dir: PathBuf,
     /// The most that this node's originals can use. `None`: the whole disk.
     pub capacity: Option<ByteSize>,
     pub slots: Slots,
     /// PEM file with the certificate chain for browsers and players, or `auto` for a certificate
-    /// from the cluster. Empty: no TLS and no HTTP/3.
-    pub certificate: PathBuf,
+    /// from the cluster. Empty: no TLS and no HTTP/3. Read it with [`Self::certificate`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate: Option<PathBuf>,
     /// Additional host names and IP addresses for a certificate from the cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub certificate_names: Vec<String>,
@@ -53,11 +55,11 @@ impl Default for Node {
             quic: SocketAddr::from((Ipv4Addr::LOCALHOST, 7443)),
             peer: Peer::Auto,
             role: Role::Voter,
-            catalogue: Catalogue::All,
+            catalogue: None,
             data_dir: PathBuf::from("data"),
             capacity: None,
             slots: Slots::Auto,
-            certificate: PathBuf::new(),
+            certificate: None,
             certificate_names: Vec::new(),
             private_key: PathBuf::new(),
             work: Work::Always,
@@ -91,8 +93,7 @@ impl Node {
                 ),
             ));
         }
-        if !self.has_auto_certificate()
-            && self.certificate.as_os_str().is_empty() != self.private_key.as_os_str().is_empty()
+        if !self.has_auto_certificate() && self.has_tls() == self.private_key.as_os_str().is_empty()
         {
             return Err(Error::invalid(
                 "node.certificate",
@@ -105,7 +106,7 @@ impl Node {
             let problem = address::problem(peer, "\"10.0.0.2:7443\" or \"[fd00::2]:7443\"");
             return Err(Error::invalid("node.peer", problem));
         }
-        if self.catalogue == Catalogue::OwnWork && self.role != Role::Worker {
+        if !self.has_catalogue() && self.role != Role::Worker {
             return Err(Error::invalid(
                 "node.catalogue",
                 format!(
@@ -128,23 +129,34 @@ impl Node {
 
     /// Whether the node has a replica of the whole catalogue, rather than only its own jobs.
     pub fn has_catalogue(&self) -> bool {
-        self.catalogue == Catalogue::All
+        self.catalogue
+            .map_or(self.role != Role::Worker, |kept| kept == Catalogue::All)
+    }
+
+    /// The `certificate` key, or its default: `auto` for a voter or learner on a network.
+    pub fn certificate(&self) -> &Path {
+        let is_auto = self.role != Role::Worker
+            && address::is_on_network(self.http)
+            && self.private_key.as_os_str().is_empty();
+        let default = Path::new(if is_auto { "auto" } else { "" });
+        self.certificate.as_deref().unwrap_or(default)
+    }
+
+    /// Whether the web UI and the API use HTTPS.
+    pub fn has_tls(&self) -> bool {
+        !self.certificate().as_os_str().is_empty()
     }
 
     /// Whether the cluster issues this node's HTTPS certificate. With a `private_key`, `auto` is a
     /// file name, as in older versions.
     pub fn has_auto_certificate(&self) -> bool {
-        self.certificate.as_os_str() == "auto" && self.private_key.as_os_str().is_empty()
+        self.certificate().as_os_str() == "auto" && self.private_key.as_os_str().is_empty()
     }
 
     /// URL of the web UI, or `None` if the configuration does not determine it.
     pub fn page_url(&self) -> Option<String> {
         let host = self.page_host()?;
-        let scheme = if self.certificate.as_os_str().is_empty() {
-            "http"
-        } else {
-            "https"
-        };
+        let scheme = if self.has_tls() { "https" } else { "http" };
         Some(format!("{scheme}://{host}:{}", self.http.port()))
     }
 

@@ -118,6 +118,14 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
     }
     values.retain(|key, _| !shared::KEYS.iter().chain(&APPLIED).any(|live| live == key));
 
+    // The default depends on the role, which changes without a restart.
+    let catalogue = if node.has_catalogue() {
+        "all"
+    } else {
+        "own_work"
+    };
+    values.insert("node.catalogue".to_owned(), json!(catalogue));
+
     // A single node already serves the origin in its data folder.
     if origin.is_in_data_folder() && origin.nodes == [node.name.as_str()] {
         values.remove("origin.nodes");
@@ -227,7 +235,10 @@ mod tests {
         let purge = "role = \"worker\"\n[render]\nkeep_location = true\n[delivery]\npurge_command = [\"x\"]";
         assert_eq!(
             file(purge).restarts(&started, true),
-            [restart("delivery.purge_command", "a")]
+            [
+                restart("delivery.purge_command", "a"),
+                restart("node.catalogue", "b")
+            ]
         );
         let both = restart("render.keep_location", "a, b");
         assert_eq!(file("").restarts(&started, true), [both]);

@@ -96,7 +96,6 @@ pub(crate) fn run(runtime: Runtime, options: &Options) -> anyhow::Result<()> {
         node: config::Node {
             name: options.name.clone().unwrap_or_else(host_name),
             role: config::Role::Worker,
-            catalogue: config::Catalogue::OwnWork,
             peer: config::Peer::Address(String::new()),
             slots: slots::bounded(requested, share.cores, share.total_memory_bytes()),
             yields: YieldPolicy::GivenBack,

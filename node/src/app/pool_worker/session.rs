@@ -131,6 +131,7 @@ impl Session {
         let (jobs, runner) = node_render::Service::new(options, catalog.clone(), originals.clone())
             .context("cannot initialise rendering")?;
         let announce = announce::Service {
+            holds_level: watch::channel(false).1,
             catalog: catalog.clone(),
             node: worker.node.clone(),
             cores: worker.share.cores,

@@ -1,11 +1,12 @@
 //! Builds the state of the HTTP API, and starts the HTTP and QUIC servers.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
-use api_types::upload::quic::Quic;
+use api_types::upload::quic::{NodeName, Quic};
 use catalog::cluster::node::Role;
 use metrics_exporter_prometheus::PrometheusHandle;
 use node_api::cluster::membership::Membership;
@@ -211,7 +212,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         membership: membership(core),
         pages: pages.behind(config.http.public_url.clone()),
         raise_level_after: config.cluster.raise_level_after(),
-        require_token: config.auth.require_token,
+        require_token: config.requires_token(),
         keep_location: config.render.keep_location,
         oidc: oidc::Provider::new(config.oidc.clone()),
         mailer: notify::mailer(config, &environment),
@@ -268,12 +269,22 @@ fn download_tickets(core: &Core) -> anyhow::Result<(download::Tickets, Reading<Q
     };
 
     let (quic, issuer) = (core.net.quic()?, tickets.clone());
+    let catalog = core.catalog.clone();
     let quic = Reading::new(move || Quic {
+        names: catalog.read(node_names),
         download_ticket: issuer.issue(now()),
         download_nodes: other_voters(),
         ..quic.read()
     });
     Ok((tickets, quic))
+}
+
+fn node_names(catalog: &catalog::Catalog) -> BTreeMap<String, NodeName> {
+    let names = catalog.permanent_members().map(|node| {
+        let (name, site) = (node.name.clone(), node.site.clone());
+        (node.id.pseudonym(), NodeName { name, site })
+    });
+    names.collect()
 }
 
 fn membership(core: &Core) -> Reading<Membership> {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use coordinator::raft;
-use node_base::config::shared::Shared;
+use node_base::config::{self, shared::Shared};
 use node_base::runtime::now;
 use node_cluster::format_level;
 use node_cluster::membership::members;
@@ -14,7 +14,7 @@ use tracing::warn;
 
 use super::core::Core;
 use crate::app::services::Services;
-use crate::app::{announce, identity, settings};
+use crate::app::{announce, identity, replica, settings};
 
 pub(crate) struct Cluster {
     /// The cluster-wide settings in this node's configuration file.
@@ -29,6 +29,7 @@ pub(crate) fn start(
     core: &Core,
     config_path: Option<PathBuf>,
     renderer: &node_render::Handle,
+    holds_level: watch::Receiver<bool>,
     services: &mut Services,
 ) -> Cluster {
     let Core {
@@ -39,6 +40,9 @@ pub(crate) fn start(
     } = core;
     services.add_on_replica("members", |stop| members::run(catalog.clone(), stop));
     open_initial_names(core, services);
+    if !core.node.has_catalogue() {
+        delete_replica(core, services);
+    }
     let after = config.cluster.raise_level_after();
     services.add_on_replica("format level", |stop| {
         format_level::run(catalog.clone(), after, stop)
@@ -53,6 +57,7 @@ pub(crate) fn start(
     let announce = announce::Service {
         catalog: catalog.clone(),
         refused,
+        holds_level,
         cores: core.share.cores,
         abilities: renderer.abilities(),
         node: core.node.clone(),
@@ -98,6 +103,24 @@ pub(crate) fn start(
         is_policy_deferred,
         unannounced,
     }
+}
+
+fn delete_replica(core: &Core, services: &mut Services) {
+    let node = config::Node {
+        data_dir: core.data_dir.clone(),
+        ..core.node.clone()
+    };
+    let cluster = core.identity.cluster();
+    let delete = Box::pin(replica::delete(
+        core.catalog.clone(),
+        cluster,
+        core.config.clone(),
+        node,
+    ));
+    services.add("replica deletion", |stop| async move {
+        stop.run_until_cancelled(delete).await;
+        stop.cancelled().await;
+    });
 }
 
 fn open_initial_names(core: &Core, services: &mut Services) {

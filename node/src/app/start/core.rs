@@ -18,6 +18,7 @@ use node_storage::folders::Folders;
 use node_storage::origin::{self, peer::Route};
 use node_storage::renditions::{self, Renditions};
 use protocol::cluster::alpn;
+use protocol::cluster::node_status::Fingerprints;
 use protocol::cluster::origin::{MoveReport, OriginReport};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
@@ -27,7 +28,7 @@ use crate::app::data_folder::DataFolder;
 use crate::app::identity::{mark_log_created, raft_options};
 use crate::app::net::Net;
 use crate::app::services::Services;
-use crate::app::{archives, binary_upgrade, contacts, environment, slots};
+use crate::app::{archives, binary_upgrade, contacts, environment, replica, slots};
 
 /// The configuration and handles that services share.
 pub(crate) struct Core {
@@ -66,6 +67,7 @@ pub(crate) struct Core {
 pub(crate) async fn start(
     mut config: Config,
     node: config::Node,
+    fingerprints: Fingerprints,
     folder: &DataFolder,
     identity: Arc<Identity>,
     services: &mut Services,
@@ -75,7 +77,6 @@ pub(crate) async fn start(
     let (catalog, refusal) =
         start_catalogue(&config, &node, folder, &identity, &net, services).await?;
 
-    let fingerprints = config.fingerprints(&node.name).unwrap_or_default();
     let opener = origin_opener(&config, &node, &data_dir, &catalog, &identity, &net)?;
     let (link, moved) = (
         opener.link.clone(),
@@ -201,19 +202,20 @@ async fn start_catalogue(
 ) -> anyhow::Result<(raft::Handle, node_cluster::RefusalReason)> {
     let (client, refusal) =
         node_cluster::Client::of_node(net.pool(alpn::RAFT)?, Arc::clone(identity));
+    let remote = raft::RemoteOptions {
+        node: identity.node(),
+        cluster: Some(identity.cluster()),
+        clock: Arc::new(now),
+        contacts: contacts::find(folder.path(), config, node),
+        remember: contacts::remember(folder.path()),
+    };
     let (catalog, service) = if node.has_catalogue() {
+        Box::pin(replica::request(folder.path(), remote, client.clone())).await?;
         let opened = open_replica(node, folder, identity, net, client.clone()).await?;
         client.set_configured_addresses(opened.0.read(|it| contacts::configured(config, it)));
         opened
     } else {
-        let options = raft::RemoteOptions {
-            node: identity.node(),
-            cluster: Some(identity.cluster()),
-            clock: Arc::new(now),
-            contacts: contacts::find(folder.path(), config, node),
-            remember: contacts::remember(folder.path()),
-        };
-        raft::open_remote(options, client.clone())
+        raft::open_remote(remote, client.clone())
     };
     services.add_with_timeout("catalogue", raft::STOP_WITHIN, |stop| service.run(stop));
     let exclusion = node_cluster::membership::exclusion::Service::new(
@@ -280,7 +282,7 @@ fn open_blobs(
     let name = if node.has_catalogue() {
         "blobs"
     } else {
-        "fetched"
+        replica::FETCHED
     };
     let root = data_dir.join(name);
 

@@ -126,7 +126,7 @@ fn upload_options(config: &Config) -> upload::Options {
                     .map(|url| url.origin().to_owned()),
             )
             .collect(),
-        require_token: config.auth.require_token,
+        require_token: config.requires_token(),
         access_while_disconnected: config.auth.access_while_disconnected().into(),
     }
 }

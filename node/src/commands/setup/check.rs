@@ -32,7 +32,7 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<ExitCode, Error> {
         Backup::folder_on(&config, &node).map_err(|error| failed(error.to_string()))?;
     }
     if !node.private_key.as_os_str().is_empty() {
-        Certificate::open(&node.certificate, &node.private_key).map_err(|error| {
+        Certificate::open(node.certificate(), &node.private_key).map_err(|error| {
             failed(error.to_string())
                 .hint("copy the certificate and its key to this machine, and let the user reelmesh read them")
         })?;

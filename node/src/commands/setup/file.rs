@@ -110,13 +110,13 @@ pub(super) fn cluster(args: &Args, needs_ipv6: bool) -> Result<String, Error> {
 
     let mut common = Node {
         site: args.site.as_deref().unwrap_or("studio").to_owned(),
-        certificate: "auto".into(),
+        certificate: Some("auto".into()),
         ..Node::default()
     };
     if let (Some(certificate), Some(key)) = (&args.certificate, &args.private_key) {
         check_path("--certificate", certificate, &[])?;
         check_path("--private-key", key, &[])?;
-        common.certificate = certificate.into();
+        common.certificate = Some(certificate.into());
         common.private_key = key.into();
     }
 
@@ -230,12 +230,12 @@ fn section(machine: &Machine, node: &Node, needs_ipv6: bool) -> String {
     set(&mut text, "quic", &format!("{any}:{port}"));
 
     // Without HTTPS, the web UI stays on localhost.
-    if node.role != Role::Worker && !node.certificate.as_os_str().is_empty() {
+    if node.role != Role::Worker && node.has_tls() {
         set(&mut text, "http", &format!("{any}:{}", node.http.port()));
         set(
             &mut text,
             "certificate",
-            &node.certificate.to_string_lossy(),
+            &node.certificate().to_string_lossy(),
         );
         if !node.private_key.as_os_str().is_empty() {
             set(

@@ -118,7 +118,11 @@ fn conflict(args: &Args, config: &Config) -> Option<&'static str> {
         ("--region", &args.region, config.origin.region.clone()),
         ("--site", &args.site, first.site.clone()),
         ("--backups", &args.backups, text(&config.backup.folder)),
-        ("--certificate", &args.certificate, text(&first.certificate)),
+        (
+            "--certificate",
+            &args.certificate,
+            text(first.certificate()),
+        ),
         ("--private-key", &args.private_key, text(&first.private_key)),
     ];
     options
@@ -306,10 +310,10 @@ pub(super) fn notice_for_added(before: &Config, node: &Node) -> Option<&'static 
 /// The features of a new cluster that an existing `node` lacks.
 pub(super) fn missing_features(config: &Config, node: &Node) -> Vec<&'static str> {
     let mut missing = Vec::new();
-    if node.role != Role::Worker && node.certificate.as_os_str().is_empty() {
+    if node.role != Role::Worker && !node.has_tls() {
         missing.push("HTTPS is off on this node. To turn it on, see docs/reference/https.md.");
     }
-    if !config.auth.require_token {
+    if !config.requires_token() {
         missing.push("Sign-in is off unless the cluster has users.");
     }
     missing

@@ -100,7 +100,7 @@ fn a_new_cluster_has_https_sign_in_backups_and_an_odd_number_of_voters() {
         ] {
             let config = config(&format!("--nodes {hosts} --origin {origin}"));
 
-            assert!(config.auth.require_token && config.backup.is_enabled());
+            assert!(config.requires_token() && config.backup.is_enabled());
             assert!(config.nodes.iter().all(Node::has_auto_certificate));
             assert_eq!(
                 config

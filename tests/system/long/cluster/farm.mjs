@@ -32,7 +32,7 @@ const nodes = async () => (await api("nodes")).items;
 
 const workers = [];
 for (let number = 1; number <= given.workers; number += 1) {
-  const section = 'role = "worker"\ncatalogue = "own_work"\nslots = 1\n';
+  const section = 'role = "worker"\nslots = 1\n';
   const worker = await TestNode.in(cluster.folder, program, `w${number}`, { section });
   cluster.nodes.push(worker);
   workers.push(worker);

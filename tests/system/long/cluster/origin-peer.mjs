@@ -72,7 +72,7 @@ async function startCluster(servers, worker) {
 
   await cluster.form();
   if (!worker) cluster.entry = cluster.renderer;
-  await cluster.renderer.encoders();
+  await cluster.renderer.encoders(cluster.nodes[0]);
   return cluster;
 }
 

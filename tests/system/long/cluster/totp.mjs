@@ -28,6 +28,7 @@ const cluster = await TestCluster.create(program, ["north-1", "south-1", "north-
 const [voter, learner, worker] = cluster.nodes;
 learner.role = "learner";
 worker.role = "worker";
+worker.section += '\ncatalogue = "all"';
 await cluster.form();
 
 const cli = (...words) => cluster.run(...words, "--server", voter.url);

@@ -1,5 +1,6 @@
 //! Validates `HOST:PORT` addresses, and explains IPv6 addresses that lack their brackets.
 
+mod exposure;
 mod public_url;
 
 use std::net::{Ipv6Addr, SocketAddr};
@@ -22,6 +23,11 @@ pub(super) fn host_and_port(address: &str) -> Option<(&str, u16)> {
     // `::1` is an address without a port, not the host `:` with port 1.
     let is_valid = !host.contains(':') || without_zone.parse::<Ipv6Addr>().is_ok();
     (is_valid && !host.is_empty() && address.len() <= 255).then_some((host, port))
+}
+
+/// Whether other machines can connect to a socket that listens on `address`.
+pub(super) fn is_on_network(address: SocketAddr) -> bool {
+    !address.ip().to_canonical().is_loopback()
 }
 
 /// Warns about the IPv6 addresses without brackets, whose last group is taken as the port.

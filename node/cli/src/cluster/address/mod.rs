@@ -256,7 +256,7 @@ mod tests {
             "node-2 listens on loopback only",
         );
         let mut mixed = config;
-        mixed.nodes[2].certificate = "/c.pem".into();
+        mixed.nodes[2].certificate = Some("/c.pem".into());
         check(proxy::caddy(&mixed, None, &[]), "node-3 has a certificate");
     }
 }

@@ -68,9 +68,9 @@ fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Ser
     let nodes = serving_nodes(config, site);
     check(&nodes)?;
     let (name, port) = host_and_port(public);
-    let own = nodes.iter().find(|node| has_certificate(node));
+    let own = nodes.iter().find(|node| node.has_tls());
     let mut values = site_values(site);
-    values.keep("open", !config.auth.require_token);
+    values.keep("open", !config.requires_token());
     values.keep("several", nodes.len() > 1);
     values.keep("tls", public.is_https());
     values.keep("plain", !public.is_https());
@@ -85,7 +85,7 @@ fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Ser
     // A proxy on the same machine as a node can use that node's certificate.
     let files = own
         .filter(|node| !node.has_auto_certificate())
-        .map(|node| [&node.certificate, &node.private_key].map(|file| file.display().to_string()));
+        .map(|node| [node.certificate(), &node.private_key].map(|file| file.display().to_string()));
     let pair = files.as_ref().map(|files| files.join(" "));
     values.keep("own-pair", pair.is_some() && public.is_https());
     values.set("pair", pair.filter(|_| public.is_https()));
@@ -102,8 +102,7 @@ fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Ser
 
 /// Fails if a single proxy cannot serve all of these nodes.
 fn check(nodes: &[&Node]) -> Result<(), Error> {
-    let (with, without): (Vec<&Node>, Vec<&Node>) =
-        nodes.iter().partition(|node| has_certificate(node));
+    let (with, without): (Vec<&Node>, Vec<&Node>) = nodes.iter().partition(|node| node.has_tls());
     if let (Some(with), Some(without)) = (with.first(), without.first()) {
         let (with, without) = (&with.name, &without.name);
         let message = format!(
@@ -128,10 +127,6 @@ fn check(nodes: &[&Node]) -> Result<(), Error> {
         ));
     }
     Ok(())
-}
-
-fn has_certificate(node: &Node) -> bool {
-    !node.certificate.as_os_str().is_empty()
 }
 
 /// Host and port at which a proxy reaches `node`.
