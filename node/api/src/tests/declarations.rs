@@ -145,7 +145,7 @@ async fn every_retried_creation_returns_the_first_result() {
         ),
         (
             "/api/v1/upload-links",
-            json!({"title": "Drone", "expires_at": "2999-01-01T00:00:00Z", "limit_bytes": 9}),
+            json!({"title": "Drone", "expires_at": "2999-01-01T00:00:00Z", "limit_bytes": 9, "project": test_project()}),
         ),
         (
             "/api/v1/storage/policies",
