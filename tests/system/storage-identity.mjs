@@ -13,7 +13,7 @@ import { readArguments } from "../support/arguments.mjs";
 import { FarmCluster } from "../support/farm/cluster.mjs";
 import { writeInFolder } from "../support/files.mjs";
 import { jsonLines, temporaryFolder } from "../support/process.mjs";
-import { folderSection } from "../support/storage/archives.mjs";
+import { folderSection, ONE_ARCHIVE } from "../support/storage/archives.mjs";
 import { Steps } from "../support/storage/steps.mjs";
 import { untilPasses } from "../support/wait.mjs";
 
@@ -22,7 +22,7 @@ const LIMIT_SECONDS = 90;
 
 const work = temporaryFolder("storage-identity");
 const nas = join(work, "nas");
-const settings = `[limits]\ndisk_reserve = "1MiB"\n${folderSection("nas", nas)}`;
+const settings = `${ONE_ARCHIVE}\n[limits]\ndisk_reserve = "1MiB"\n${folderSection("nas", nas)}`;
 const cluster = await FarmCluster.create(program, ["one", "two"], settings);
 cluster.node("two").role = "learner";
 await cluster.form();

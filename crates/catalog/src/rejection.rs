@@ -153,7 +153,7 @@ pub enum Reason {
     CatalogueAhead(Timestamp) = 41,
     #[since(5)]
     #[error(
-        "the archive can't be removed, because originals depend on it: {0}. Copy them with `reelmesh archives drain`, or add `--lost` if the archive is permanently gone"
+        "the archive can't be removed, because originals depend on it: {0}. Copy them with `reelmesh archives drain` until `cluster.archive_copies` other archives have them, or add `--lost` if the archive is permanently gone"
     )]
     ArchiveNeeded(u64) = 42,
     #[since(5)]

@@ -87,7 +87,7 @@ pub fn check_omitted(catalog: &Catalog, file: &Shared, omitted: &[String]) -> Re
     let Ok((reset, _)) = shared::change(catalog.settings(), &defaults) else {
         return Ok(());
     };
-    match &loosened(catalog.settings(), &reset)[..] {
+    match &loosened(catalog.level(), catalog.settings(), &reset)[..] {
         [] => Ok(()),
         changes => Err(Error::Loosens(changes.join(", "))),
     }

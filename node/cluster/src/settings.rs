@@ -181,7 +181,7 @@ pub async fn apply_with(
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
     let (lazy, has_sites) = (settings.ladder.lazy, !settings.sites.is_empty());
     let sign_in = settings.sign_in;
-    let warnings: Vec<String> = loosened(&before, &settings)
+    let warnings: Vec<String> = loosened(catalog.level(), &before, &settings)
         .iter()
         .map(|change| format!("The file loosens {change}."))
         .collect();

@@ -60,7 +60,8 @@ pub struct Settings {
     /// The sites that have a `[[site]]` section, sorted by name.
     #[since(3)]
     pub sites: Vec<Site>,
-    /// The archives that must have an original before the nodes' copies are removed; `None` is 1.
+    /// The archives that must have an original before the nodes' copies are removed; `None` is its
+    /// project's number of copies.
     #[since(4)]
     pub archive_copies: Option<u32>,
     #[since(5)]

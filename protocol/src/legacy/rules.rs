@@ -350,6 +350,13 @@ rules! {
     disables_with_creator = 7,
     /// A guest's MP4 of a video with a LUT or a grade is rendered with them.
     renders_guest_downloads = 7,
+    /// A node on a network requires sign-in and TLS, and a worker has no replica, unless a key says
+    /// otherwise.
+    protects_by_default = 7,
+    /// Without `cluster.archive_copies`, an original needs as many archives as its project has copies.
+    archives_follow_copies = 7,
+    /// Restricting a project gives it a copy of each backup policy for all projects.
+    inherits_backup_policies = 7,
 }
 
 impl FormatLevel {

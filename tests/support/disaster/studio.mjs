@@ -6,7 +6,7 @@ import { seeded } from "../chance.mjs";
 import { TestCluster } from "../node.mjs";
 import { choosePassword } from "../people.mjs";
 import { jsonLines, run } from "../process.mjs";
-import { folderSection } from "../storage/archives.mjs";
+import { folderSection, ONE_ARCHIVE } from "../storage/archives.mjs";
 import { pause, untilPasses } from "../wait.mjs";
 import { Clock, DAY_MS, killNode } from "./clock.mjs";
 import { missingFrom } from "./disks.mjs";
@@ -150,7 +150,8 @@ export class Studio {
   /** The settings without the origin and the backups, which a clone must not share. */
   get settings() {
     const limits = `[limits]\ndisk_reserve = "16MiB"\ntrash = "${TRASH_DAYS}d"\n[render]\nhardware = "never"`;
-    return [limits, ...this.archives.map((name) => folderSection(name, this.path(name)))].join("\n");
+    const archives = this.archives.map((name) => folderSection(name, this.path(name)));
+    return [ONE_ARCHIVE, limits, ...archives].join("\n");
   }
 
   configure() {

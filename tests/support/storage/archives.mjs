@@ -76,6 +76,9 @@ export async function startCountingProxy(endpoint) {
   return Object.assign(proxy, { endpoint: `http://127.0.0.1:${server.address().port}` });
 }
 
+/** The setting with which originals leave the nodes once one archive has them. */
+export const ONE_ARCHIVE = "[cluster]\narchive_copies = 1";
+
 /** The section of an archive at `prefix` in the bucket. */
 export const bucketSection = (name, endpoint, prefix) =>
   `[[archive]]\nname = "${name}"\nurl = "s3://${BUCKET}/${prefix}"\nendpoint = "${endpoint}"\nregion = "${REGION}"\n`;

@@ -41,7 +41,9 @@ pub enum Wait {
     Copying,
     #[error("no node can read the archive {0}")]
     Unavailable(String),
-    #[error("`cluster.archive_copies` requires {required} archives, and it would be in {found}")]
+    #[error(
+        "it needs {required} archives, and would be in {found}; archive it to another one too, or set a lower `cluster.archive_copies`"
+    )]
     Archives { found: usize, required: usize },
     #[error("its project excludes the site of the archive {0}, so that copy doesn't count")]
     Excluded(String),
@@ -255,7 +257,7 @@ impl Catalog {
         let (excluded, archives): (Vec<&str>, Vec<&str>) = intact
             .into_iter()
             .partition(|name| self.excludes_archive(file.project, name));
-        let (found, required) = (archives.len(), self.archives_required());
+        let (found, required) = (archives.len(), self.archives_required(file.project));
         if found < required {
             return Some(match excluded.first() {
                 Some(name) => Wait::Excluded((*name).to_owned()),

@@ -45,6 +45,7 @@ pub use retire::{Drain, Removal};
 pub use selection::{Scope, Selection};
 
 use crate::Catalog;
+use crate::cluster::settings::default_archive_copies;
 use crate::library::video::Video;
 
 /// An archive that a node has reported.
@@ -357,9 +358,11 @@ impl Catalog {
             .filter(|archive| !archive.is_removed)
     }
 
-    /// The number of archives that must have an original before the nodes' copies are removed.
-    pub fn archives_required(&self) -> usize {
-        let required = self.settings.archive_copies.unwrap_or(1);
+    /// The number of archives that must have an original of `project` before the nodes' copies are
+    /// removed.
+    pub fn archives_required(&self, project: ProjectId) -> usize {
+        let default = default_archive_copies(self.level(), self.copies_in(project));
+        let required = self.settings.archive_copies.unwrap_or(default);
         usize::try_from(required).unwrap_or(usize::MAX)
     }
 

@@ -59,7 +59,7 @@ impl Catalog {
                 && !self.excludes_archive(file.project, other)
         });
 
-        file.intact_copies().next().is_none() && others.len() < self.archives_required()
+        file.intact_copies().next().is_none() && others.len() < self.archives_required(file.project)
     }
 
     pub(super) fn drain_file(

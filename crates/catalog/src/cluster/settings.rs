@@ -1,6 +1,7 @@
 //! Pure: changes the cluster-wide settings, and finds the changes that loosen a protection.
 
 use protocol::cluster::settings::{Error, RequireTotp, Settings, SignInPolicy, TRASH_KEPT_FOR};
+use protocol::format_level::FormatLevel;
 use protocol::time::Span;
 
 use crate::Catalog;
@@ -27,7 +28,7 @@ impl Catalog {
         // A reload or a restart has no caller, and so no other entry.
         if self.level.audits_loosened_settings() {
             let who = context.by.map_or(Principal::CLUSTER, |by| by.who);
-            for subject in loosened(&self.settings, &settings) {
+            for subject in loosened(self.level, &self.settings, &settings) {
                 let entry = Authorization::admin(Action::SettingsLoosen, subject);
                 self.write_audit_log(context, who, entry);
             }
@@ -38,17 +39,28 @@ impl Catalog {
     }
 }
 
+/// The value of `cluster.archive_copies` if it isn't set, for originals with this many `copies`.
+pub(crate) fn default_archive_copies(level: FormatLevel, copies: u32) -> u32 {
+    if level.archives_follow_copies() {
+        copies
+    } else {
+        1
+    }
+}
+
 /// Describes each security or retention setting that is weaker in `new`, such as
 /// `cluster.copies from 3 to 2`. The audit log stores these texts, so they are frozen phrases.
-pub fn loosened(old: &Settings, new: &Settings) -> Vec<String> {
+pub fn loosened(level: FormatLevel, old: &Settings, new: &Settings) -> Vec<String> {
     // The first settings of a new cluster replace values that were never in use.
     if *old == Settings::default() {
         return Vec::new();
     }
 
-    protections(old)
+    // One default for both, so that a lower `copies` is reported only once.
+    let default_archives = default_archive_copies(level, new.copies);
+    protections(old, default_archives)
         .into_iter()
-        .zip(protections(new))
+        .zip(protections(new, default_archives))
         .filter(|(old, new)| new.strength < old.strength)
         .map(|(old, new)| format!("{} from {} to {}", old.key, old.value, new.value))
         .collect()
@@ -92,7 +104,7 @@ impl Protection {
     }
 }
 
-fn protections(settings: &Settings) -> [Protection; 7] {
+fn protections(settings: &Settings, default_archives: u32) -> [Protection; 7] {
     // This lists every field, so that a new setting doesn't compile until it is classified.
     let Settings {
         sign_in: SignInPolicy {
@@ -126,7 +138,10 @@ fn protections(settings: &Settings) -> [Protection; 7] {
         Protection::number("auth.disable_passwords", disable_passwords),
         Protection::number("delivery.private", delivery_private),
         Protection::number("cluster.copies", copies),
-        Protection::number("cluster.archive_copies", archive_copies.unwrap_or(1)),
+        Protection::number(
+            "cluster.archive_copies",
+            archive_copies.unwrap_or(default_archives),
+        ),
         Protection::span("limits.trash", trash_kept_for.unwrap_or(TRASH_KEPT_FOR)),
         Protection::span("limits.upload_expiry", upload_expiry),
     ]
@@ -141,7 +156,6 @@ fn rejection(error: Error) -> Rejection {
 
 #[cfg(test)]
 mod tests {
-    use protocol::format_level::FormatLevel;
     use protocol::time::Timestamp;
 
     use super::*;
@@ -155,7 +169,7 @@ mod tests {
             },
             delivery_private: true,
             copies: 3,
-            archive_copies: Some(2),
+            archive_copies: Some(3),
             trash_kept_for: Some(Span::from_secs(365 * 86_400)),
             upload_expiry: Span::from_secs(180 * 3600),
             ..Settings::default()
@@ -184,12 +198,25 @@ mod tests {
                 "auth.disable_passwords from true to false",
                 "delivery.private from true to false",
                 "cluster.copies from 3 to 2",
-                "cluster.archive_copies from 2 to 1",
+                "cluster.archive_copies from 3 to 2",
                 "limits.trash from 365d to 30d",
                 "limits.upload_expiry from 180h to 7d",
             ]
         );
         assert_eq!(logged(FormatLevel::FIFTH, steps), [""; 0]);
+    }
+
+    #[test]
+    fn one_archive_loosens_the_default_from_format_level_7() {
+        let steps = [None, Some(1)].map(|archive_copies| Settings {
+            archive_copies,
+            ..strict()
+        });
+        assert_eq!(
+            logged(FormatLevel::NEWEST, steps.clone()),
+            ["cluster.archive_copies from 3 to 1"]
+        );
+        assert_eq!(logged(FormatLevel::FIFTH.next(), steps), [""; 0]);
     }
 
     #[test]

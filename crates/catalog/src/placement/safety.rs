@@ -385,7 +385,8 @@ impl Catalog {
         let (required, configured) = if holding.tier == Tier::Nodes {
             (policy.required().max(policy.copies.min(1)), policy.copies)
         } else {
-            (self.archives_required(), self.archives_required())
+            let archives = self.archives_required(holding.project);
+            (archives, archives)
         };
         let available = available.len() + archives.len();
         let state = if configured == 0 {
@@ -477,7 +478,12 @@ impl Catalog {
                     sites if sites.is_empty() => sites,
                     sites => format!(" Required sites without a copy online: {sites}."),
                 };
-                format!("The original has {copies} online{in_archives} and needs {}.{sites}{leaving}", found.required)
+                let remedy = if holding.tier == Tier::Archived && holding.archives.len() < found.required {
+                    " Archive it to another archive too, or set a lower `cluster.archive_copies`."
+                } else {
+                    ""
+                };
+                format!("The original has {copies} online{in_archives} and needs {}.{sites}{leaving}{remedy}", found.required)
             }
             SafetyState::Unreachable if holding.intact.is_empty() => {
                 format!("No online node can read the original{in_archives}.")

@@ -282,7 +282,7 @@ fn lasting_wait(catalog: &Catalog, file: &Video, target: &Archive) -> Option<Wai
     let names = file.archive_copies().map(|copy| copy.archive.as_str());
     let names = names.filter(|name| !catalog.excludes_archive(file.project, name));
     let names: BTreeSet<&str> = names.chain([target.name.as_str()]).collect();
-    let (found, required) = (names.len(), catalog.archives_required());
+    let (found, required) = (names.len(), catalog.archives_required(file.project));
     if found < required {
         return Some(Wait::Archives { found, required });
     }

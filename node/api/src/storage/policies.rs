@@ -187,20 +187,24 @@ fn notes(catalog: &Catalog, policy: &Policy, now: Timestamp) -> Vec<String> {
         ));
     }
     if policy.project.is_none() && catalog.projects().any(|project| project.is_restricted) {
-        notes.push("Restricted projects are skipped. Each needs a policy of its own.".to_owned());
+        notes.push(
+            "Projects that are already restricted are skipped. Each needs a policy of its own."
+                .to_owned(),
+        );
     }
     notes
 }
 
 fn problem(catalog: &Catalog, policy: &Policy) -> Option<String> {
-    let (name, required) = (&policy.archive, catalog.archives_required());
+    let name = &policy.archive;
+    let required = catalog.archives_required(policy.project.unwrap_or(ProjectId::LIBRARY));
     if catalog.archive(name).is_none_or(|it| it.nodes.is_empty()) {
         return Some(format!("No node can access the archive {name}."));
     }
     let policies = catalog.storage_policies().filter(|it| !it.is_disabled);
     let archives: BTreeSet<&String> = policies.map(|it| &it.archive).chain([name]).collect();
     (!policy.keep_local && archives.len() < required).then(|| {
-        format!("The nodes keep an original until it is in {required} archives (`cluster.archive_copies`). Add a policy for another archive.")
+        format!("The nodes keep an original until it is in {required} archives. Add a policy for another archive, or set a lower `cluster.archive_copies`.")
     })
 }
 

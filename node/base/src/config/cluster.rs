@@ -13,10 +13,10 @@ pub struct Cluster {
     pub name: String,
     /// Number of machines that store each original, if there are enough.
     pub copies: u32,
-    /// Number of archives that must have an original before the nodes' copies are removed. The
-    /// default is not serialised, because older nodes reject the key.
-    #[serde(skip_serializing_if = "is_one")]
-    pub archive_copies: u32,
+    /// Number of archives that must have an original before the nodes' copies are removed.
+    /// `None` means the number of copies of its project.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archive_copies: Option<u32>,
     /// How long all nodes must run a new version before the format level is raised, after which
     /// older versions cannot read the data. Zero: never raise it automatically.
     pub raise_level_after: Span,
@@ -32,8 +32,8 @@ impl Default for Cluster {
         Self {
             name: "reelmesh".to_owned(),
             copies: 2,
-            archive_copies: 1,
-            raise_level_after: Span::from_millis(3_600_000),
+            archive_copies: None,
+            raise_level_after: Span::from_millis(86_400_000),
             restart_after_upgrade: true,
             join_secret_file: None,
         }
@@ -57,7 +57,7 @@ impl Cluster {
     pub(super) fn check(&self) -> Result<(), Error> {
         for (key, copies) in [
             ("cluster.copies", self.copies),
-            ("cluster.archive_copies", self.archive_copies),
+            ("cluster.archive_copies", self.archive_copies.unwrap_or(1)),
         ] {
             if !(1..=16).contains(&copies) {
                 let problem = format!("{copies} is not between 1 and 16");
@@ -66,12 +66,4 @@ impl Cluster {
         }
         Ok(())
     }
-}
-
-#[expect(
-    clippy::trivially_copy_pass_by_ref,
-    reason = "serde passes a reference"
-)]
-const fn is_one(number: &u32) -> bool {
-    *number == 1
 }

@@ -64,9 +64,9 @@ impl Config {
             upload_max_bytes: self.limits.upload_size.as_bytes(),
             filename_max_chars: self.limits.filename_chars,
             copies: self.cluster.copies,
-            archive_copies: Some(self.cluster.archive_copies).filter(|copies| *copies != 1),
+            archive_copies: self.cluster.archive_copies,
             delivery_base_url: self.delivery.base_url.clone(),
-            delivery_private: self.delivery.private || self.auth.require_token,
+            delivery_private: self.delivery.private || self.requires_token(),
             // Store the default as `None`, because nodes at the first format level don't know this
             // setting.
             trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != TRASH_KEPT_FOR),
@@ -234,7 +234,7 @@ fn sections(settings: &Settings) -> Config {
     Config {
         cluster: Cluster {
             copies: settings.copies,
-            archive_copies: settings.archive_copies.unwrap_or(1),
+            archive_copies: settings.archive_copies,
             ..Cluster::default()
         },
         render: Render {

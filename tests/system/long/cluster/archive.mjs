@@ -34,6 +34,7 @@ import {
   startCountingProxy,
   startSeaweed,
   waitForArchives,
+  ONE_ARCHIVE,
 } from "../../../support/storage/archives.mjs";
 import { Steps } from "../../../support/storage/steps.mjs";
 import { until, untilPasses } from "../../../support/wait.mjs";
@@ -83,6 +84,7 @@ async function makeSources() {
 const [store] = await Promise.all([startSeaweed(), makeSources()]);
 const proxy = await startCountingProxy(store.endpoint);
 const settings = [
+  ONE_ARCHIVE,
   ONE_RENDITION,
   bucketSection("bucket", proxy.endpoint, "studio"),
   folderSection("nas", nas),

@@ -19,7 +19,7 @@ import { makeNumberedVideo } from "../../../support/farm/frames.mjs";
 import { enterNamespaces, skip } from "../../../support/farm/namespaces.mjs";
 import { blobPath, freeBox, sha256 } from "../../../support/files.mjs";
 import { killNow, run, start, temporaryFolder } from "../../../support/process.mjs";
-import { folderSection, waitForArchives } from "../../../support/storage/archives.mjs";
+import { folderSection, ONE_ARCHIVE, waitForArchives } from "../../../support/storage/archives.mjs";
 import { Steps } from "../../../support/storage/steps.mjs";
 import { until } from "../../../support/wait.mjs";
 
@@ -66,7 +66,7 @@ const tapes = ["tape", "shelved"].map((name) => `${folderSection(name, archiveFo
 mkdirSync(join(archiveFolder, ".reelmesh"));
 writeFileSync(join(archiveFolder, ".reelmesh/archive.json"), JSON.stringify({ name: "tape", id: "first" }));
 
-const cluster = await FarmCluster.create(program, ["drive", "other"], [ONE_RENDITION, ...tapes].join("\n"));
+const cluster = await FarmCluster.create(program, ["drive", "other"], [ONE_ARCHIVE, ONE_RENDITION, ...tapes].join("\n"));
 cluster.node("other").role = "learner";
 await cluster.form();
 await waitForArchives(cluster.entry, ["tape"]);

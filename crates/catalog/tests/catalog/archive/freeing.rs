@@ -96,6 +96,52 @@ fn two_required_archives_must_both_have_the_original() {
     assert!(cluster.video(1).copies.is_empty() && !cluster.video(1).is_cold());
 }
 
+/// Video 1 is ready, and `cluster.archive_copies` isn't set.
+fn with_default_archive_copies(level: FormatLevel) -> Cluster {
+    let mut cluster = Cluster::at_level(level);
+    cluster.configure(|settings| settings.archive_copies = None);
+    cluster.upload(1, "a.mov", None);
+    cluster.render();
+    cluster
+}
+
+#[test]
+fn archiving_keeps_the_copies_of_the_cluster_or_the_project() {
+    let mut cluster = with_default_archive_copies(FormatLevel::NEWEST);
+    let lacks = |found, required| Some(Wait::Archives { found, required });
+    cluster.archive(1, "nas");
+    assert_eq!(cluster.wait(1), lacks(1, 2));
+
+    cluster.must(Command::Users(create(0, true)));
+    cluster.must(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project: ProjectId::LIBRARY,
+        copies: Some(3),
+        ..ChangeProject::default()
+    })));
+    cluster.archive(1, "tape");
+    assert_eq!(cluster.wait(1), lacks(2, 3));
+    assert_eq!(cluster.video(1).tier(), Tier::Nodes);
+
+    cluster.configure(|settings| settings.archive_copies = Some(2));
+    cluster.free();
+    assert_eq!(cluster.video(1).tier(), Tier::Archived);
+}
+
+#[test]
+fn an_upgrade_reports_a_single_archived_copy_and_restores_nothing() {
+    let sixth = FormatLevel::FIFTH.next();
+    let mut cluster = with_default_archive_copies(sixth);
+    cluster.archive(1, "nas");
+    assert_eq!(cluster.safety(1), SafetyState::Safe);
+
+    cluster.must(commands::raise_level(sixth.next()));
+    assert_eq!(cluster.safety(1), SafetyState::AtRisk);
+    assert_eq!(cluster.video(1).tier(), Tier::Archived);
+
+    cluster.configure(|settings| settings.archive_copies = Some(1));
+    assert_eq!(cluster.safety(1), SafetyState::Safe);
+}
+
 #[test]
 fn a_tape_is_not_read_again_because_another_copy_is_stale() {
     let mut cluster = Cluster::with_video();

@@ -87,6 +87,7 @@ impl Cluster {
             frames: 100,
         };
         cluster.must(commands::announce(node(1)));
+        cluster.configure(|settings| settings.archive_copies = Some(1));
         for name in ["nas", "tape"] {
             cluster.must(mount(name, Some(details(name))));
         }

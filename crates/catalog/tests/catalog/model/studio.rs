@@ -326,6 +326,10 @@ impl Studio {
             job
         };
         let [job, _] = [cold, verified].map(&mut cancel);
+        // One archive is then enough, and a second copy on a node can be retired.
+        let mut settings = self.catalog.settings().clone();
+        settings.copies = 1;
+        self.must(None, Command::SetSettings { settings });
         self.must(None, report(&self.catalog, Finding::Intact));
         self.must(None, Command::Archive(ArchiveCommand::Free(vec![cold])));
         self.must(None, Command::RetryJob { job });

@@ -20,6 +20,11 @@ struct Studio {
 impl Studio {
     async fn new(is_cold: bool) -> Self {
         let (node, video) = Node::studio().await;
+        let mut settings = node.catalog.read(|all| all.settings().clone());
+        settings.archive_copies = Some(1);
+        let command = Command::SetSettings { settings };
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+
         let studio = Self { node, video };
         let mount = Mount {
             archive: "vault".to_owned(),

@@ -130,6 +130,9 @@ impl Cluster {
 
     /// Moves all originals to an archive that `readers` can access, and requests their restore.
     fn archive_and_restore(&mut self, archive: &str, readers: &[u64]) -> Vec<VideoId> {
+        let mut settings = self.world.catalog.settings().clone();
+        settings.archive_copies = Some(1);
+        self.apply(Command::SetSettings { settings });
         for node in readers {
             self.apply(Command::Archive(ArchiveCommand::Mount(Mount {
                 archive: archive.to_owned(),

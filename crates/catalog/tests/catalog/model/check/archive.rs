@@ -7,7 +7,6 @@ impl Step<'_> {
         if !matches!(self.command, Some(Command::Archive(_))) {
             return;
         }
-        let required = self.before.settings().archive_copies.unwrap_or(1);
         for old in self.before.originals_after(None) {
             let new = self.after.original(old.id);
             // Other checks cover deletions, such as that of an abandoned sequence.
@@ -19,7 +18,8 @@ impl Step<'_> {
             let verified =
                 copies.filter(|it| it.is_intact() && it.checked_at.is_some_and(is_recent));
             let archives: BTreeSet<&String> = verified.map(|it| &it.archive).collect();
-            let is_safe = old.leaves_nodes() && archives.len() as u64 >= u64::from(required);
+            let required = self.before.archives_required(old.project);
+            let is_safe = old.leaves_nodes() && archives.len() >= required;
             rules.push((is_safe, Broken::FreedWithoutArchives));
         }
     }

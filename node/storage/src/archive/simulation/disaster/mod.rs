@@ -67,6 +67,7 @@ impl Disaster {
 
         let settings = Settings {
             trash_kept_for: Some(TRASH_PERIOD),
+            archive_copies: Some(1),
             ..Settings::default()
         };
         let administrator = commands::create_user(UserId::derived(at_ms(0), 0, 20), "ana", true);
