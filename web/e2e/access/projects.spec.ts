@@ -111,7 +111,7 @@ test("warns an administrator who would lose access to a sealed project", async (
   await expect(leave).toBeVisible();
   await button(coast, "Restrict project").click();
   await expectText(dialog, "Administrators who are not members");
-  await expectText(dialog, "Storage policies for all projects skip");
+  await expectText(dialog, "Its backups continue");
   await expect(dialog.locator(".warn")).toHaveCount(0);
   await button(dialog, "Restrict project").click();
   await expectText(coast, /^Restricted$/);

@@ -177,7 +177,7 @@ export const SEALING = texts("SEALING", {
   audit:
     "They can still change members’ accounts and groups, and rotate the project’s API tokens. These actions are recorded in Activity.",
   policies:
-    "Storage policies for all projects skip a restricted project. To back up its new uploads, an administrator who is a member must create a policy for it.",
+    "Its backups continue, with storage policies of its own. Its proxies and other files are removed from the delivery folders for all projects.",
   unsealMeaning: "All administrators will be able to see and manage this project.",
   locksYouOut: "You will lose access to this project, and you won’t be able to undo this yourself.",
   joinFirst: "To keep your access, add yourself as a member first.",

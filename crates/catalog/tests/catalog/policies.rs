@@ -73,6 +73,14 @@ impl Library {
         self.policy = policy;
     }
 
+    fn restrict(&mut self, project: ProjectId, is_restricted: bool) {
+        self.apply(Command::Users(UserCommand::ChangeProject(ChangeProject {
+            project,
+            is_restricted: Some(is_restricted),
+            ..Default::default()
+        })));
+    }
+
     fn on_day(&mut self, day: u64) -> &mut Self {
         self.now = at_ms(0) + days(day);
         self
@@ -174,17 +182,33 @@ fn a_held_upload_is_backed_up_but_not_moved() {
 }
 
 #[test]
+fn a_restricted_project_keeps_its_backup_and_no_other_policy() {
+    for (shared, expected) in [(copies(), &["Old (Library)"][..]), (frees(), &[])] {
+        let mut library = Library::new(shared, 0);
+        let ada = commands::create_user(UserId::derived(at_ms(0), 1, 51), "ada", true);
+        library.apply(Command::Users(ada));
+        for is_restricted in [true, false, true] {
+            library.restrict(ProjectId::LIBRARY, is_restricted);
+        }
+        library.upload(2, "b.mov");
+
+        let (catalog, now) = (&library.world.catalog, library.now);
+        let copying: Vec<&str> = catalog
+            .active_storage_policies()
+            .filter(|policy| !catalog.plan_policy(policy, &[video_id(2)], now).is_empty())
+            .map(|policy| policy.name.as_str())
+            .collect();
+        assert_eq!(copying, expected);
+    }
+}
+
+#[test]
 fn only_its_own_policy_backs_up_a_held_upload_of_a_removed_restricted_project() {
     let mut library = Library::new(copies(), 0);
     let project = ProjectId::derived(at_ms(0), 1, 50);
     for command in [
         commands::create_user(UserId::derived(at_ms(0), 1, 51), "ada", true),
         commands::create_project(project, "Secret"),
-        UserCommand::ChangeProject(ChangeProject {
-            project,
-            is_restricted: Some(true),
-            ..Default::default()
-        }),
     ] {
         library.apply(Command::Users(command));
     }
@@ -192,6 +216,7 @@ fn only_its_own_policy_backs_up_a_held_upload_of_a_removed_restricted_project() 
         project: Some(project),
         ..copies()
     });
+    library.restrict(project, true);
     library.apply(Command::Users(UserCommand::RemoveProject { project }));
     assert_eq!(library.world.catalog.active_storage_policies().count(), 0);
 

@@ -201,6 +201,11 @@ pub(crate) async fn change(
         .catalog
         .read(|catalog| catalog.project(project)?.locked_until);
 
+    let has_shared_backup = |all: &Catalog| all.backups_lost_by(project).next().is_some();
+    if change.is_restricted == Some(true) && api.catalog.read(has_shared_backup) {
+        let action = "Restricting a project that has no backup policy of its own";
+        require_level(&api, FormatLevel::inherits_backup_policies, action)?;
+    }
     if change.pools.is_some() {
         require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
     }

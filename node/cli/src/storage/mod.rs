@@ -7,7 +7,6 @@ pub(crate) mod kept_copies;
 pub(crate) mod originals;
 pub(crate) mod policies;
 mod progress;
-pub(crate) mod restriction;
 pub(crate) mod selection;
 mod take_over;
 mod traffic;

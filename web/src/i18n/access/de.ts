@@ -238,7 +238,7 @@ export default {
     audit:
       "Administratoren können aber weiterhin Konten und Gruppen der Mitglieder ändern und die API-Tokens des Projekts rotieren. Diese Aktionen werden unter „Aktivität“ protokolliert.",
     policies:
-      "Speicherrichtlinien für alle Projekte gelten nicht für ein eingeschränktes Projekt. Damit neue Uploads gesichert werden, muss ein Administrator, der Mitglied ist, eine eigene Richtlinie dafür erstellen.",
+      "Die Sicherungen laufen mit eigenen Speicherrichtlinien weiter. Proxys und andere Dateien des Projekts werden aus den Lieferordnern für alle Projekte entfernt.",
     unsealMeaning: "Alle Administratoren können dieses Projekt dann sehen und verwalten.",
     locksYouOut:
       "Sie verlieren den Zugriff auf dieses Projekt und können das nicht selbst rückgängig machen.",

@@ -239,7 +239,7 @@ export default {
     audit:
       "Ils peuvent toujours modifier les comptes et les groupes des membres, et renouveler les jetons d’API du projet. Ces opérations sont consignées dans Activité.",
     policies:
-      "Les politiques de stockage pour tous les projets ne s’appliquent pas à un projet restreint. Pour sauvegarder ses nouveaux fichiers, un administrateur qui en est membre doit créer une politique pour ce projet.",
+      "Ses sauvegardes continuent, avec ses propres politiques de stockage. Ses proxys et autres fichiers sont retirés des dossiers de livraison communs à tous les projets.",
     unsealMeaning: "Tous les administrateurs pourront voir et gérer ce projet.",
     locksYouOut: "Vous perdrez l’accès à ce projet et ne pourrez pas annuler cette action vous-même.",
     joinFirst: "Pour conserver votre accès, ajoutez-vous d’abord comme membre.",

@@ -235,6 +235,9 @@ impl Catalog {
         let has_other_exclusions = project.sites.excluded != old.sites.excluded;
         if project.is_restricted != old.is_restricted && !command.is_imported {
             self.reindex_where(|file| file.project == old.id);
+            if self.level().inherits_backup_policies() {
+                self.inherit_backups(context, &project);
+            }
         }
         self.users.put_project(project);
         if has_other_exclusions {

@@ -20,7 +20,7 @@ use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
 use crate::access::caller::Principal;
-use crate::access::users::Permission;
+use crate::access::users::{Permission, Project};
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
@@ -146,6 +146,42 @@ impl Catalog {
             }
             PolicyCommand::Apply(policy, files) => self.apply_policy(context, &policy, files),
             PolicyCommand::Used(videos) => self.record_use(context.at, &videos),
+        }
+    }
+
+    /// The backup policies for all projects that `project` loses if it is restricted.
+    pub fn backups_lost_by(&self, project: ProjectId) -> impl Iterator<Item = &Policy> {
+        let has_own = move |shared: &Policy| {
+            self.storage_policies().any(|own| {
+                own.project == Some(project)
+                    && own.keep_local
+                    && own.archive == shared.archive
+                    && (own.older_than, own.unused_for) == (shared.older_than, shared.unused_for)
+            })
+        };
+        self.storage_policies().filter(move |policy| {
+            policy.project.is_none()
+                && policy.keep_local
+                && !policy.is_disabled
+                && !self.is_restricted(project)
+                && !has_own(policy)
+        })
+    }
+
+    /// Gives a project that is about to be restricted its own copy of each backup policy. Its
+    /// managers can disable those, and other administrators can't redirect them.
+    pub(crate) fn inherit_backups(&mut self, context: &mut Context, project: &Project) {
+        let lost: Vec<Policy> = self.backups_lost_by(project.id).cloned().collect();
+        for shared in lost {
+            let (index, sequence) = context.next_position();
+            let name = format!("{} ({})", shared.name, project.name);
+            let own = Policy {
+                id: PolicyId::derived(context.at, index, sequence),
+                name: name.chars().take(NAME_MAX_CHARS).collect(),
+                project: Some(project.id),
+                ..shared
+            };
+            self.archive.policies.insert(own.id, own);
         }
     }
 

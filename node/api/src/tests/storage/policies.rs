@@ -47,7 +47,8 @@ async fn administrators_preview_create_change_and_delete_policies() {
     );
     let unused = r#"{"name":"Unused","archive":"nas","unused_for_ms":86400000}"#;
     let none: PolicyPreview = node.by("admin", "POST", PREVIEW, unused).await.json();
-    assert_eq!((none.files, none.notes.len()), (0, 1));
+    assert_eq!((none.files, none.notes.len()), (0, 2));
+    assert!(none.notes[0].contains("until it is in 2 archives"));
 
     let created: StoragePolicy = node.by("admin", "POST", POLICIES, COPY_ALL).await.json();
     let again = node.by("admin", "POST", POLICIES, COPY_ALL).await;
@@ -153,8 +154,9 @@ async fn the_managers_of_a_restricted_project_see_and_disable_its_policy() {
     let disabled = node.by("manager", "PUT", &one, &disable).await;
     assert_eq!(disabled.status, StatusCode::OK);
     let page: Page<StoragePolicy> = node.by("manager", "GET", POLICIES, "").await.json();
-    assert_eq!(page.total, 1);
-    assert!(page.items[0].settings.is_disabled);
+    // The first is the project's copy of the backup policy.
+    let states = page.items.iter().map(|policy| policy.settings.is_disabled);
+    assert_eq!(states.collect::<Vec<_>>(), [false, true]);
 
     own["keep_local"] = true.into();
     for (role, method, id, body) in [
