@@ -32,7 +32,7 @@ const MHL_FOLDER: &str = "ascmhl/";
 pub struct Rules {
     /// Only videos of this project.
     pub project: Option<ProjectId>,
-    /// Restricted projects, which are delivered only if `project` names them.
+    /// The restricted projects other than `project`. Their files don't belong in the folder.
     pub restricted: BTreeSet<ProjectId>,
     /// Only edit proxies of this preset.
     pub preset: Option<String>,
@@ -179,6 +179,20 @@ impl Rules {
         match self.project {
             Some(project) => video.project == project,
             None => !self.restricted.contains(&video.project),
+        }
+    }
+
+    /// Whether `file` is from a restricted project. Its video can be in the trash.
+    pub(super) fn restricts(&self, catalog: &Catalog, file: &File) -> bool {
+        let is_restricted = |video: &Video| self.restricted.contains(&video.project);
+        match file.subject {
+            Subject::Proxy { video, .. } | Subject::Subclip { video, .. } => {
+                catalog.original(video).is_some_and(is_restricted)
+            }
+            Subject::ChecksumFile { card } => {
+                let mut files = catalog.files_of_card(card);
+                files.any(|(_, file)| is_restricted(file))
+            }
         }
     }
 }

@@ -11,6 +11,7 @@ mod changes;
 mod checksum_file;
 mod claims;
 mod copy;
+mod kept;
 mod moved;
 mod names;
 mod queue;
@@ -160,6 +161,8 @@ struct State {
     others: PeerClaims,
     /// Files that other nodes are writing.
     busy: BTreeSet<Subject>,
+    /// The size of this node's list of [`kept`] files, which shows when a user has edited it.
+    kept_bytes: u64,
     is_opened: bool,
 }
 
@@ -328,7 +331,7 @@ impl Service {
         let restricted = self.catalog.read(|all| {
             let restricted = all
                 .projects()
-                .filter(|one| one.is_restricted && project.is_none());
+                .filter(|one| one.is_restricted && project != Some(one.id));
             restricted.map(|one| one.id).collect()
         });
         let rules = Rules {
@@ -429,12 +432,24 @@ impl Service {
             is_moving,
         } = plan;
         self.is_moving = is_moving;
+        if !self.is_offline {
+            match self.restricted_files(folder, &unwanted).await {
+                Ok(paths) => moved.extend(paths),
+                Err(error) => {
+                    let why = folder::Error::from(error).to_string();
+                    self.troubles.report(Cause::Folder, why, None);
+                    return;
+                }
+            }
+        }
         let pending = self.catalog.pending().videos();
         moved.extend(
             unwanted
                 .into_iter()
                 .filter(|path| self.is_gone(path, &pending)),
         );
+        moved.sort_unstable();
+        moved.dedup();
         if self.is_offline {
             moved.clear();
             self.keep_additions(&mut writes);
@@ -454,6 +469,30 @@ impl Service {
             .fill(now, steps, |step| turn(&step.share(), me, &running));
         self.planned_at = Some(now);
         self.is_outdated = false;
+    }
+
+    /// The `unwanted` files to remove because their project is restricted. Warns about those that
+    /// are [`kept`].
+    async fn restricted_files(
+        &mut self,
+        folder: &Folder,
+        unwanted: &[String],
+    ) -> io::Result<Vec<String>> {
+        let restricted = unwanted.iter().filter(|path| self.is_restricted(path));
+        let restricted: BTreeSet<String> = restricted.cloned().collect();
+
+        let list = kept::name(&folder.node);
+        let (own, name, paths) = (folder.own.below("")?, list.clone(), restricted.clone());
+        let kept = blocking(move || kept::update(&own, &name, &paths)).await?;
+        self.troubles.set_kept(kept.len(), &list);
+        Ok(restricted.difference(&kept).cloned().collect())
+    }
+
+    fn is_restricted(&self, path: &str) -> bool {
+        let state = lock(&self.state);
+        let file = state.journals.delivered().file(path);
+        file.zip(self.rules.as_ref())
+            .is_some_and(|(file, rules)| self.catalog.read(|all| rules.restricts(all, file)))
     }
 
     fn vanished_videos(&self) -> BTreeSet<VideoId> {
@@ -682,7 +721,7 @@ impl Service {
 }
 
 impl State {
-    /// Reads the journals and the claims of other nodes. Returns whether the journals have changed.
+    /// Reads the journals and the claims of other nodes. Returns whether a new plan is needed.
     fn inspect(
         &mut self,
         folder: &Folder,
@@ -695,6 +734,10 @@ impl State {
             is_changed |= self.journals.refresh(&folder.own)?;
             self.is_opened = true;
         }
+        let list = folder.own.inspect(&kept::name(&folder.node))?;
+        let kept_bytes = list.map_or(0, |list| list.len());
+        is_changed |= std::mem::replace(&mut self.kept_bytes, kept_bytes) != kept_bytes;
+
         self.busy = self
             .others
             .inspect(folder, &mut self.journals, stopped, now)?;

@@ -33,8 +33,8 @@ pub struct Plan {
     pub writes: Vec<Write>,
     /// Old copies of files that have been delivered at a new path.
     pub moved: Vec<String>,
-    /// Files that no longer belong in the folder. They are removed if their source was deleted, and
-    /// kept if only the settings have changed.
+    /// Files that no longer belong in the folder. They are removed if their source was deleted or
+    /// restricted, and kept if only the settings have changed.
     pub unwanted: Vec<String>,
     /// Whether old copies can be removed after the writes, which needs another plan.
     pub is_moving: bool,

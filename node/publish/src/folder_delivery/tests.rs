@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use catalog::Command;
-use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, UserCommand};
+use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
 use node_base::config::{FileKind, NameConflicts};
@@ -517,55 +517,96 @@ async fn what_a_crash_left_is_removed_or_recognised() {
     assert!(!world.path("A001").exists(), "{:?}", world.tree());
 }
 
-#[tokio::test]
-async fn a_restricted_project_is_delivered_only_by_name_and_keeps_its_files() {
-    let world = World::new().await;
-    let users = async |command| world.cluster.propose(Command::Users(command)).await;
-    let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
-    users(UserCommand::CreateUser(
-        catalog::access::users::CreateUser {
-            user: protocol::id::UserId::from_uuid(uuid::Uuid::from_u128(8)),
-            name: "admin".to_owned(),
-            is_admin: true,
-            ..Default::default()
-        },
-    ))
-    .await;
-    let name = "Secret".to_owned();
-    users(UserCommand::CreateProject(CreateProject { project, name })).await;
-    let a = world.cluster.video(None, "a.mov").await;
-    let b = world.cluster.video(None, "b.mov").await;
-    let (videos, to) = (vec![a, b], project);
-    users(UserCommand::MoveVideos(MoveVideos {
-        videos,
-        to,
-        into: None,
-    }))
-    .await;
-    let restrict = |is_restricted| {
-        UserCommand::ChangeProject(ChangeProject {
-            project,
-            is_restricted: Some(is_restricted),
+impl World {
+    const SECRET: ProjectId = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+
+    /// A world with the project Secret, which isn't restricted yet.
+    async fn with_project() -> Self {
+        let world = Self::new().await;
+        let user = protocol::id::UserId::from_uuid(uuid::Uuid::from_u128(8));
+        for command in [
+            testkit::commands::create_user(user, "admin", true),
+            testkit::commands::create_project(Self::SECRET, "Secret"),
+        ] {
+            world.cluster.propose(Command::Users(command)).await;
+        }
+        world
+    }
+
+    async fn move_to_project(&self, video: VideoId) {
+        let command = UserCommand::MoveVideos(MoveVideos {
+            videos: vec![video],
+            to: Self::SECRET,
+            into: None,
+        });
+        self.cluster.propose(Command::Users(command)).await;
+    }
+
+    async fn restrict(&self) {
+        let command = UserCommand::ChangeProject(ChangeProject {
+            project: Self::SECRET,
+            is_restricted: Some(true),
             ..ChangeProject::default()
-        })
-    };
+        });
+        self.cluster.propose(Command::Users(command)).await;
+    }
+}
+
+#[tokio::test]
+async fn a_restricted_project_has_files_only_in_a_folder_that_names_it() {
+    let world = World::with_project().await;
+    let a = world.cluster.video(CARD, "a.mov").await;
+    let b = world.cluster.video(None, "b.mov").await;
     world.cluster.proxy(a, "prores-proxy", "a").await;
-    let mut node = world.start(|_| {});
-    node.run(0).await;
-    users(restrict(true)).await;
     world.cluster.proxy(b, "prores-proxy", "b").await;
+    world.move_to_project(a).await;
+    let mut node = world.start(|options| {
+        options.files = [FileKind::Proxies, FileKind::ChecksumFiles].into();
+    });
+    node.run(0).await;
     node.run(100).await;
-    world.check(&[("Proxy/a.mov", "a")]);
+    assert!(world.path("A001/A001.mhl").exists(), "{:?}", world.tree());
 
-    users(restrict(false)).await;
+    world.restrict().await;
+    node.run(150).await;
+    world.check(&[("Proxy/b.mov", "b")]);
+
+    world.move_to_project(b).await;
     node.run(200).await;
-    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "b")]);
+    world.check(&[]);
+    assert_eq!(node.warnings(), [""; 0]);
 
-    users(restrict(true)).await;
-    world.cluster.proxy(b, "prores-lt", "newer").await;
     let mut node = world.start(|options| options.project = Some("Secret".to_owned()));
     node.run(300).await;
-    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "newer")]);
+    assert_eq!(fs::read(world.path("A001/Proxy/a.mov")).unwrap(), b"a");
+}
+
+#[tokio::test]
+async fn an_upgrade_lists_the_files_of_a_restricted_project_and_removes_none() {
+    let world = World::with_project().await;
+    let a = world.cluster.video(None, "a.mov").await;
+    let b = world.cluster.video(None, "b.mov").await;
+    world.cluster.proxy(a, "prores-proxy", "a").await;
+    world.cluster.proxy(b, "prores-proxy", "b").await;
+    world.start(|_| {}).run(0).await;
+    // An earlier release has no list, and leaves the files in place.
+    let list = world.path(".reelmesh/a.kept");
+    fs::remove_file(&list).unwrap();
+    world.move_to_project(a).await;
+    world.restrict().await;
+
+    let mut node = world.start(|_| {});
+    node.run(100).await;
+    world.move_to_project(b).await;
+    node.run(200).await;
+    world.check(&[("Proxy/a.mov", "a")]);
+    assert_eq!(fs::read_to_string(&list).unwrap(), "Proxy/a.mov\n");
+    assert!(node.warnings()[0].contains("a.kept lists them"));
+
+    fs::write(&list, "").unwrap();
+    node.run(300).await;
+    world.check(&[]);
+    assert_eq!(node.warnings(), [""; 0]);
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use node_base::delivery_journal::FOLDER;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
@@ -32,6 +33,8 @@ struct Problem {
 pub(super) struct Problems {
     folder: String,
     standing: BTreeMap<Cause, Problem>,
+    /// The warning about [`super::kept`] files.
+    kept: Option<String>,
     warnings: watch::Sender<Vec<String>>,
 }
 
@@ -60,6 +63,7 @@ impl Problems {
         let troubles = Self {
             folder: folder.display().to_string(),
             standing: BTreeMap::new(),
+            kept: None,
             warnings,
         };
         (troubles, receiver)
@@ -105,6 +109,21 @@ impl Problems {
         }
     }
 
+    /// Sets the number of restricted files that the file `list` keeps in the folder.
+    pub(super) fn set_kept(&mut self, count: usize, list: &str) {
+        let folder = &self.folder;
+        let kept = (count > 0).then(|| {
+            format!(
+                "Files of restricted projects that were delivered to {folder} before an upgrade: {count}. {folder}/{FOLDER}/{list} lists them; empty that file to remove them."
+            )
+        });
+        if let Some(warning) = kept.as_ref().filter(|_| self.kept.is_none()) {
+            warn!("{warning}");
+        }
+        self.kept = kept;
+        self.publish();
+    }
+
     fn task(&self) -> String {
         format!("delivery to {}", self.folder)
     }
@@ -137,6 +156,7 @@ impl Problems {
         let standing = self.standing.values();
         let sentences: Vec<String> = standing
             .map(|trouble| sentence(&self.folder, trouble))
+            .chain(self.kept.clone())
             .collect();
         self.warnings.send_if_modified(|warnings| {
             let is_changed = *warnings != sentences;
