@@ -9,7 +9,7 @@ use api_types::cluster::node::Node;
 use api_types::cluster::{Applied, Apply, ClusterLevel, Machine};
 use api_types::editing::proxy_rule::ProxyRule;
 use clap::Subcommand;
-use node_base::config::{Catalogue, Config, Outline, Role};
+use node_base::config::{Config, Outline, Role};
 use node_base::join_secret::JoinSecret;
 use node_cli::client::Client;
 use node_cli::{Error, Kind, Shared, examples, secret};
@@ -42,7 +42,7 @@ pub(crate) enum Cluster {
     /// Finalise an upgrade. Afterwards, nodes cannot be downgraded.
     ///
     /// This raises the data format level (the version of the format in which the cluster stores its
-    /// data) to the highest that all nodes support. By default, this happens automatically an hour
+    /// data) to the highest that all nodes support. By default, this happens automatically a day
     /// after the last node is upgraded.
     #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
     Finalise,
@@ -99,7 +99,7 @@ pub(crate) struct ApplyArgs {
     /// Check the file and list the changes, without making them.
     #[arg(long)]
     dry_run: bool,
-    /// Do not wait for the changes to take effect.
+    /// Do not wait for the changes to take effect, and exit with 0 even if nodes must restart.
     #[arg(long)]
     no_wait: bool,
     /// Let a removed node join again with the join secret. Can be repeated.
@@ -262,7 +262,13 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     }
 
     let waited = Box::pin(wait(shared, &client, &config, &desired, needs_restart)).await;
-    waited.map_err(|error| error.hint("the file was applied, and its changes stay in effect"))
+    waited.map_err(|error| error.hint("the file was applied, and its changes stay in effect"))?;
+    if needs_restart {
+        let message = "some of the file's settings take effect only after a restart";
+        return Err(Error::new(Kind::Failed, message)
+            .hint("all other changes were applied; restart the nodes, or add --no-wait"));
+    }
+    Ok(())
 }
 
 async fn dry_run(
@@ -342,7 +348,7 @@ async fn wait(
                 }
                 continue;
             };
-            let step = step(node, expected_member(config, machine));
+            let step = step(node, expected_member(config, machine, node));
             if let Some(step) = &step {
                 let is_new = node.seen_at.is_none() && begun.elapsed() < FIRST_REPORT_WITHIN;
                 // An offline worker gets its change when it is back.
@@ -455,12 +461,13 @@ fn say(shared: &Shared, sentence: &str) {
 }
 
 /// Returns the Raft membership that a machine has once the cluster matches the file.
-fn expected_member(config: &Config, machine: &Machine) -> &'static str {
+fn expected_member(config: &Config, machine: &Machine, running: &Node) -> &'static str {
     let mut nodes = config.nodes.iter();
     let node = nodes.find(|node| node.name == machine.name);
-    match node.map(|node| (node.role, node.catalogue)) {
-        Some((Role::Voter, _)) => "voter",
-        Some((_, Catalogue::OwnWork)) => "none",
+    match node {
+        Some(node) if node.role == Role::Voter => "voter",
+        // A worker keeps its replica until it has restarted and handed over its originals.
+        Some(node) if !node.has_catalogue() && running.member != "learner" => "none",
         _ => "learner",
     }
 }

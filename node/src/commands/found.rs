@@ -55,7 +55,7 @@ enum Action {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (_, node) = args.machine.load()?;
     let blobs = node.data_dir.join("blobs");
-    wait_for_search(&blobs).await;
+    let is_complete = wait_for_search(&blobs).await;
 
     let listing = blobs
         .metadata()
@@ -91,6 +91,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
 
     let Some(unreadable) = listing.errors.first() else {
+        if result.is_ok() && !is_complete {
+            let message = "the node is still searching, and may set more originals aside";
+            return Err(Error::new(Kind::Failed, message)
+                .hint("check `reelmesh status`, and run this command again later"));
+        }
         return result;
     };
     if let Err(error) = result {
@@ -100,8 +105,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         .hint("some files may be missing above; run the command as the node's user, and make that user the owner of this path"))
 }
 
+/// Returns whether the search has finished.
 #[expect(clippy::print_stderr, reason = "this is the command line")]
-async fn wait_for_search(blobs: &Path) {
+async fn wait_for_search(blobs: &Path) -> bool {
     if found::is_searching(blobs) {
         eprintln!("Waiting for the node to finish its search for unknown originals.");
     }
@@ -109,13 +115,11 @@ async fn wait_for_search(blobs: &Path) {
     let began = Instant::now();
     while found::is_searching(blobs) {
         if began.elapsed() >= SEARCH_TIMEOUT {
-            eprintln!(
-                "Warning: the node is still searching, and may set more originals aside. Check `reelmesh status`, and run this command again later."
-            );
-            return;
+            return false;
         }
         tokio::time::sleep(POLL_EVERY).await;
     }
+    true
 }
 
 async fn purge(shared: &Shared, originals: Vec<Original>, yes: bool) -> Result<(), Error> {

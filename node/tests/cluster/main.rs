@@ -15,6 +15,7 @@ mod pool;
 mod recovery;
 mod sequences;
 mod take_over;
+mod workers;
 
 use std::fmt::Write as _;
 use std::fs;
@@ -380,7 +381,9 @@ fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
     let edited = cluster.path("edited.toml").display().to_string();
     let text = text.replace("[render]\n", "[render]\nkeep_location = true\n");
     fs::write(&edited, text).expect("written");
-    let applied = done(&["apply", &edited, "--to", &to]);
+    let output = reelmesh(&["apply", &edited, "--to", &to]);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let applied = done(&["apply", &edited, "--no-wait", "--to", &to]);
     let asks_for_restart = applied.contains("To apply render.keep_location, copy");
     assert!(
         asks_for_restart && !applied.contains("matches"),

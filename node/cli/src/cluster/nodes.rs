@@ -19,7 +19,7 @@ use super::status::Readiness;
 use crate::client::Client;
 use crate::library::originals;
 use crate::progress::Bars;
-use crate::{Error, Kind, Shared, examples, prompt, table};
+use crate::{Error, Kind, Shared, examples, missing, prompt, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -45,8 +45,8 @@ enum Action {
     /// their required copies on other nodes.
     ///
     /// The node is called drained only if the configured copies, the CA key and all pool tokens
-    /// survive without it. Otherwise the command says what is missing; scripts read
-    /// `removal.is_safe` with `--json`.
+    /// survive without it. Otherwise the command says what is missing, and fails if the cluster
+    /// still needs the node's data.
     #[command(after_help = examples!("nodes drain node-2", "nodes drain node-2 --undo"))]
     Drain {
         /// Node name.
@@ -57,6 +57,8 @@ enum Action {
         /// Do not wait for the node to finish draining.
         #[arg(long)]
         no_wait: bool,
+        #[command(flatten)]
+        partial: missing::Args,
     },
     /// Restart a node, for example to pick up a newly installed version.
     ///
@@ -69,8 +71,8 @@ enum Action {
     },
     /// Remove nodes from the cluster permanently.
     ///
-    /// The command says whether you can delete a node's data folder; scripts read `removal.is_safe`
-    /// with `--json`.
+    /// If the cluster may still need a node's data folder, the command removes the node, says why
+    /// you should keep the folder, and fails. `--lost` and `--partial` accept that.
     #[command(after_help = examples!("nodes rm node-2", "nodes rm render-1 render-2", "nodes rm node-2 --lost"))]
     Rm {
         /// Node names.
@@ -84,6 +86,8 @@ enum Action {
         /// With `--lost`, do not ask for confirmation. Scripts are never asked.
         #[arg(long, requires = "lost")]
         yes: bool,
+        #[command(flatten)]
+        partial: missing::Args,
     },
 }
 
@@ -99,12 +103,48 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             name,
             undo,
             no_wait,
-        }) => drain(shared, &client, &name, !undo, no_wait).await,
+            partial,
+        }) => {
+            let node = drain(shared, &client, &name, !undo, no_wait).await?;
+            if undo || no_wait {
+                return Ok(());
+            }
+            check_not_needed(&[node], partial)
+        }
         Some(Action::Restart { name }) => restart(shared, &client, &name).await,
-        Some(Action::Rm { names, lost, yes }) => remove(shared, &client, &names, lost, yes).await,
+        Some(Action::Rm {
+            names,
+            lost,
+            yes,
+            partial,
+        }) => {
+            let nodes = remove(shared, &client, &names, lost, yes).await?;
+            if lost {
+                return Ok(());
+            }
+            check_not_needed(&nodes, partial)
+        }
     }
 }
 
+/// Fails if the cluster needs the data folder of one of `nodes`, which a script may delete next.
+fn check_not_needed(nodes: &[Node], partial: missing::Args) -> Result<(), Error> {
+    let needed = nodes.iter().filter(|node| {
+        let removal = removal_of(node);
+        node.pool.is_none() && !removal.is_safe && !affects_only_pools(&removal)
+    });
+    let names: Vec<&str> = needed.map(|node| node.name.as_str()).collect();
+    if names.is_empty() || partial.is_accepted() {
+        return Ok(());
+    }
+
+    let names = names.join(", ");
+    let message = format!("the cluster may still need the data folder of {names}");
+    Err(Error::new(Kind::Failed, message)
+        .hint("keep it until the problems above are resolved; --partial accepts this result"))
+}
+
+/// Returns the node's last state.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn drain(
     shared: &Shared,
@@ -112,7 +152,7 @@ async fn drain(
     name: &str,
     draining: bool,
     no_wait: bool,
-) -> Result<(), Error> {
+) -> Result<Node, Error> {
     let path = format!("/nodes/{name}/drain");
     let mut node: Node = client.post_json(&path, &Drain { draining }).await?;
     let say = |node: &Node, text: &str| {
@@ -124,7 +164,7 @@ async fn drain(
     };
     if !draining {
         say(&node, &format!("Node {name} is accepting jobs again."));
-        return Ok(());
+        return Ok(node);
     }
     let bars = Bars::new(shared);
     let mut said = String::new();
@@ -136,7 +176,7 @@ async fn drain(
             said = text;
         }
         if no_wait || is_done {
-            return Ok(());
+            return Ok(node);
         }
         tokio::time::sleep(POLL_EVERY).await;
         node = match client.fetch(&format!("/nodes/{name}"), &[]).await {
@@ -236,6 +276,7 @@ async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Err
     Ok(())
 }
 
+/// Returns the state of each node just before its removal.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn remove(
     shared: &Shared,
@@ -243,7 +284,7 @@ async fn remove(
     names: &[String],
     is_lost: bool,
     is_confirmed: bool,
-) -> Result<(), Error> {
+) -> Result<Vec<Node>, Error> {
     // Look up all names first, so that a typo removes nothing.
     let mut nodes: Vec<Node> = Vec::new();
     for name in names {
@@ -251,12 +292,13 @@ async fn remove(
             nodes.push(client.fetch(&format!("/nodes/{name}"), &[]).await?);
         }
     }
-    for Node { name, .. } in &nodes {
+    for node in &mut nodes {
         // Fetch the node again, because removing another one may have left more that depends on it.
-        let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+        let name = node.name.clone();
+        *node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
         let mut result = serde_json::json!({ "removed": name, "removal": node.removal });
         if is_lost {
-            let lost = confirm_loss(shared, client, &node, is_confirmed).await?;
+            let lost = confirm_loss(shared, client, node, is_confirmed).await?;
             client.delete(&format!("/nodes/{name}?lost=true")).await?;
             result["lost"] = crate::json!(lost);
         } else {
@@ -265,7 +307,7 @@ async fn remove(
         if shared.json {
             println!("{result}");
         } else {
-            println!("{}", describe_removal(&node));
+            println!("{}", describe_removal(node));
         }
     }
     if !shared.json && nodes.iter().any(|node| node.pool.is_none()) {
@@ -278,7 +320,7 @@ async fn remove(
             );
         }
     }
-    Ok(())
+    Ok(nodes)
 }
 
 /// Lists the originals that are only on a node, and asks whether to give them up.
@@ -667,6 +709,8 @@ mod tests {
             let node = worker(&json!({ "removal": removal }));
             let (is_done, text) = drain_progress(&node);
             let can_delete = describe_removal(&node).contains("delete its data folder");
+            let status = check_not_needed(&[node], missing::Args::default());
+            assert_eq!(status.is_ok(), can_delete);
             [is_done, text.contains("drained"), can_delete]
         };
         let removal = |is_safe, is_pending| NodeRemoval {

@@ -8,6 +8,8 @@ use serde::Serialize;
 use super::jobs::priority_name;
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::missing::{self, Missing};
+use crate::progress::Bars;
 use crate::upload::cards;
 use crate::{Error, Shared, output, table};
 
@@ -22,6 +24,8 @@ pub(super) struct Selection {
     /// The jobs of the videos on the card with this name or ID.
     #[arg(long, value_name = "NAME")]
     card: Option<String>,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 impl Selection {
@@ -51,8 +55,7 @@ pub(super) async fn retry(
         0 => "No failed jobs to retry.".to_owned(),
         changed => format!("Retrying {}.", table::count(changed, "render")),
     };
-    report(shared, counts, &text);
-    Ok(())
+    report(shared, counts, &text, selection.partial)
 }
 
 pub(super) async fn prioritise(
@@ -77,8 +80,7 @@ pub(super) async fn prioritise(
             table::count(changed, "render")
         ),
     };
-    report(shared, counts, &text);
-    Ok(())
+    report(shared, counts, &text, selection.partial)
 }
 
 /// Repeats a request until nothing remains.
@@ -112,21 +114,25 @@ async fn change_all(
     }
 }
 
-fn report(shared: &Shared, counts: ChangedJobs, text: &str) {
+fn report(
+    shared: &Shared,
+    counts: ChangedJobs,
+    text: &str,
+    partial: missing::Args,
+) -> Result<(), Error> {
     if shared.json {
         output::report(None, crate::json!(counts));
-        return;
+    } else {
+        output::report(None, text);
     }
 
-    output::report(None, text);
-    for (count, why) in [
-        (counts.not_retryable, "a retry can't fix a rejected file"),
-        (counts.not_permitted, "you can't edit the project"),
-        (counts.remaining, "jobs keep failing"),
+    let mut missing = Missing::new(&Bars::new(shared), partial);
+    for (count, reason) in [
+        (counts.not_retryable, "A retry can't fix a rejected file."),
+        (counts.not_permitted, "You can't edit the project."),
+        (counts.remaining, "Its jobs keep failing."),
     ] {
-        if count > 0 {
-            let renders = table::count(count, "render");
-            output::report(None, format!("Skipped {renders}, because {why}."));
-        }
+        missing.add_several(count, "render", reason);
     }
+    missing.check("change", "render")
 }

@@ -103,13 +103,13 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
                     rendered += 1;
                     print_summary(shared, video, options, done);
                 }
-                // The video was deleted in the meantime.
-                Err(error) if error.kind() == Kind::NotFound => {}
-                Err(error) if error.kind() == Kind::Failed => {
+                // The video is still being uploaded, or was deleted in the meantime.
+                Err(error)
+                    if error.kind() == Kind::NotFound
+                        && (video.original.is_none() || !is_about_video(error.code())) => {}
+                Err(error) if matches!(error.kind(), Kind::Failed | Kind::NotFound) => {
                     failed += 1;
-                    if !shared.json {
-                        println!("{}: {error}", video.filename);
-                    }
+                    print_skipped(shared, video, &error);
                 }
                 Err(error) => return Err(error),
             }
@@ -128,7 +128,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
     if failed > 0 {
         return Err(Error::new(
             Kind::Failed,
-            format!("{} could not be checked", table::count(failed, "video")),
+            format!("skipped {}", table::count(failed, "video")),
         ));
     }
     Ok(())

@@ -10,7 +10,8 @@ use uuid::Uuid;
 
 use super::selection::SelectionArgs;
 use crate::client::Client;
-use crate::progress::print_notice;
+use crate::missing::{self, Missing};
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared, table};
 
 const PATH: &str = "/originals/verify";
@@ -46,6 +47,8 @@ pub(crate) struct Args {
         "dry_run", "no_wait",
     ])]
     id: Option<Uuid>,
+    #[command(flatten)]
+    partial: missing::Args,
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -77,7 +80,26 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         print(&state);
         print_omissions(&state);
     }
-    outcome(&state)
+    outcome(&state)?;
+    check_unverified(shared, &state, args.partial)
+}
+
+/// Fails if no copy of a selected original was verified. In-place media counts only if the
+/// selection has nothing else, because it is never verified.
+fn check_unverified(
+    shared: &Shared,
+    state: &Verification,
+    partial: missing::Args,
+) -> Result<(), Error> {
+    let mut missing = Missing::new(&Bars::new(shared), partial);
+    let reason =
+        "No copy was verified. Add --include-archives, which can load tapes and cost money.";
+    missing.add_several(state.unchecked_originals, "archived file", reason);
+    if state.total.files == 0 && !state.dry_run {
+        let reason = "Its own storage isn't verified.";
+        missing.add_several(state.in_place_files, "in-place file", reason);
+    }
+    missing.check("verification", "file")
 }
 
 async fn request(args: &Args, client: &Client) -> Result<VerifyOriginals, Error> {
@@ -166,12 +188,7 @@ pub(super) fn print(state: &Verification) {
 fn print_omissions(state: &Verification) {
     let is_unread =
         |copy: &VerifiedCopy| copy.archive.is_some() && copy.result == CopyResult::NotRead;
-    if state.unchecked_originals > 0 {
-        let files = table::count(state.unchecked_originals, "archived file");
-        print_notice(&format!(
-            "No copy of {files} was verified. Add --include-archives, which can load tapes and cost money."
-        ));
-    } else if !state.dry_run && state.copies.iter().any(is_unread) {
+    if state.unchecked_originals == 0 && !state.dry_run && state.copies.iter().any(is_unread) {
         print_notice("To read all copies in archives too, add --include-archives.");
     }
 
