@@ -278,6 +278,11 @@ await test("a backup of a newer version is kept only if its checksum matches", a
   await failsWith(1, againstNewer("backup newer/backup", `${body}, damaged`, checksum));
   await failsWith(1, againstNewer("backup newer/backup", `${body}, without a checksum`));
   assert.deepEqual([list("newer"), read("newer/backup")], [["backup"], body]);
+
+  writeFileSync(join(cwd, "newer/A001.mov"), "footage");
+  await failsWith(5, againstNewer("backup newer/A001.mov", body, checksum));
+  assert.equal(String(read("newer/A001.mov")), "footage");
+  await againstNewer("backup newer/A001.mov --force", body, checksum);
 });
 
 await test("values of a newer version are printed as they came, and never overwritten", async () => {

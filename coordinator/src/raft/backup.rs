@@ -146,6 +146,14 @@ impl Backup {
         })
     }
 
+    /// Whether the file starts like a backup of any version, even a damaged one. Blocks.
+    pub fn has_signature(path: &Path) -> bool {
+        let mut start = [0; snapshots::MAGIC.len()];
+        let read =
+            File::open(path).and_then(|mut file| io::Read::read_exact(&mut file, &mut start));
+        read.is_ok() && start == *snapshots::MAGIC
+    }
+
     /// Verifies a backup without loading it into memory. Blocks.
     ///
     /// # Errors

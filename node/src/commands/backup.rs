@@ -18,8 +18,11 @@ use crate::backups::{self, Archived, archive, encryption};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BackupArgs {
-    /// File to write. An existing file is replaced only once the new backup is complete.
+    /// File to write. An earlier backup is replaced only once the new one is complete.
     file: PathBuf,
+    /// Replace the file even if it isn't a backup.
+    #[arg(long)]
+    force: bool,
     /// Back up even if the cluster has no leader. This node's copy of the database may be out of
     /// date.
     #[arg(long)]
@@ -68,6 +71,12 @@ impl AccessArgs {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
+    let has_content = std::fs::metadata(&args.file).is_ok_and(|it| it.is_file() && it.len() > 0);
+    if has_content && !args.force && !Backup::has_signature(&args.file) {
+        let message = format!("{} already exists, and isn't a backup", args.file.display());
+        return Err(Error::new(Kind::Refused, message)
+            .hint("choose another file name, or add --force to replace it"));
+    }
     let mut part = Part::private(&args.file)?;
     let temporary = part.temporary().map(Path::to_owned).ok_or_else(|| {
         Error::new(

@@ -28,7 +28,7 @@ use crate::raft::error::OpenError;
 use crate::raft::types;
 use crate::raft::types::{LogId, SnapshotMeta};
 
-const MAGIC: &[u8; 8] = b"REELSNAP";
+pub(crate) const MAGIC: &[u8; 8] = b"REELSNAP";
 const FORMAT: u32 = 1;
 const BLOCK_MAX: usize = 1 << 20;
 const SUFFIX: &str = "snap";
