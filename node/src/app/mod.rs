@@ -6,6 +6,7 @@ mod archives;
 pub(crate) mod binary_upgrade;
 mod contacts;
 pub(crate) mod data_folder;
+mod defaults;
 mod deliveries;
 mod doctor;
 mod identity;
@@ -18,6 +19,7 @@ pub(crate) mod pool_worker;
 mod preview;
 pub(crate) mod recover;
 mod reload;
+mod replica;
 mod reserve_file;
 mod services;
 mod settings;
@@ -41,6 +43,7 @@ use tracing::{info, warn};
 use transport::Threads;
 
 use data_folder::DataFolder;
+use defaults::Postponed;
 use identity::identify;
 use services::Services;
 
@@ -68,6 +71,8 @@ pub(crate) struct App {
     services: Services,
     /// The address of the web UI; `None` on a worker without the catalogue.
     pub(crate) url: Option<String>,
+    pub(crate) requires_token: bool,
+    postponed: Box<Postponed>,
     catalog: raft::Handle,
     statuses: node_cluster::node_status::Handle,
     file: Option<PathBuf>,
@@ -84,8 +89,8 @@ impl App {
     /// A port or the data folder is in use, the folder is damaged, the disk fails, or the cluster
     /// rejects this machine.
     pub(crate) async fn load(
-        config: Config,
-        node: config::Node,
+        mut config: Config,
+        mut node: config::Node,
         options: Start,
     ) -> anyhow::Result<Self> {
         let _reloads = reload::ignore()?;
@@ -101,6 +106,8 @@ impl App {
         let folder = DataFolder::open(&node.data_dir)?;
         reserve_file::release_if_full(folder.path());
         restore::finish(folder.path())?;
+        let fingerprints = config.fingerprints(&node.name).unwrap_or_default();
+        let postponed = Postponed::apply(&mut config, &mut node, &folder)?;
         let metrics = metrics::install().context("cannot start metrics")?;
         let identity = {
             let joined = Box::pin(identify(&config, &node, &folder, options.token.as_ref()));
@@ -118,19 +125,26 @@ impl App {
         // Services stop in reverse order: first those that accept work, last the catalogue.
         let [mut services, mut features, mut rendering] =
             [(); 3].map(|()| Services::of(node.has_catalogue()));
-        let core = start::core::start(config, node, &folder, identity, &mut services).await?;
+        let core = start::core::start(config, node, fingerprints, &folder, identity, &mut services);
+        let mut core = Box::pin(core).await?;
+        let holds_level = postponed.apply_with(&mut core.config, &core.catalog);
         features.add_on_replica("reserve file", |stop| {
             reserve_file::maintain(core.data_dir.clone(), stop)
         });
         start::storage::start(&core, search, &mut features)?;
         let ingest = start::ingest::start(&core, address.port(), &mut features)?;
         let publish = start::publish::start(&core, &mut features);
-        let backups = start::backups::start(&core, &mut features)?;
+        let backups = start::backups::start(&core, options.file.is_some(), &mut features)?;
         let mail = start::notify::start(&core, &mut features);
         let render = start::render::start(&core, &ingest, &mut rendering)?;
         start::sync::start(&core, &render, &mut features);
-        let cluster =
-            start::cluster::start(&core, options.file.clone(), &render.runner, &mut services);
+        let cluster = start::cluster::start(
+            &core,
+            options.file.clone(),
+            &render.runner,
+            holds_level,
+            &mut services,
+        );
         services.append(features.stopping_within(FEATURE_STOP_TIMEOUT));
         services.append(rendering);
         let handles = start::api::Handles {
@@ -152,6 +166,8 @@ impl App {
         Ok(Self {
             services,
             url,
+            requires_token: core.config.requires_token(),
+            postponed,
             catalog: core.catalog,
             statuses: core.statuses,
             file: options.file,
@@ -191,6 +207,7 @@ impl App {
                 }
             };
             tokio::pin!(restart);
+            let mut defaults = Box::pin(self.postponed.restart_due(&catalog));
             loop {
                 tokio::select! {
                     _ = terminate.recv() => {
@@ -203,6 +220,11 @@ impl App {
                     }
                     () = &mut restart => {
                         info!("restarting with the installed version");
+                        ended = Ended::Restart;
+                        return;
+                    }
+                    () = &mut defaults => {
+                        info!("restarting with the defaults for this node's role and addresses");
                         ended = Ended::Restart;
                         return;
                     }

@@ -14,6 +14,8 @@ pub struct Readings {
     pub backed_up_at: Option<Timestamp>,
     /// Whether the last scheduled backup to any destination failed.
     pub has_backup_failed: bool,
+    /// Whether this is the only node that makes backups, and it keeps them in its data folder.
+    pub has_only_own_backups: bool,
     /// The start and the end of the public certificate's validity.
     pub certificate: Option<(Timestamp, Timestamp)>,
 }

@@ -303,6 +303,8 @@ fn check_report(found: &mut Found, node: &Node, report: &StatusReport) {
     if let Some(failure) = publishing_failure(report) {
         found.add_because("ReelmeshPublishingFails", name, Some(failure.to_owned()));
     }
+    let missing_bytes = report.origin.missing_copies_bytes;
+    found.add("ReelmeshSecondCopiesMissing", name, missing_bytes);
     let traffic = &report.site_traffic;
     let has_backlog =
         traffic.originals_to_receive_bytes > 0 || traffic.renditions_to_receive_bytes > 0;

@@ -81,6 +81,11 @@ impl History {
         let backup_age = at.since(readings.backed_up_at.unwrap_or(began));
         found.add("ReelmeshBackupOld", "", backup_age > BACKUP_OLD_AFTER);
         found.add("ReelmeshBackupFailed", "", readings.has_backup_failed);
+        found.add(
+            "ReelmeshBackupOnDataDisk",
+            "",
+            readings.has_only_own_backups,
+        );
 
         // A short-lived certificate is renewed when a third of its validity is left.
         let expires = readings.certificate.is_some_and(|(from, until)| {

@@ -77,6 +77,8 @@ fn trends_and_deadlines_raise_their_alerts() {
     );
     let failed = raised(|sample| sample.readings.has_backup_failed = true);
     assert_eq!(failed, "ReelmeshBackupFailed");
+    let alone = raised(|sample| sample.readings.has_only_own_backups = true);
+    assert_eq!(alone, "ReelmeshBackupOnDataDisk");
     let stalled = raised(|it| it.readings.units_to_publish = 1);
     assert_eq!(stalled, "ReelmeshPublishingStalled");
     let later = raised(|it| it.at = minute(98_560));
