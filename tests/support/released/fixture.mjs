@@ -29,7 +29,10 @@ export async function unpack(release, archive = "data.tar.xz") {
 
 /** Prepares a node on free ports, with the configuration of `release`. The node takes over the folder `work`/data. */
 export async function nodeOver(program, release, work) {
-  const config = (await readFile(join(release, "data.toml"), "utf8")).replaceAll("/HERE", work);
+  const released = (await readFile(join(release, "data.toml"), "utf8")).replaceAll("/HERE", work);
+  // The upgrade step of 0.5.0 for a cluster whose originals are in only one archive.
+  const upgraded = released.replace("[cluster]\n", "[cluster]\narchive_copies = 1\n");
+  const config = released.includes("[[archive]]") ? upgraded : released;
   const [settings, section] = config.split("[[node]]\n");
   const name = /^name = "(.*)"$/m.exec(section)[1];
   const rest = section.replace(/^(name|http|quic) = .*$/gm, "");
