@@ -171,7 +171,7 @@ fn of_copies(config: &Config, records: &Records) -> [Option<Warning>; 4] {
         warn_of(
             delivered.map(|it| it.name.clone()),
             "delivery folders for all projects will keep the files that they have of these restricted projects",
-            "after the upgrade, empty the file .reelmesh/kept in a delivery folder to remove them",
+            "after the upgrade, empty the file .reelmesh/NODE.kept in a delivery folder to remove them",
         ),
     ]
 }
