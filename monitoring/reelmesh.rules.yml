@@ -65,11 +65,11 @@ groups:
       - alert: ReelmeshUpgradeUnfinished
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshUpgradeUnfinished"}) > 0
-        for: 1d
+        for: 2d
         labels:
           severity: warning
         annotations:
-          summary: "A cluster upgrade has been in progress for more than a day."
+          summary: "A cluster upgrade has been in progress for more than two days."
           description: "Upgrade all nodes to the same version, and start any that are offline. Run reelmesh nodes ls to see what the cluster is waiting for."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshUpgradeUnfinished"
       - alert: ReelmeshDiskNearlyFull
@@ -132,6 +132,16 @@ groups:
           summary: "Node {{ $labels.subject }} cannot publish some of its finished renders."
           description: "The node keeps them and tries again. If the origin is full, add space, or move it to a larger disk or a bucket with reelmesh origin move. Run reelmesh jobs ls to see which renders are waiting."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshPublishingFails"
+      - alert: ReelmeshSecondCopiesMissing
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshSecondCopiesMissing"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.subject }} has yet to fetch {{ $value | humanize }}B of second copies of rendered files."
+          description: "Until it has, these files are only on the origin's node. Run reelmesh storage to follow its progress, and check its free space and its link to the origin."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshSecondCopiesMissing"
       - alert: ReelmeshNoEncoder
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshNoEncoder"}) > 0
@@ -190,7 +200,7 @@ groups:
           severity: warning
         annotations:
           summary: "Originals without all required copies: {{ $value }}."
-          description: "Run reelmesh ls --original unsafe to list them. Start the offline nodes, and check that every archive is available and every node has free disk space. If a node is permanently lost, remove it and add a replacement."
+          description: "Run reelmesh ls --original unsafe to list them. Start the offline nodes, and check that every archive is available and every node has free disk space. Archived originals need as many archives as copies, unless cluster.archive_copies is set. If a node is permanently lost, remove it and add a replacement."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshOriginalsUnderReplicated"
       - alert: ReelmeshOriginalsUnreachable
         expr: |-
@@ -292,6 +302,16 @@ groups:
           summary: "The catalogue has not been backed up for two days."
           description: "Run reelmesh backup on any node, and check your scheduled backup job."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshBackupOld"
+      - alert: ReelmeshBackupOnDataDisk
+        expr: |-
+          reelmesh_alert{name="ReelmeshBackupOnDataDisk"} > 0
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "All backups of the catalogue are in the data folder of {{ $labels.instance }}, and would be lost with it."
+          description: "Set backup.folder to a folder on another disk, or add an archive to backup.archives, and restart the node. If a job of your own runs reelmesh backup, set backup.every to 0s."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshBackupOnDataDisk"
       - alert: ReelmeshHttpErrors
         expr: |-
           reelmesh_alert{name="ReelmeshHttpErrors"} > 0
