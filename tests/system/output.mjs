@@ -234,8 +234,11 @@ await test("an incomplete result is listed, and fails without --partial", () => 
     "fields import fields.csv",
     "grades import show.ccc",
     `comments import ${id} markers.edl --start 00:00:00:00`,
+    "jobs retry --card M001",
   ];
-  assertCovers(lines, commandsWith("--partial`"), ["upload", "cards download"]);
+  // These need a card that is incomplete, an archive, a user without permission or a second node.
+  const others = ["upload", "cards download", "originals verify", "jobs priority", "nodes drain", "nodes rm"];
+  assertCovers(lines, commandsWith("--partial`"), others);
   for (const line of lines) {
     assert.match(cli(line, 1).stderr, /^Missing: .*--partial/ms, line);
     assert.match(cli(`${line} --partial --json`).stdout, /"event":"missing"/, line);
