@@ -5,6 +5,7 @@ use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::caller::Caller;
+use coordinator::raft;
 use node_ingest::upload::shape::Shape;
 use node_ingest::upload::{Begin, Handle};
 use protocol::id::{ProjectId, UploadId};
@@ -16,6 +17,10 @@ use super::headers::{self, Creation, Metadata};
 use super::problem::Error;
 use crate::access::permissions::Access;
 
+/// Chooses the project if the metadata names none. Only a new upload is refused for that.
+type ChooseProject =
+    fn(&Access, &raft::Handle, Option<ProjectId>) -> Result<ProjectId, crate::Error>;
+
 /// The file name to use if the client sends none.
 const NAMELESS: &str = "upload";
 
@@ -25,7 +30,7 @@ pub(super) async fn create(
     request: Request,
 ) -> Result<Response, Error> {
     let metadata = Metadata::parse(request.headers())?;
-    let caller = caller(handle, &metadata, &request)?;
+    let caller = caller(handle, &metadata, &request, Access::upload_project)?;
     create_in(handle, caller, path, metadata, request).await
 }
 
@@ -34,8 +39,9 @@ pub(super) fn caller(
     handle: &Handle,
     metadata: &Metadata,
     request: &Request,
+    choose: ChooseProject,
 ) -> Result<Caller, Error> {
-    let project = project(handle, metadata, request).map_err(Error::Project)?;
+    let project = project(handle, metadata, request, choose).map_err(Error::Project)?;
     let caller: Option<&Caller> = request.extensions().get();
     let caller = caller.ok_or_else(|| Error::Project(crate::Error::forbidden()))?;
     Ok(caller.in_project(handle.catalogue().node(), project))
@@ -46,6 +52,7 @@ fn project(
     handle: &Handle,
     metadata: &Metadata,
     request: &Request,
+    choose: ChooseProject,
 ) -> Result<ProjectId, crate::Error> {
     let access = request
         .extensions()
@@ -63,7 +70,7 @@ fn project(
         let id = text.parse().ok().or(named);
         id.ok_or_else(|| crate::Error::project_not_found(text))
     });
-    access.upload_project(catalogue, requested.transpose()?)
+    choose(&access, catalogue, requested.transpose()?)
 }
 
 pub(super) async fn create_in(

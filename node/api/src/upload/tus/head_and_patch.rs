@@ -28,6 +28,7 @@ use super::headers::{
 };
 use super::problem::Error;
 use super::ticket;
+use crate::access::permissions::Access;
 
 /// Returns the offset. A client that requests it is about to resume, so any earlier request that is
 /// still hanging is cancelled.
@@ -159,7 +160,7 @@ pub(super) async fn patch(
                 .ok()
                 .and_then(|live| live.meta().metadata);
             let metadata = headers::Metadata::stored(raw.as_deref())?;
-            let caller = super::create::caller(handle, &metadata, &request)?;
+            let caller = super::create::caller(handle, &metadata, &request, Access::project)?;
             handle
                 .measure(caller, upload, length, metadata.location())
                 .await?
