@@ -5,7 +5,7 @@ use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::access::users::Permission;
 use catalog::command::{ChangeSubclip, SetSubclipQuality};
-use catalog::editing::subclip::Subclip;
+use catalog::editing::subclip::{Status, Subclip};
 use catalog::library::video::Video;
 use catalog::rejection::Reason;
 use catalog::{Catalog, Command, Rejection};
@@ -28,6 +28,9 @@ use crate::view;
 
 const ENCODED_INSTEAD: &str =
     "The file is encoded, because you don't have permission to download originals.";
+const USE_ENCODE: &str =
+    "A subclip that is encoded as H.264 (`--mode encode`) doesn't need that permission.";
+const CREATE_YOUR_OWN: &str = "This subclip's file counts as an original, so you can't download or replace it. Create your own subclip of the frames that you need, and render it as H.264 (`reelmesh subclips create --mode encode`).";
 
 /// The format that a request asks for a subclip's file to have.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,9 +116,34 @@ impl Choice {
         };
 
         if counts_as_original {
-            check_original(catalog, access, video)?;
+            check_original(catalog, access, video, USE_ENCODE)?;
         }
         Ok(())
+    }
+
+    /// Checks that the caller can give an existing `subclip` this format, which discards its file.
+    /// A format is protected even without a file, because a subclip in the trash has none.
+    pub(crate) fn check_change(
+        &self,
+        catalog: &Catalog,
+        access: &Access,
+        subclip: &Subclip,
+    ) -> Result<(), Error> {
+        if !catalog.awaits_format(subclip) {
+            if self.is_of(catalog, subclip) {
+                return Ok(());
+            }
+            check_file(catalog, access, subclip)?;
+        }
+
+        match self {
+            // A subclip plays in any mode, so the source's support is only checked for a render.
+            Self::Mode(mode) if catalog.mode_counts_as_original(subclip.video, *mode) => {
+                check_original(catalog, access, subclip.video, USE_ENCODE)
+            }
+            Self::Mode(_) => Ok(()),
+            _ => self.check(catalog, access, subclip.video),
+        }
     }
 
     /// The command that gives a subclip this format. It changes nothing if the subclip has it.
@@ -143,19 +171,40 @@ impl Choice {
     }
 }
 
-/// Checks that the caller can have a subclip of `video` that counts as an original.
-pub(super) fn check_original(
+/// Checks that the caller can trim `subclip`, which discards its file.
+pub(super) fn check_trim(
+    catalog: &Catalog,
+    access: &Access,
+    subclip: &Subclip,
+) -> Result<(), Error> {
+    match catalog.status_of_subclip(subclip) {
+        Status::Virtual | Status::Failed => Ok(()),
+        Status::Queued | Status::Rendering | Status::Ready => check_file(catalog, access, subclip),
+    }
+}
+
+/// Checks that the caller can render, download or replace the file of `subclip`, if that counts as
+/// an original. All users share this one file.
+pub(super) fn check_file(
+    catalog: &Catalog,
+    access: &Access,
+    subclip: &Subclip,
+) -> Result<(), Error> {
+    if catalog.counts_as_original(subclip) {
+        check_original(catalog, access, subclip.video, CREATE_YOUR_OWN)?;
+    }
+    Ok(())
+}
+
+fn check_original(
     catalog: &Catalog,
     access: &Access,
     video: VideoId,
+    advice: &str,
 ) -> Result<(), Error> {
     access.check(catalog, Permission::Watch, video)?;
     let checked = access.check(catalog, Permission::DownloadOriginal, video);
-    checked.map_err(|error| {
-        error.followed_by(
-            "A subclip that is encoded as H.264 (`--mode encode`) doesn't need that permission.",
-        )
-    })
+    checked.map_err(|error| error.followed_by(advice))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -240,13 +289,16 @@ fn subclip_choice(
             body.original_quality = true;
             body.format = probe.and_then(|probe| match video.sequence() {
                 Some(_) => view::format::of_original(video),
-                None => view::format::of_subclip(video, None, method::original(probe, frames)),
+                None => {
+                    view::format::of_subclip(catalog, video, None, method::original(probe, frames))
+                }
             });
         }
         Choice::Mode(mode) => {
             body.mode = Some(*mode);
             body.format = probe.and_then(|probe| {
-                view::format::of_subclip(video, Some(*mode), method::by_mode(probe, frames, *mode))
+                let method = method::by_mode(probe, frames, *mode);
+                view::format::of_subclip(catalog, video, Some(*mode), method)
             });
         }
         Choice::Preset(name) => {

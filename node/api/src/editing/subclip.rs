@@ -18,7 +18,7 @@ use protocol::media::FrameRange;
 use protocol::name::portable_name;
 
 use super::pull;
-use super::quality::{Choice, check_original};
+use super::quality::{Choice, check_file, check_trim};
 use super::source::checked_name;
 pub(crate) use super::source::{Point, Source};
 use crate::access::permissions::Access;
@@ -128,11 +128,12 @@ pub(crate) async fn one(
 
 /// Change a subclip
 ///
-/// Changing its range or its format discards its rendered file. If a trim removes words that it is
+/// Changing its range or its format discards its rendered file. If that file counts as an original,
+/// this needs the permission to download originals. If a trim removes words that the subclip is
 /// named after, it is named after the remaining ones.
 #[utoipa::path(patch, path = "/api/v1/clips/{id}", tag = "clips",
     params(("id" = SubclipId, Path), Expected), request_body = SubclipChange,
-    responses((status = 200, body = Subclip), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = Subclip), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
@@ -179,18 +180,26 @@ pub(crate) async fn change(
     };
 
     let preset = change.preset.as_deref();
-    let quality = Choice::parse(&api, None, change.original_quality, preset)?;
+    let choice = Choice::parse(&api, change.mode, change.original_quality, preset)?;
+    api.catalog.read(|catalog| {
+        let subclip = catalog
+            .subclip(id)
+            .ok_or_else(|| Error::subclip_not_found(id))?;
+        if frames.is_some_and(|new| new != subclip.frames) {
+            check_trim(catalog, &access, subclip)?;
+        }
+        let choice = choice.as_ref();
+        choice.map_or(Ok(()), |it| it.check_change(catalog, &access, subclip))
+    })?;
+
+    let quality = choice.filter(|choice| !matches!(choice, Choice::Mode(_)));
     let mut commands = vec![Command::ChangeSubclip(ChangeSubclip {
         subclip: id,
         name,
         frames,
         mode: change.mode.filter(|_| quality.is_none()),
     })];
-    if let Some(choice) = quality {
-        api.catalog
-            .read(|catalog| choice.check(catalog, &access, video))?;
-        commands.push(choice.command(id));
-    }
+    commands.extend(quality.map(|choice| choice.command(id)));
     let guarded = expected.guard([Subject::Frames(id)], commands);
     api.catalog.propose_all(caller, guarded).await?;
     shown(&api, id).map(Json)
@@ -241,9 +250,7 @@ pub(crate) async fn render(
         if subclip.quality.is_none() {
             Source::in_catalog(catalog, subclip.video)?.check_mode(subclip.mode)?;
         }
-        if catalog.counts_as_original(subclip) {
-            check_original(catalog, &access, subclip.video)?;
-        }
+        check_file(catalog, &access, subclip)?;
         Ok::<_, Error>((Vec::new(), None))
     })?;
     commands.push(Command::RenderSubclip { subclip: id });
@@ -277,10 +284,8 @@ pub(crate) async fn download(
         let subclip = catalog
             .subclip(id)
             .ok_or_else(|| Error::subclip_not_found(id))?;
+        check_file(catalog, &access, subclip)?;
         let is_original = catalog.counts_as_original(subclip);
-        if is_original {
-            check_original(catalog, &access, subclip.video)?;
-        }
         let is_frames = catalog.is_original_frames(subclip);
         Ok::<_, Error>((Arc::clone(subclip), is_original, is_frames))
     })?;

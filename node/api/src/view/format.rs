@@ -4,6 +4,7 @@
 //! a preset. Every other loss is a warning, with the choice that avoids it.
 
 use api_types::editing::format::{FormatLoss, OutputFormat};
+use catalog::Catalog;
 use catalog::library::video::Video;
 use protocol::media::format::{self, Format, Property};
 use protocol::media::probe::Probe;
@@ -11,18 +12,24 @@ use protocol::preset::{EditCodec, Preset};
 use protocol::subclip::{Method, Mode};
 
 const USE_ORIGINAL_QUALITY: &str = "To avoid that, choose original quality (`--mode original`).";
+const ASK_MANAGER: &str = "Only a project manager can avoid that, by choosing original quality.";
 const USE_PULL: &str = "To get the original's frames, pull them without a preset.";
 
 /// The file of a subclip that is made by `method`. `mode` is `None` at original quality.
 pub(crate) fn of_subclip(
+    catalog: &Catalog,
     video: &Video,
     mode: Option<Mode>,
     method: Method,
 ) -> Option<OutputFormat> {
+    let remedy = match catalog.project(video.project) {
+        Some(project) if !project.editors_download_originals => ASK_MANAGER,
+        _ => USE_ORIGINAL_QUALITY,
+    };
     let (chosen, advice): (&[Property], _) = match mode {
         None => (&[Property::Codec], USE_PULL),
-        Some(Mode::Instant) => (&[], USE_ORIGINAL_QUALITY),
-        Some(Mode::Smart | Mode::Encode) => (&[Property::Codec], USE_ORIGINAL_QUALITY),
+        Some(Mode::Instant) => (&[], remedy),
+        Some(Mode::Smart | Mode::Encode) => (&[Property::Codec], remedy),
     };
     let output = worker::subclip::method::format(probe_of(video)?, method);
 

@@ -41,7 +41,7 @@ pub(crate) fn subclip(
         ..subclip.clone()
     });
     let predicted = by_default.as_ref().unwrap_or(subclip);
-    let format = video.and_then(|video| output_format(video, predicted, files));
+    let format = video.and_then(|video| output_format(catalog, video, predicted, files));
     let mut warnings = video.map_or_else(Vec::new, |video| {
         damage::of_output(catalog, video, subclip.frames, files.as_slice())
     });
@@ -105,6 +105,7 @@ fn method(probe: &Probe, subclip: &Subclip, file: Option<&Generation>) -> Method
 }
 
 fn output_format(
+    catalog: &Catalog,
     video: &Video,
     subclip: &Subclip,
     file: Option<&Generation>,
@@ -113,11 +114,11 @@ fn output_format(
     let method = method(probe, subclip, file);
     match &subclip.quality {
         Some(Quality::Original) if video.sequence().is_some() => format::of_original(video),
-        Some(Quality::Original) => format::of_subclip(video, None, method),
+        Some(Quality::Original) => format::of_subclip(catalog, video, None, method),
         Some(Quality::Preset(preset)) => format::of_range(video, preset),
         None => {
             worker::subclip::pipeline::offered(subclip.mode, probe).ok()?;
-            format::of_subclip(video, Some(subclip.mode), method)
+            format::of_subclip(catalog, video, Some(subclip.mode), method)
         }
     }
 }

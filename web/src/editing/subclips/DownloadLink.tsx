@@ -21,7 +21,9 @@ export function DownloadLink({ clip, can, ...link }: DownloadLinkProps) {
   if (clip.needs_original_permission && !can.originals)
     return (
       <span className="format-note">
-        <span className="hint">{OUTPUT.needsOriginals}</span>
+        <span className="hint">
+          {OUTPUT.needsOriginals} {can.edit && SUBCLIPS.createYourOwn}
+        </span>
       </span>
     );
   if (!can.download) return null;

@@ -181,6 +181,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
   const [isChoosingFormat, setChoosingFormat] = useState(false);
   const [tone, icon] = STATUS_STYLES[clip.status];
   const needsRender = clip.status === "virtual" || clip.status === "failed";
+  const canChangeFormat = !isAudio && (can.originals || !clip.needs_original_permission);
   const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
   const showError = (error: unknown) => notify(messageOf(error), { tone: "bad" });
 
@@ -300,7 +301,7 @@ function ClipRow({ clip, can, project, isAudio, label, chosen, drag, onPlay, onA
       </Chip>
       <div className="clip-actions">
         <DownloadLink className="button button-small" clip={clip} can={can} />
-        {can.edit && (needsRender || !isAudio) && (
+        {can.edit && (needsRender || canChangeFormat) && (
           // One button for both labels, so that the dialog can return the focus to it.
           <button
             className={needsRender ? "button button-small" : "link clip-format"}

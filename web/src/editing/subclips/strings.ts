@@ -20,6 +20,7 @@ export const SUBCLIPS = texts("SUBCLIPS", {
   renderLabel: (name: string) => `Render ${name}`,
   changeFormat: "Change format",
   changeFormatLabel: (name: string) => `Change format of ${name}`,
+  createYourOwn: "For an H.264 file, create your own subclip of the same frames.",
   replacesFile: "The subclip is rendered again, and the new file replaces the current one.",
   download: "Download",
   downloadFrames: (name: string) => `Download the frames of ${name} as a ZIP`,

@@ -261,6 +261,7 @@ export default {
     renderLabel: (name) => `${name} rendern`,
     changeFormat: "Format ändern",
     changeFormatLabel: (name) => `Format ändern: ${name}`,
+    createYourOwn: "Für eine H.264-Datei erstellen Sie einen eigenen Subclip mit denselben Frames.",
     replacesFile: "Der Subclip wird neu gerendert, und die neue Datei ersetzt die bisherige.",
     downloadFrames: (name) => `Frames von ${name} als ZIP herunterladen`,
     download: "Herunterladen",

@@ -248,6 +248,7 @@ export default {
     renderLabel: (name) => `Rendre ${name}`,
     changeFormat: "Changer le format",
     changeFormatLabel: (name) => `Changer le format de ${name}`,
+    createYourOwn: "Pour un fichier H.264, créez votre propre sous-clip avec les mêmes images.",
     replacesFile: "Le sous-clip est rendu à nouveau, et le nouveau fichier remplace l’actuel.",
     downloadFrames: (name) => `Télécharger les images de ${name} en ZIP`,
     download: "Télécharger",

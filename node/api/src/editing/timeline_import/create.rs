@@ -191,10 +191,13 @@ impl Draft {
             Some(choice) => (choice.clone(), None),
             None => Choice::default_for(&self.catalog, access, video),
         };
+        let known = self.catalog.subclip(subclip);
         choice.check(&self.catalog, access, video)?;
+        if let Some(known) = known {
+            choice.check_change(&self.catalog, access, known)?;
+        }
         self.warning = self.warning.take().or(warning);
 
-        let known = self.catalog.subclip(subclip);
         let same = known.filter(|it| choice.is_of(&self.catalog, it));
         if same.is_some_and(|it| it.failure.is_none() && it.rendered.or(it.rendering).is_some()) {
             return Ok(());

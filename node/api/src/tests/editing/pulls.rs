@@ -461,6 +461,61 @@ async fn every_route_gives_a_subclip_the_best_quality_that_the_user_can_download
 }
 
 #[tokio::test]
+async fn an_editor_cannot_replace_a_subclip_file_that_they_cannot_download() {
+    let node = Node::new().await;
+    let video = node.source("A001.mxf", dnxhr()).await;
+    node.add_users().await;
+    node.users(testkit::commands::move_video(video, test_project()))
+        .await;
+    node.stop_editors_from_downloading_originals().await;
+    let subclips = format!("/api/v1/videos/{video}/clips");
+    let new = r#"{"in_frame":0,"out_frame":20,"render":true}"#;
+    let team: Subclip = node.by("manager", "POST", &subclips, new).await.json();
+    node.finish_files(video).await;
+    let file = |id| node.catalog.read(|all| all.subclip(id).unwrap().rendered);
+    let rendered = file(team.id).unwrap();
+
+    let path = format!("/api/v1/clips/{}", team.id);
+    let cuts = [json!({"video_id": video, "in_frame": 0, "out_frame": 20})];
+    let import = json!({"cuts": cuts, "files": true}).to_string();
+    let encode = r#"{"mode":"encode"}"#;
+    for (method, path, body) in [
+        ("GET", format!("{path}/download"), ""),
+        ("POST", format!("{path}/render"), ""),
+        ("PATCH", path.clone(), encode),
+        ("PATCH", path.clone(), r#"{"preset":"prores-proxy"}"#),
+        ("PATCH", path.clone(), r#"{"out_frame":19}"#),
+        ("POST", "/api/v1/imports/clips".to_owned(), import.as_str()),
+    ] {
+        let answer: Value = node.by("editor", method, &path, body).await.json();
+        let has_advice = answer.to_string().contains("Create your own subclip");
+        assert!(has_advice, "{method} {path} {body}: {answer}");
+        assert_eq!(file(team.id), Some(rendered), "{method} {path} {body}");
+    }
+    let rename = r#"{"name":"Take 2","out_frame":20}"#;
+    let renamed = node.by("editor", "PATCH", &path, rename).await;
+    assert_eq!(renamed.status, StatusCode::OK);
+
+    // A trim by a manager discards the file, but its format stays protected.
+    node.by("manager", "PATCH", &path, r#"{"out_frame":19}"#)
+        .await;
+    assert_eq!(file(team.id), None);
+    let refused = node.by("editor", "PATCH", &path, encode).await;
+    refused.check_problem(403, "forbidden");
+
+    // An editor doesn't lose a file by choosing a format that they can't render.
+    let own: Subclip = node.by("editor", "POST", &subclips, new).await.json();
+    assert!(!own.warnings.concat().contains("--mode original"));
+    node.finish_files(video).await;
+    let path = format!("/api/v1/clips/{}", own.id);
+    let refused = node
+        .by("editor", "PATCH", &path, r#"{"mode":"instant"}"#)
+        .await;
+    refused.check_problem(403, "forbidden");
+    assert!(file(own.id).is_some());
+}
+
+#[tokio::test]
 async fn a_chosen_mode_is_kept_and_its_copied_frames_count_as_an_original() {
     let (node, video) = Node::studio().await;
     node.stop_editors_from_downloading_originals().await;
