@@ -95,12 +95,14 @@ test("asks before a move that affects a bin, a review link and a string-out, and
   });
 });
 
-test("warns an administrator who would lose access to a sealed project", async ({ page }) => {
+test("a restricted project needs a manager, and an administrator is warned before losing access", async ({
+  page,
+}) => {
   await openProject(page, "Coast");
   const [coast, dialog] = [page.getByRole("main"), page.getByRole("dialog")];
   await button(coast, "Restrict project").click();
-  await expectText(dialog, "You will lose access");
-  await expectText(dialog, "The project will have no manager");
+  await expectText(dialog, "Add a manager first");
+  await expect(button(dialog, "Restrict project")).toBeDisabled();
   await expectAccessible(page, "seal dialog");
   await button(dialog, "Cancel").click();
 

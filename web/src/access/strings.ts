@@ -151,6 +151,7 @@ export const PROJECTS = texts("PROJECTS", {
   unarchive: "Unarchive project",
   viewersDownload: "Viewers can download subclips and proxies",
   editorsDownload: "Editors can download originals",
+  editorsDownloadHint: "If you turn this off, editors’ review links that offer originals are disabled.",
   editorsShare: "Editors can create review links",
   show: "Show videos",
   hint: "Each video belongs to one project. Only the project’s members and administrators can see it.",
@@ -181,6 +182,7 @@ export const SEALING = texts("SEALING", {
   unsealMeaning: "All administrators will be able to see and manage this project.",
   locksYouOut: "You will lose access to this project, and you won’t be able to undo this yourself.",
   joinFirst: "To keep your access, add yourself as a member first.",
+  addManagerFirst: "This project has no manager who could remove the restriction. Add a manager first.",
   noManager:
     "The project will have no manager, so no one will be able to remove the restriction or change its members.",
   memberTitle: (project: string) => `Change the members of the restricted project ${project}?`,

@@ -201,6 +201,14 @@ pub(crate) async fn change(
         .catalog
         .read(|catalog| catalog.project(project)?.locked_until);
 
+    let is_restricting = change.is_restricted == Some(true) && !old.is_restricted;
+    if is_restricting && !api.catalog.read(|all| has_managing_member(all, project)) {
+        let detail = format!(
+            "The project can't be restricted, because it has no enabled manager who could remove the restriction. Add one first, for example with `reelmesh projects member {:?} USER manager`.",
+            old.name
+        );
+        return Err(Error::conflict("project_needs_manager", detail));
+    }
     let has_shared_backup = |all: &Catalog| all.backups_lost_by(project).next().is_some();
     if change.is_restricted == Some(true) && api.catalog.read(has_shared_backup) {
         let action = "Restricting a project that has no backup policy of its own";
@@ -236,6 +244,25 @@ pub(crate) async fn change(
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, clock, project)
+}
+
+/// Whether an enabled user manages the project as a member, directly or through a group. An
+/// administrator does so with any role.
+fn has_managing_member(catalog: &Catalog, project: ProjectId) -> bool {
+    let project = catalog.project(project);
+    let mut members = project.into_iter().flat_map(|it| &it.members);
+    members.any(|(member, level)| {
+        let manages = |id: &UserId| {
+            let user = catalog.user(*id).filter(|user| !user.is_disabled);
+            user.is_some_and(|user| user.is_admin || *level == AccessLevel::Manager)
+        };
+        match member {
+            Member::User(id) => manages(id),
+            Member::Group(id) => catalog
+                .group(*id)
+                .is_some_and(|group| group.members.iter().any(manages)),
+        }
+    })
 }
 
 /// Remove an empty project

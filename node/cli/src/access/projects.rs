@@ -77,8 +77,9 @@ enum Projects {
     },
     /// Restrict a project, hiding it from administrators who are not members.
     ///
-    /// The project gets its own copy of each backup policy for all projects, which its managers can
-    /// disable. Its files are removed from the delivery folders that don't name it.
+    /// The project must have a manager. It gets its own copy of each backup policy for all projects,
+    /// which its managers can disable. Its files are removed from the delivery folders that don't
+    /// name it.
     #[command(alias = "seal", after_help = examples!("projects restrict Documentary"))]
     Restrict {
         /// Name or ID of the project.

@@ -57,6 +57,7 @@ export function ProjectDetails({ project }: { project: Project }) {
                   <Choice
                     key={setting}
                     label={P[text]}
+                    {...(setting === "editors_download_originals" && { hint: P.editorsDownloadHint })}
                     checked={project[setting]}
                     disabled={busy}
                     onChange={(event) => change({ [setting]: event.currentTarget.checked })}

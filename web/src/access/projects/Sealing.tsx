@@ -47,6 +47,7 @@ export function SealButton({ project }: { project: Project }) {
           action={action}
           lockout={lockout}
           advice={lockout?.self ? S.joinFirst : null}
+          needsManager
           onConfirm={() => void toggle()}
           onClose={() => setAsking(false)}
         >
@@ -64,26 +65,30 @@ interface LockoutDialogProps {
   action: string;
   lockout: Lockout | null;
   advice?: string | null;
+  /** The node refuses the change if it leaves no manager. */
+  needsManager?: boolean;
   onConfirm: () => void;
   onClose: () => void;
   children: ReactNode;
 }
 
 export function LockoutDialog(props: LockoutDialogProps) {
-  const { title, action, lockout, advice, onConfirm, onClose, children } = props;
+  const { title, action, lockout, advice, needsManager, onConfirm, onClose, children } = props;
+  const isRefused = Boolean(needsManager && lockout?.noManager);
   return (
     <Dialog title={title} onClose={onClose}>
       {children}
-      {lockout?.self && (
+      {lockout?.self && !isRefused && (
         <p className="warn">
           {S.locksYouOut} {advice}
         </p>
       )}
-      {lockout?.noManager && <p className="warn">{S.noManager}</p>}
+      {lockout?.noManager && <p className="warn">{isRefused ? S.addManagerFirst : S.noManager}</p>}
       <DialogActions close={ACCESS.cancel} onClose={onClose}>
         <button
           className={lockout?.self || lockout?.noManager ? "button button-danger" : "button button-primary"}
           type="button"
+          disabled={isRefused}
           onClick={() => {
             onClose();
             onConfirm();

@@ -193,6 +193,8 @@ export default {
     unarchive: "Archivierung aufheben",
     viewersDownload: "Betrachter können Subclips und Proxys herunterladen",
     editorsDownload: "Bearbeiter können Originale herunterladen",
+    editorsDownloadHint:
+      "Wenn Sie dies ausschalten, werden Review-Links von Bearbeitern deaktiviert, die Originale anbieten.",
     editorsShare: "Bearbeiter können Review-Links erstellen",
     show: "Videos anzeigen",
     hint: "Jedes Video gehört zu einem Projekt. Nur Projektmitglieder und Administratoren können es sehen.",
@@ -243,6 +245,8 @@ export default {
     locksYouOut:
       "Sie verlieren den Zugriff auf dieses Projekt und können das nicht selbst rückgängig machen.",
     joinFirst: "Um den Zugriff zu behalten, fügen Sie sich zuerst als Mitglied hinzu.",
+    addManagerFirst:
+      "Dieses Projekt hat keinen Manager, der die Einschränkung aufheben könnte. Fügen Sie zuerst einen Manager hinzu.",
     noManager:
       "Das Projekt hat dann keinen Manager mehr. Kein Benutzer kann dann die Einschränkung aufheben oder die Mitglieder ändern.",
     memberTitle: (project) => `Mitglieder des eingeschränkten Projekts ${project} ändern?`,

@@ -193,6 +193,8 @@ export default {
     unarchive: "Désarchiver le projet",
     viewersDownload: "Les spectateurs peuvent télécharger les sous-clips et les proxys",
     editorsDownload: "Les éditeurs peuvent télécharger les originaux",
+    editorsDownloadHint:
+      "Si vous décochez cette option, les liens de révision des éditeurs qui proposent les originaux sont désactivés.",
     editorsShare: "Les éditeurs peuvent créer des liens de révision",
     show: "Afficher les vidéos",
     hint: "Chaque vidéo appartient à un seul projet. Seuls les membres du projet et les administrateurs peuvent la voir.",
@@ -243,6 +245,8 @@ export default {
     unsealMeaning: "Tous les administrateurs pourront voir et gérer ce projet.",
     locksYouOut: "Vous perdrez l’accès à ce projet et ne pourrez pas annuler cette action vous-même.",
     joinFirst: "Pour conserver votre accès, ajoutez-vous d’abord comme membre.",
+    addManagerFirst:
+      "Ce projet n’a aucun gestionnaire qui puisse lever la restriction. Ajoutez d’abord un gestionnaire.",
     noManager:
       "Le projet n’aura aucun gestionnaire : aucun utilisateur ne pourra lever la restriction ni modifier ses membres.",
     memberTitle: (project) => `Modifier les membres du projet restreint ${project} ?`,

@@ -64,6 +64,28 @@ async fn a_link_with_originals_is_of_no_use_to_an_editor_who_cannot_download_the
 }
 
 #[tokio::test]
+async fn a_project_without_an_enabled_manager_cannot_be_restricted() {
+    let (node, _) = Node::studio().await;
+    let project = format!("/projects/{}", test_project());
+    let restrict = json!({ "is_sealed": true });
+    let manager = format!("/people/{}", user("manager"));
+    node.exchange("admin", "PATCH", &manager, json!({ "is_disabled": true }))
+        .await;
+
+    let (status, problem) = node
+        .exchange("admin", "PATCH", &project, restrict.clone())
+        .await;
+    assert_eq!(status, 409);
+    assert!(problem.to_string().contains("reelmesh projects member"));
+
+    // An administrator who is a member manages the project, whatever their role.
+    let member = format!("{project}/members/{}", user("admin"));
+    node.exchange("admin", "PUT", &member, json!({ "level": "viewer" }))
+        .await;
+    assert_eq!(node.set_project("admin", restrict).await, 200);
+}
+
+#[tokio::test]
 async fn only_administrators_learn_how_many_projects_are_hidden_from_them() {
     let (node, _) = Node::studio().await;
     let hidden = async |role: &str| {
