@@ -476,6 +476,7 @@ impl Client {
             let message = format!("the download from {} has a wrong checksum", self.shown());
             return Err(Error::new(Kind::Failed, message).hint("run the command again"));
         }
+        part.set_source_name(filename_in(&headers));
         part.close()?;
         Ok(headers)
     }

@@ -27,7 +27,7 @@ impl Target {
         name: &str,
     ) -> Result<PathBuf, Error> {
         if !output::is_folder(&self.output) {
-            format::check_extension(&self.output, name)?;
+            format::check_zip(&self.output, name)?;
             let mut part = Part::named(&self.output, self.force)?;
             client.download(source, &mut part).await?;
             part.commit()?;

@@ -10,9 +10,6 @@ use api_types::editing::format::OutputFormat;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, table};
 
-/// Extensions of containers that players and NLEs don't distinguish.
-const QUICKTIME_FAMILY: [&str; 3] = ["mov", "mp4", "m4v"];
-
 /// The description for a table or a list of details; empty unless the output is a terminal.
 pub(super) fn cell(format: Option<&OutputFormat>) -> String {
     let format = format.filter(|_| table::is_terminal());
@@ -50,36 +47,16 @@ pub(super) fn warnings(listed: &[String], format: Option<&OutputFormat>) -> Vec<
     listed.iter().chain(unlisted).cloned().collect()
 }
 
-/// Warns if the extension of `file` doesn't fit the content, which the node calls `name`. Fails if
-/// the content is a ZIP archive of frames, which no player opens.
-pub(super) fn check_extension(file: &Path, name: &str) -> Result<(), Error> {
-    let Some(warning) = extension_warning(file, name) else {
-        return Ok(());
-    };
-    if Path::new(name).extension().is_some_and(|it| it == "zip") {
+/// Fails if `file` is named as a video, but the node's file `name` is a ZIP archive of frames, which
+/// no player opens.
+pub(super) fn check_zip(file: &Path, name: &str) -> Result<(), Error> {
+    let is_zip = |path: &Path| path.extension().map(|it| it.eq_ignore_ascii_case("zip"));
+    if is_zip(Path::new(name)) == Some(true) && is_zip(file) == Some(false) {
         let message = "the original frames of an image sequence are downloaded as a ZIP archive";
         return Err(Error::new(Kind::Usage, message)
             .hint("name a .zip file, or add --mode encode or --preset for a video file"));
     }
-
-    print_notice(&table::printable(&warning));
     Ok(())
-}
-
-fn extension_warning(file: &Path, name: &str) -> Option<String> {
-    let extension = |path: &Path| Some(path.extension()?.to_str()?.to_ascii_lowercase());
-    let given = extension(file)?;
-    let actual = extension(Path::new(name))?;
-    let is_quicktime = |text: &str| QUICKTIME_FAMILY.contains(&text);
-    if given == actual || (is_quicktime(&given) && is_quicktime(&actual)) {
-        return None;
-    }
-    Some(format!(
-        "Warning: {} is in {} format, although its name ends with .{given}. Rename it to {}.",
-        file.display(),
-        actual.to_ascii_uppercase(),
-        file.with_extension(&actual).display()
-    ))
 }
 
 #[cfg(test)]
@@ -99,14 +76,11 @@ mod tests {
     }
 
     #[test]
-    fn only_a_misleading_extension_gets_a_warning() {
-        for file in ["a.mov", "a.MOV", "a.mp4", "a", "-"] {
-            assert_eq!(extension_warning(Path::new(file), "b.mov"), None, "{file}");
+    fn a_zip_archive_is_not_saved_as_a_video() {
+        for file in ["a.zip", "a.ZIP", "a", "-"] {
+            assert!(check_zip(Path::new(file), "b.zip").is_ok(), "{file}");
         }
-        assert!(check_extension(Path::new("a.mov"), "b.zip").is_err());
-        assert_eq!(
-            extension_warning(Path::new("a.mxf"), "b.mov").unwrap(),
-            "Warning: a.mxf is in MOV format, although its name ends with .mxf. Rename it to a.mov."
-        );
+        assert!(check_zip(Path::new("a.mp4"), "b.mov").is_ok());
+        assert!(check_zip(Path::new("a.mov"), "b.zip").is_err());
     }
 }

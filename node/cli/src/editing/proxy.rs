@@ -256,7 +256,6 @@ async fn save(
             let proxy = client.wait_until_rendered(shared, proxy).await?;
             client.download(&source, &mut part).await?;
             part.commit()?;
-            format::check_extension(path, &proxy.filename)?;
             return Ok((proxy, path.to_owned()));
         }
         let (folder, name) = (

@@ -43,12 +43,13 @@ enum Action {
         subclip: SubclipId,
     },
     /// Create a subclip, and optionally download it.
-    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mp4", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mp4"))]
+    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mov", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mp4"))]
     Create(CreateArgs),
     /// Download a subclip, rendering it first if necessary.
     ///
     /// If --mode or --preset differs from the subclip's, the subclip is changed and rendered again.
-    #[command(after_help = examples!("subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o intro.mp4", "subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 --preset prores-hq"))]
+    /// That replaces its file for all users.
+    #[command(after_help = examples!("subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o Selects/", "subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 --preset prores-hq"))]
     Download {
         /// Subclip ID.
         subclip: SubclipId,
@@ -352,7 +353,7 @@ async fn save(
             .download_observed(&source, &mut part, &mut |_| ())
             .await?;
         if let Some(name) = filename_in(&headers) {
-            format::check_extension(file, &name)?;
+            format::check_zip(file, &name)?;
         }
         part.commit()?;
         Ok(subclip)

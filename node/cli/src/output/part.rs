@@ -11,6 +11,11 @@ use tempfile::TempPath;
 
 use super::super::{Error, Kind};
 use super::{cannot_write, is_folder, is_stdout, platform};
+use crate::progress::print_notice;
+use crate::table;
+
+/// Pairs of extensions that name the same format.
+const SYNONYMS: [(&str, &str); 3] = [("m4v", "mp4"), ("jpeg", "jpg"), ("tiff", "tif")];
 
 /// An incomplete output file. Dropping it leaves the disk as it was.
 #[derive(Debug)]
@@ -22,6 +27,10 @@ pub struct Part {
     temporary: Option<TempPath>,
     /// Whether the commit can replace an existing file.
     can_replace: bool,
+    /// Whether the user chose the name, whose extension may not fit the content.
+    is_named: bool,
+    /// The node's name for the content, if it was downloaded.
+    source_name: Option<String>,
     size_bytes: u64,
     hasher: Box<blake3::Hasher>,
     /// Declared after `temporary`, so that the folders are empty when it is dropped.
@@ -43,6 +52,7 @@ impl Part {
         let mut part = Self::explicit(path, None)?;
         // Scripts pass an empty file from `mktemp`.
         part.can_replace = force || size_bytes.is_some();
+        part.is_named = true;
         Ok(part)
     }
 
@@ -96,6 +106,8 @@ impl Part {
             file: Some(file),
             temporary,
             can_replace: false,
+            is_named: false,
+            source_name: None,
             size_bytes: 0,
             hasher: Box::default(),
             folders,
@@ -144,10 +156,37 @@ impl Part {
         Err(Error::new(Kind::Failed, message).hint("run the command again"))
     }
 
-    /// Renames the file to its final name.
+    pub(crate) fn set_source_name(&mut self, name: Option<String>) {
+        self.source_name = name;
+    }
+
+    /// Renames the file to its final name. Warns if the user chose a misleading extension.
     pub fn commit(self) -> Result<(), Error> {
-        let can_replace = self.can_replace;
-        self.rename(can_replace)
+        let (can_replace, warning) = (self.can_replace, self.extension_warning());
+        self.rename(can_replace)?;
+
+        if let Some(warning) = warning {
+            print_notice(&table::printable(&warning));
+        }
+        Ok(())
+    }
+
+    pub(super) fn extension_warning(&self) -> Option<String> {
+        let source = self.source_name.as_deref().filter(|_| self.is_named)?;
+        let extension = |path: &Path| Some(path.extension()?.to_str()?.to_ascii_lowercase());
+        let given = extension(&self.path)?;
+        let actual = extension(Path::new(source))?;
+
+        let pair = (given.as_str(), actual.as_str());
+        if given == actual || SYNONYMS.contains(&pair) || SYNONYMS.contains(&(pair.1, pair.0)) {
+            return None;
+        }
+        Some(format!(
+            "Warning: {} is in {} format, although its name ends with .{given}. Rename it to {}.",
+            self.path.display(),
+            actual.to_ascii_uppercase(),
+            self.path.with_extension(&actual).display()
+        ))
     }
 
     pub(super) fn rename(mut self, can_replace: bool) -> Result<(), Error> {

@@ -168,3 +168,20 @@ fn a_named_file_is_replaced_only_by_the_commit() {
     assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o660);
     assert_eq!(names(&dir.path().join("new")), ["cut.edl"]);
 }
+
+#[test]
+fn only_a_misleading_extension_gets_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let warning = |file: &str, source: &str| {
+        let mut part = Part::named(&folder.path().join(file), false).unwrap();
+        part.set_source_name(Some(source.to_owned()));
+        part.extension_warning()
+    };
+
+    for (file, source) in [("a.MOV", "b.mov"), ("a.m4v", "b.mp4"), ("a", "b.mov")] {
+        assert_eq!(warning(file, source), None, "{file}");
+    }
+    let text = warning("a.mp4", "b.mov").unwrap();
+    assert!(text.contains("a.mp4 is in MOV format"), "{text}");
+    assert!(text.ends_with("a.mov."), "{text}");
+}
