@@ -129,7 +129,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
         );
     }
     println!(
-        "Keep the file private: it contains the keys that sign playback URLs. It does not contain the originals, which are in `blobs` in the nodes' data folders."
+        "Keep the file private: it contains password hashes, TOTP secrets and the keys that sign playback URLs. It does not contain the originals, which are in `blobs` in the nodes' data folders."
     );
     Ok(())
 }

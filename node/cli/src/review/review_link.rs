@@ -23,6 +23,7 @@ use crate::{Error, Kind, Shared, examples, prompt, table};
 
 const NONE_VISIBLE: &str = "There are no review links that you can manage.";
 const NONE_YET: &str = "No review links yet. Create one with `reelmesh links create VIDEO`.";
+const MP4_INSTEAD: &str = "Guests download each subclip as an H.264 MP4, not in its own format. To offer its own file, add --restrict-subclips=false, which also lets them play the whole video.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -244,6 +245,12 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     };
     let review_link: ReviewLink = client.post_json("/shares", &new).await?;
     print(shared, &review_link, || review_link.url.clone());
+    let offers_mp4_instead = !args.subclip.is_empty()
+        && review_link.restrict_subclips
+        && review_link.download.contains(&Download::Subclip);
+    if offers_mp4_instead {
+        eprintln!("{MP4_INSTEAD}");
+    }
     if args.ends_in.is_none() && review_link.ends_at.is_some() && !shared.json {
         eprintln!("The link expires in 30 days. Use --expires for another time, or \"never\".");
     }

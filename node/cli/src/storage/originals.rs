@@ -134,7 +134,11 @@ async fn archive(shared: &Shared, client: &Client, args: ArchiveArgs) -> Result<
         keep_local: args.keep,
         dry_run: args.dry_run,
     };
-    let change = send(client, "/originals/archive", &request).await?;
+    let mut change = send(client, "/originals/archive", &request).await?;
+    if args.wait && !shared.json {
+        // The wait ends with an error that gives these reasons.
+        change.kept_because.clear();
+    }
     let verb = match (args.dry_run, args.keep) {
         (true, true) => "Would copy",
         (true, false) => "Would archive",

@@ -19,9 +19,5 @@ test("a link offers only the downloads that its items have", () => {
         restrict_subclips: true,
       }),
     );
-  expect([[{ video: "a" }], [{ clip: "a" }], []].map(kinds)).toEqual([
-    "mp4,subclip,original",
-    "mp4,subclip",
-    "mp4",
-  ]);
+  expect([[{ video: "a" }], [{ clip: "a" }], []].map(kinds)).toEqual(["mp4,subclip,original", "mp4", "mp4"]);
 });

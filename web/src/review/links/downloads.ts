@@ -9,13 +9,19 @@ const KINDS: readonly Kind[] = ["mp4", "subclip", "proxy", "original"];
 
 /** The kinds that guests get. String-outs and restricted subclips never offer the files of their sources. */
 export function kindsOf(
-  share: Pick<Share, "download" | "download_mp4" | "items" | "restrict_subclips">,
+  share: Pick<Share, "download" | "download_mp4" | "items" | "restrict_subclips"> &
+    Partial<Pick<Share, "stringouts">>,
 ): Kind[] {
   const hasSources = share.items.some(({ clip }) => !clip || !share.restrict_subclips);
-  const applies = (kind: Kind) => (kind === "subclip" ? share.items.length > 0 : hasSources);
-  return KINDS.filter((kind) =>
-    kind === "mp4" ? share.download_mp4 : share.download.includes(kind) && applies(kind),
-  );
+  const offersSubclips = share.items.length > 0 && share.download.includes("subclip");
+  // A restricted subclip is downloaded as an MP4 instead of its own file.
+  if (offersSubclips && !hasSources && !share.stringouts?.length) return ["mp4"];
+
+  const offers = (kind: Kind) => {
+    if (kind === "mp4") return share.download_mp4;
+    return kind === "subclip" ? offersSubclips : hasSources && share.download.includes(kind);
+  };
+  return KINDS.filter(offers);
 }
 
 /**
