@@ -41,6 +41,17 @@ impl Draft {
         options: &IngestOptions,
         mode: Mode,
     ) -> Result<Self, Error> {
+        Self::with_shots(listing, options, mode, &|_| true)
+    }
+
+    /// Like [`Self::new`], but the frames of a shot are ordinary files unless `is_wanted` accepts the
+    /// shot's path.
+    pub fn with_shots(
+        listing: &IngestListing,
+        options: &IngestOptions,
+        mode: Mode,
+        is_wanted: &dyn Fn(&str) -> bool,
+    ) -> Result<Self, Error> {
         let is_upload = mode == Mode::Upload;
         let entries = listing.files.len() + listing.skipped.len() + listing.empty_folders.len();
         if is_upload && entries > LISTING_ENTRIES_MAX {
@@ -65,7 +76,13 @@ impl Draft {
         let camera_cards = camera_cards(listing, &files, name.as_deref());
         let finds_shots = selection.is_some() || options.detect.has(Detect::SEQUENCES);
         let shots = if is_upload && finds_shots {
-            shots::find(listing, options.detect, selection.as_ref(), &mut files)
+            shots::find(
+                listing,
+                options.detect,
+                selection.as_ref(),
+                is_wanted,
+                &mut files,
+            )
         } else {
             Vec::new()
         };

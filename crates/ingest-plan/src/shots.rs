@@ -10,7 +10,7 @@ use protocol::upload::card::camera_root;
 use protocol::upload::{Detect, NAME_BYTES_MAX};
 
 use crate::intakes::client_folder;
-use crate::paths::{has_extension, split};
+use crate::paths::{has_extension, join, split};
 use crate::roles::Skip;
 
 /// The files of one sequence in a listing.
@@ -27,11 +27,12 @@ pub struct Shot {
     pub(crate) has_skipped_frames: bool,
 }
 
-/// Finds the shots, and marks their frames and audio in `files`.
+/// Finds the shots whose paths `is_wanted` accepts, and marks their frames and audio in `files`.
 pub(crate) fn find(
     listing: &IngestListing,
     detect: Detect,
     selection: Option<&Selection>,
+    is_wanted: &dyn Fn(&str) -> bool,
     files: &mut [PlannedFile],
 ) -> Vec<Shot> {
     let mut directories: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
@@ -57,6 +58,9 @@ pub(crate) fn find(
             .collect();
 
         for Group { pattern, numbers } in sequences(&folder, &names, selection) {
+            if !is_wanted(&join(directory, &pattern.to_string())) {
+                continue;
+            }
             if let Some(index) = audio_of(&pattern, &folder, &audio_files) {
                 files[index].role = IngestRole::ShotAudio;
             }

@@ -276,6 +276,28 @@ fn a_card_is_downloaded_with_its_frames_or_fails() {
 }
 
 #[test]
+fn a_frame_that_is_also_a_file_is_downloaded_once_with_its_latest_content() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let (folder, out) = (cluster.path("B001"), cluster.path("out"));
+    write_frame(&folder, 1001, 10);
+    fs::write(folder.join("A001C001.braw"), "footage").unwrap();
+
+    for (value, option) in [
+        (15, "--sequences"),
+        (20, "--no-sequences"),
+        (30, "--sequences"),
+    ] {
+        write_frame(&folder, 1002, value);
+        run(url, 0, &format!("upload {option}"), Some(&folder));
+        run(url, 0, "cards download B001 --force -o", Some(&out));
+
+        let read = |folder: &Path| fs::read(folder.join("sh010.1002.png")).unwrap();
+        assert_eq!(read(&out), read(&folder));
+    }
+}
+
+#[test]
 fn an_incomplete_folder_fails_unless_it_is_accepted() {
     let cluster = single_node();
     let url = cluster.machines[0].url.as_str();
@@ -287,9 +309,11 @@ fn an_incomplete_folder_fails_unless_it_is_accepted() {
         fs::write(folder.join("a.bin"), name).unwrap();
         fs::write(folder.join(file), content).unwrap();
 
-        let lines = run(url, 1, "upload", Some(&folder));
-        assert!(last_event(&lines, "missing").to_string().contains("b.bin"));
-        run(url, 0, "upload --partial", Some(&folder));
+        for command in ["upload --dry-run", "upload"] {
+            let lines = run(url, 1, command, Some(&folder));
+            assert!(last_event(&lines, "missing").to_string().contains("b.bin"));
+            run(url, 0, &format!("{command} --partial"), Some(&folder));
+        }
         let lines = run(
             url,
             safe_code,

@@ -58,7 +58,9 @@ function* differences(then, now, path = "") {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       // Up to 0.4.0, a card with too few copies was safe to erase.
       const hasTooFewCopies = key === "safe_to_erase" && value && (now.is_single_copy || now.shortfall);
-      if (!isText && !hasTooFewCopies) yield* differences(value, now[key], `${path}.${key}`);
+      // Up to 0.4.0, a card's size left out its frames.
+      const lacksFrames = key === "size_bytes" && now.image_sequences > 0 && now.size_bytes > value;
+      if (!isText && !hasTooFewCopies && !lacksFrames) yield* differences(value, now[key], `${path}.${key}`);
     }
   } else if (typeof then === "function") {
     if (!then(now)) yield `${path}: ${JSON.stringify(now)} is not accepted`;

@@ -18,11 +18,14 @@ pub struct Card {
     /// Name of the folder.
     pub name: String,
     pub created_at: Timestamp,
-    /// Number of videos.
+    /// Number of video files.
     pub videos: u64,
+    /// Number of image sequences.
+    #[serde(default)]
+    pub image_sequences: u64,
     /// Number of other files, such as sidecars.
     pub other_files: u64,
-    /// Total size of all files.
+    /// Total size of all files and frames.
     pub size_bytes: u64,
     /// Whether nothing known speaks against erasing the card: all its files are stored, verified and
     /// have the configured copies, and its checksum files list no others.
@@ -75,9 +78,6 @@ pub struct CardContents {
     /// were deleted, or are in a project that the client can't see. Each image sequence counts as one.
     #[serde(default)]
     pub missing_files: u64,
-    /// How many of the `missing_files` are image sequences that are stored as videos.
-    #[serde(default)]
-    pub image_sequences: u64,
     /// Paths of the folders that were empty in an upload of the card.
     #[serde(default)]
     pub empty_folders: Vec<String>,
@@ -99,6 +99,9 @@ pub struct CardShot {
     /// Its folder on the card and its pattern, such as `v001/sh010.####.exr`.
     pub path: String,
     pub video: VideoId,
+    /// Total size of its frames.
+    #[serde(default)]
+    pub size_bytes: u64,
 }
 
 /// A file of the uploaded folder that its card can't provide.
@@ -142,6 +145,11 @@ pub struct CardFile {
     /// Whether a client has reported other content for this path that hasn't been uploaded yet.
     #[serde(default)]
     pub is_outdated: bool,
+    /// Whether it is a frame that was uploaded as a file, and its image sequence was uploaded later.
+    /// If one of the card's `shots` has a frame at this path, download that frame instead of a
+    /// superseded file, and any other file instead of that frame.
+    #[serde(default)]
+    pub is_superseded: bool,
 }
 
 /// Adds a file to a camera card.

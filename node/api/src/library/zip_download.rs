@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::Arc;
 
 use api_types::library::video::{ArchiveSummary, MISSING_FILES_HEADER, MissingFile};
 use api_types::problem::Problem;
@@ -323,7 +324,7 @@ pub(crate) async fn of_card(
     Id(id): Id<CardId>,
     Query(query): Query<CardQuery>,
 ) -> Result<Response, Error> {
-    let (mut name, mut files, mut absent) = api.catalog.read(|catalog| {
+    let (mut name, mut files, mut absent, loose) = api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let on_card = |path: &str, size_bytes, content| File {
             card: Some((id, card.name.clone())),
@@ -351,7 +352,8 @@ pub(crate) async fn of_card(
             files.push(on_card(&shot.path, 0, Content::Sequence(shot.video, None)));
         }
         let absent = view::missing_files(catalog, &access.0, card);
-        Ok::<_, Error>((card.name.clone(), files, absent))
+        let loose = view::loose_frames(catalog, &access.0, card);
+        Ok::<_, Error>((card.name.clone(), files, absent, loose))
     })?;
     if let Some(folder) = &query.folder {
         files.retain(|file| is_in_folder(&file.path, folder));
@@ -368,12 +370,44 @@ pub(crate) async fn of_card(
         name.extend(parts.flat_map(|part| [" - ", part]));
     }
     let (mut files, mut missing) = available(&api, files).await?;
+    let superseded = choose_frames(&mut files, &loose);
+    files.retain(|file| !superseded.contains(file.path.as_str()));
+    missing.retain(|(path, _)| !superseded.contains(path.as_str()));
     for file in absent {
         let path = file.path.unwrap_or_else(|| name.clone());
         missing.push((path, Error::no_files(&file.reason)));
     }
     files.sort_by(|one, other| one.path.cmp(&other.path));
     answer(&api, caller, &name, files, &missing).await
+}
+
+/// Removes the frames that a later file replaces from the sequences among `files`. Returns the paths
+/// of the files that a later frame replaces.
+fn choose_frames<'a>(
+    files: &mut [File],
+    loose: &'a BTreeMap<String, view::LooseFrame>,
+) -> BTreeSet<&'a str> {
+    let mut superseded = BTreeSet::new();
+    for file in files {
+        let Content::Sequence(id, Some(frames)) = &mut file.content else {
+            continue;
+        };
+
+        let mut replaced = BTreeSet::new();
+        for (path, frame) in loose.iter().filter(|(_, frame)| frame.shot == *id) {
+            if !frame.is_superseded {
+                replaced.insert(frame.number);
+            } else if frames.list.get(frame.number).is_some_and(Frame::has_file) {
+                superseded.insert(path.as_str());
+            }
+        }
+        if !replaced.is_empty() {
+            let list = Arc::make_mut(&mut frames.list);
+            list.frames
+                .retain(|frame| !replaced.contains(&frame.number));
+        }
+    }
+    superseded
 }
 
 /// Responds with the frames of an image sequence. The caller records the download.

@@ -506,6 +506,95 @@ async fn a_disconnected_node_records_the_manifest_and_asks_for_duplicates_and_fr
     assert_eq!(node.catalog.read(|all| all.cards().count()), 0);
 }
 
+const SHOT_CARD: [(&str, &str); 3] = [
+    ("a.mov", "a.mov"),
+    ("sh010.1001.exr", "frame 1001, take 1"),
+    ("sh010.1002.exr", "frame 1002, take 1"),
+];
+
+/// A node that has stored [`SHOT_CARD`], with its frames as a shot.
+async fn node_with_shot() -> (Node, IngestPlan) {
+    let node = single_copy_node().await;
+    store(&node, 2, "a.mov").await;
+    let shot = node.empty_shot("/mnt/Coast").await;
+    node.add_frames(shot, 1001..=1002, 1).await;
+
+    let plan = post(&node, "prepare", &request(&SHOT_CARD)).await.json();
+    (node, plan)
+}
+
+#[tokio::test]
+async fn a_disconnected_node_does_not_ask_for_a_stored_shot_again() {
+    let (mut node, first) = node_with_shot().await;
+    node.api.catalog = node.catalog.with_local_view();
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+    node.catalog.simulate_outage(true);
+
+    let mut body = request(&SHOT_CARD);
+    body["listing"]["files"][2]["blake3"] = Value::Null;
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    assert_eq!(plan.files[2].action, IngestAction::Hash);
+    let shown = card(&node, &first).await.card;
+    assert_eq!((shown.image_sequences, shown.size_bytes), (1, 41));
+
+    let body = request(&[SHOT_CARD.as_slice(), &[("b.1.exr", "x")]].concat());
+    let plan: IngestPlan = post(&node, "prepare", &body).await.json();
+    assert!(plan.is_final && plan.shots.len() == 1 && plan.shots[0].is_duplicate);
+    assert!(plan.warnings[0].contains("b.#.exr"), "{:?}", plan.warnings);
+    let unmet = |all: &Catalog| all.unmet_paths(shown.id, &[]).join(" ");
+    assert_eq!(node.api.catalog.read(unmet), "b.1.exr");
+}
+
+#[tokio::test]
+async fn a_download_has_the_later_of_a_frame_and_a_file_at_its_path() {
+    let (node, plan) = node_with_shot().await;
+    let id = plan.card.as_ref().unwrap().id;
+    let check = async |expected: [&str; 4], is_superseded: bool| {
+        let zip = node.get(&format!("/api/v1/cards/{id}/archive")).await;
+        let files = library::zip_downloads::files(&zip.body);
+        let mut contents: Vec<_> = files
+            .iter()
+            .map(|(_, content)| content.as_slice())
+            .collect();
+        contents.sort_unstable();
+        assert_eq!(contents, expected.map(str::as_bytes));
+
+        let shown = card(&node, &plan).await;
+        let recordings = shown.recordings.iter();
+        let mut files = recordings
+            .flat_map(|it| it.parts.iter().chain(&it.sidecars))
+            .chain(&shown.others);
+        let file = files.find(|file| file.path == "sh010.1002.exr").unwrap();
+        assert_eq!(file.is_superseded, is_superseded);
+    };
+    // The order of two uploads is known only to the millisecond.
+    let prepare = async |body: &Value| {
+        tokio::time::sleep(Duration::from_millis(2)).await;
+        let plan: IngestPlan = post(&node, "prepare", body).await.json();
+        assert_eq!(plan.card.unwrap().id, id);
+    };
+
+    let loose = [
+        SHOT_CARD[0],
+        ("sh010.1002.exr", "new"),
+        ("sh010.1003.exr", "other"),
+    ];
+    for (number, (name, content)) in (30..).zip(&loose[1..]) {
+        store_content(&node, number, name, content).await;
+    }
+    let mut body = request(&loose);
+    body["options"]["detect"] = json!("duplicates");
+    prepare(&body).await;
+    check(["a.mov", "frame 1001, take 1", "new", "other"], false).await;
+
+    prepare(&request(&SHOT_CARD)).await;
+    check(
+        ["a.mov", "frame 1001, take 1", "frame 1002, take 1", "other"],
+        true,
+    )
+    .await;
+}
+
 #[tokio::test]
 async fn a_card_is_listed_in_the_folders_above_its_items() {
     let node = Node::new().await;

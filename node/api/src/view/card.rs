@@ -10,10 +10,12 @@ use catalog::access::users::Permissions;
 use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
+use node_base::listing::frames::split;
 use node_ingest::upload::card_identity::successor;
 use protocol::format_level::FormatLevel;
-use protocol::id::{CardId, NodeId};
+use protocol::id::{CardId, NodeId, VideoId};
 use protocol::safety::{CopyShortfall, OriginalSafety, SafetyState};
+use protocol::sequence::FrameNumber;
 use protocol::upload::card::{File, Rules, camera_root_in};
 
 /// A card with its safety, and those of the `checksum_gaps` that the client can see. They are `None`
@@ -39,13 +41,15 @@ pub(crate) fn card(
     let count_max = if tally.hides_counts { 1 } else { u32::MAX };
     let is_stored = tally.obstacle().is_none();
     let (safe_to_erase, safety_detail) = tally.assess(warnings.first().map(String::as_str));
+    let shots = shots(catalog, permissions, card.id);
     let mut shown = body::upload::card::Card {
         id: card.id,
         name: card.name.clone(),
         created_at: card.created_at,
         videos: 0,
+        image_sequences: shots.len() as u64,
         other_files: card.empty.len() as u64,
-        size_bytes: 0,
+        size_bytes: shots.iter().map(|shot| shot.size_bytes).sum(),
         safe_to_erase,
         shortfall: tally.shortfall.filter(|_| is_stored),
         is_single_copy: is_stored && tally.is_single_copy,
@@ -98,6 +102,7 @@ pub(crate) fn contents(
         })
         .collect();
     let gaps = Gaps::of(catalog, card, &stored);
+    let loose = loose_frames(catalog, permissions, card);
     let shown = |indexes: Vec<usize>| {
         let shown = indexes.into_iter().map(|index| {
             let (path, video) = files[index];
@@ -109,6 +114,7 @@ pub(crate) fn contents(
                 blake3: video.and_then(|video| Some(video.blob?.to_string())),
                 is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
                 is_outdated: gaps.outdated.contains(path),
+                is_superseded: loose.get(path).is_some_and(|frame| frame.is_superseded),
             }
         });
         shown.collect()
@@ -130,7 +136,6 @@ pub(crate) fn contents(
             .collect(),
         others: shown(sorted.others),
         missing_files: all_files.saturating_sub(files.len() as u64) + all_shots,
-        image_sequences: shots.len() as u64,
         empty_folders: catalog.empty_folders(card.id).map(str::to_owned).collect(),
         warnings,
         shots,
@@ -145,9 +150,61 @@ pub(crate) fn shots(catalog: &Catalog, permissions: &Permissions, card: CardId) 
         permissions.sees(video.project).then(|| CardShot {
             path: record.entry.path.clone(),
             video: video.id,
+            size_bytes: video.media_bytes(),
         })
     });
     shots.collect()
+}
+
+/// A file of a card that has the path of a frame of one of its shots, as after an upload in an outage.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct LooseFrame {
+    pub(crate) shot: VideoId,
+    pub(crate) number: FrameNumber,
+    /// Whether the shot was reported after the file. The later of the two is the card's content.
+    pub(crate) is_superseded: bool,
+}
+
+/// The loose frames of a card that the client can see, by their paths.
+pub(crate) fn loose_frames(
+    catalog: &Catalog,
+    permissions: &Permissions,
+    card: &Card,
+) -> BTreeMap<String, LooseFrame> {
+    let mut reported = BTreeMap::new();
+    let mut shots: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    for record in catalog.manifest(card.id) {
+        let entry = &record.entry;
+        reported.insert(entry.path.as_str(), record.reported_at);
+        if let Some(video) = catalog.confirmed_sequence(entry)
+            && let Some(pattern) = entry.pattern()
+        {
+            let in_folder = shots.entry(split(&entry.path).0).or_default();
+            in_folder.push((pattern, video.id, record.reported_at));
+        }
+    }
+
+    let empty = card
+        .empty
+        .iter()
+        .map(|path| (path.as_str(), card.created_at));
+    catalog
+        .files_of_card(card.id)
+        .filter(|(_, file)| permissions.sees(file.project))
+        .map(|(path, file)| (path, file.created_at))
+        .chain(empty)
+        .filter_map(|(path, created_at)| {
+            let (folder, name) = split(path);
+            let frame = shots.get(folder)?.iter().find_map(|(pattern, shot, at)| {
+                Some(LooseFrame {
+                    shot: *shot,
+                    number: pattern.number_of(name)?,
+                    is_superseded: at >= reported.get(path).unwrap_or(&created_at),
+                })
+            })?;
+            Some((path.to_owned(), frame))
+        })
+        .collect()
 }
 
 /// What a download of the card lacks of the uploaded folder.

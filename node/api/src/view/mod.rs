@@ -24,7 +24,7 @@ pub(crate) mod subclip;
 mod video;
 mod warnings;
 
-pub(super) use card::{card, contents, missing_files, shots};
+pub(super) use card::{LooseFrame, card, contents, loose_frames, missing_files, shots};
 pub(super) use job::{WaitReasons, busy_cpus, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};

@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use api_types::upload::card::CardContents;
+use api_types::upload::card::{CardContents, CardFile};
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
@@ -142,7 +142,7 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-/// The files of a card, and the frames of its shots.
+/// The files of a card, and the frames of its shots. If both have a path, the later upload counts.
 async fn entries(
     client: &Client,
     card: &CardContents,
@@ -159,15 +159,8 @@ async fn entries(
         None => missing.add(&path, "it has not been uploaded completely"),
     };
 
-    for file in files(card) {
-        let blake3 = match file.id {
-            Some(_) => file.blake3.clone(),
-            None => Some(blake3::hash(b"").to_hex().to_string()),
-        };
-        let source = file.id.map(|id| (id, format!("/videos/{id}/original")));
-        add(missing, file.path.clone(), file.size_bytes, blake3, source);
-    }
-
+    let mut own: BTreeMap<&str, &CardFile> =
+        files(card).map(|file| (file.path.as_str(), file)).collect();
     for shot in &card.shots {
         let frames = match frames::list(client, shot.video, None).await {
             Err(error) if error.code().starts_with("original_") => {
@@ -180,6 +173,13 @@ async fn entries(
         for frame in frames {
             let route = format!("/videos/{}/frames/{}", shot.video, frame.number);
             let path = join(directory, &frame.filename);
+            if own
+                .get(path.as_str())
+                .is_some_and(|file| !file.is_superseded)
+            {
+                continue;
+            }
+            own.remove(path.as_str());
             add(
                 missing,
                 path,
@@ -189,6 +189,16 @@ async fn entries(
             );
         }
     }
+
+    for file in files(card).filter(|file| own.contains_key(file.path.as_str())) {
+        let blake3 = match file.id {
+            Some(_) => file.blake3.clone(),
+            None => Some(blake3::hash(b"").to_hex().to_string()),
+        };
+        let source = file.id.map(|id| (id, format!("/videos/{id}/original")));
+        add(missing, file.path.clone(), file.size_bytes, blake3, source);
+    }
+
     Ok(entries)
 }
 

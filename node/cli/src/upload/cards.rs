@@ -300,16 +300,29 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let row = |card: &Card| {
         [
             card.id.to_string(),
-            card.videos.to_string(),
+            (card.videos + card.image_sequences).to_string(),
             card.other_files.to_string(),
             table::bytes(card.size_bytes),
             card.name.clone(),
         ]
     };
-    // Scripts rely on the released columns, and older nodes don't report whether a card is safe.
-    if !table::is_terminal() || cards.iter().any(|card| card.safety_detail.is_empty()) {
-        let rows: Vec<_> = cards.iter().map(row).collect();
-        table::print_released(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
+    // Scripts rely on the positions of the released columns.
+    if !table::is_terminal() {
+        let piped = |card: &Card| {
+            let [id, videos, others, size, name] = row(card);
+            let safe = if card.safe_to_erase { "yes" } else { "no" };
+            [id, videos, others, size, name, safe.to_owned()]
+        };
+        let rows: Vec<_> = cards.iter().map(piped).collect();
+        let head = [
+            "ID",
+            "VIDEOS",
+            "OTHER FILES",
+            "SIZE",
+            "NAME",
+            "SAFE TO ERASE",
+        ];
+        table::print_released(head, &rows);
         return Ok(());
     }
     let with_safety = |card: &Card| {
@@ -365,24 +378,44 @@ fn show(shared: &Shared, card: &CardContents) {
         rows.extend(first.iter().map(|file| line("", file)));
         rows.extend(rest.iter().chain(sidecars).map(|file| line("  ", file)));
     }
+    for shot in &card.shots {
+        let size = table::bytes(shot.size_bytes);
+        rows.push([shot.video.to_string(), size, shot.path.clone()]);
+    }
     rows.extend(card.others.iter().map(|file| line("", file)));
     println!(
-        "{}: {} and {}, {}",
+        "{}: {}, {}",
         card.card.name,
-        table::count(card.card.videos, "video"),
-        table::count(card.card.other_files, "other file"),
+        counts(
+            card.card.videos,
+            card.card.image_sequences,
+            card.card.other_files
+        ),
         table::bytes(card.card.size_bytes)
     );
     if let Some(line) = progress_line(&card.card).filter(|_| table::is_terminal()) {
         println!("{line}");
     }
-    if table::is_terminal() && !card.card.safety_detail.is_empty() {
+    if !card.card.safety_detail.is_empty() {
         println!("{}", erase_advice(&card.card));
     }
     for (name, text) in card.card.archive.iter().flat_map(archive_facts) {
         println!("{name:<12} {text}");
     }
     table::print_released(["ID", "SIZE", "PATH"], &rows);
+}
+
+/// The contents of a card, such as `2 videos, 1 image sequence and 1 other file`.
+pub(super) fn counts(videos: u64, shots: u64, others: u64) -> String {
+    let shots = match shots {
+        0 => String::new(),
+        _ => format!(", {}", table::count(shots, "image sequence")),
+    };
+    let (videos, others) = (
+        table::count(videos, "video"),
+        table::count(others, "other file"),
+    );
+    format!("{videos}{shots} and {others}")
 }
 
 /// `None` for a card without videos, and from older nodes.
@@ -431,6 +464,11 @@ async fn archive(
         from.extend(utf8_percent_encode(folder, NON_ALPHANUMERIC));
         count = files(contents).count() as u64;
         size_bytes = files(contents).map(|file| file.size_bytes).sum();
+        size_bytes += contents
+            .shots
+            .iter()
+            .map(|shot| shot.size_bytes)
+            .sum::<u64>();
     }
     let bars = Bars::new(shared);
     let progress = Progress::new(&bars, file, &card.name, size_bytes);

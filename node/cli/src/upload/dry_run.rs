@@ -1,5 +1,6 @@
 //! `reelmesh upload --dry-run`: prints the plan of each listing, and changes nothing.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use api_types::upload::ingest::IngestAction;
@@ -11,15 +12,17 @@ use super::folder::{Folder, Item};
 use super::listing::{self, Listed, Scope};
 use super::plan::{self, Planned, Step};
 use crate::client::Client;
+use crate::missing::Missing;
 use crate::progress::Bars;
-use crate::{Error, table};
+use crate::{Error, Kind, table};
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(super) async fn run(client: &Client, bars: &Bars, choices: &Choices<'_>) -> Result<(), Error> {
     let listings = listing::list(choices).await?;
-    let mut loose: Vec<Item> = listings.unlisted.into_iter().map(Item::single).collect();
-    let mut files = loose.len();
+    let mut items: Vec<Item> = listings.unlisted.into_iter().map(Item::single).collect();
     let mut shots = 0;
+    let mut failures = Failures::default();
+    let mut missing = Missing::new(bars, choices.args.partial);
 
     for listed in &listings.listed {
         let request = choices.request(listed);
@@ -36,29 +39,66 @@ pub(super) async fn run(client: &Client, bars: &Bars, choices: &Choices<'_>) -> 
                 println!("  {}", table::printable(&line));
             }
         }
-        for warning in folder.warnings.iter().chain(&folder.checksum_gaps) {
+        for warning in &folder.warnings {
             bars.warn(warning);
         }
         if let Some(notice) = folder.system_files_notice() {
             bars.say(&notice);
         }
 
-        files += folder.items.len();
+        if listed.is_folder() {
+            super::report_left_out(bars, &folder, &mut missing);
+        }
+        for plan in &folder.shots {
+            choices
+                .args
+                .sequence
+                .report_absent(&plan.shot, &mut missing);
+        }
+        for (path, error) in skipped_frames(choices, listed, &planned) {
+            failures.report(bars, path, &error, 1);
+        }
+
         shots += folder.shots.len();
-        loose.extend(folder.items.into_iter().filter(|item| item.card.is_none()));
+        items.extend(folder.items);
     }
     choices.args.sequence.check_found(shots)?;
 
-    // A named file that is missing, empty or unreadable fails as it would in the upload.
-    let mut failures = Failures::default();
-    for item in &loose {
+    // A file that is missing, empty, too large or unreadable fails as it would in the upload.
+    let count = items.len() + shots;
+    for item in &items {
         match super::open(item, None, None).await {
             Ok(_) => {}
-            Err(error) if files + shots == 1 => return Err(error),
+            Err(error) if count == 1 => return Err(error),
             Err(error) => failures.report(bars, &item.path, &error, 1),
         }
     }
-    failures.result(files + shots)
+    failures.result(count)?;
+    super::check_complete(&missing)
+}
+
+/// The first selected frame of each shot that the plan skips, because it is empty or too large.
+fn skipped_frames<'a>(
+    choices: &Choices<'_>,
+    listed: &'a Listed,
+    planned: &Planned,
+) -> Vec<(&'a PathBuf, Error)> {
+    let selection = choices.args.sequence.frames.as_ref();
+    let mut by_shot = BTreeMap::new();
+
+    for (file, path) in planned.plan.files.iter().zip(&listed.paths) {
+        if let Some((shot, number)) = file.shot.zip(file.frame_number)
+            && file.action == IngestAction::Skip
+            && selection.is_none_or(|frames| frames.contains(number))
+        {
+            let detail = file.detail.as_deref().unwrap_or_default();
+            let message = format!("cannot upload {}: {detail}", path.display());
+            by_shot
+                .entry(shot)
+                .or_insert_with(|| (path, Error::new(Kind::Failed, message)));
+        }
+    }
+    by_shot.into_values().collect()
 }
 
 /// The folder or the pattern, as the user wrote it.

@@ -98,7 +98,8 @@ pub(crate) struct Args {
     /// Wait until every file, including sidecar files, has all the copies that its project
     /// requires. There is no time limit, also if a node or a site is unreachable. Files that were
     /// already uploaded are verified first, as with `--verify`, but a copy that can't be read is
-    /// only a warning. Fails unless everything that you named is then safe to erase.
+    /// only a warning. Fails unless everything that you named is then safe to erase. With
+    /// `--partial`, a card that lacks files can succeed, but must not be erased.
     #[arg(long)]
     wait_safe: bool,
     /// Read the stored copies of the files that were already uploaded, and upload a file again if
@@ -291,7 +292,13 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     result?;
-    missing.check("upload", "item")
+    check_complete(&missing)
+}
+
+fn check_complete(missing: &Missing) -> Result<(), Error> {
+    missing.check("upload", "item").map_err(|error| {
+        error.hint("even with --partial, don't erase a card or folder whose upload is incomplete")
+    })
 }
 
 /// A stored file with its video, and whether it was sent now.
@@ -372,6 +379,7 @@ fn report_folder(bars: &Bars, folder: &Folder, card: Option<&Card>) {
     let Some(id) = folder.card else {
         let fields = json!({
             "card": null, "name": folder.name, "videos": folder.shot_count, "other_files": 0,
+            "image_sequences": folder.shot_count,
             "skipped": folder.skipped.len(), "safe_to_erase": false, "safety_detail": null,
             "shortfall": null, "is_single_copy": false, "system_files": system_files(folder),
         });
@@ -422,6 +430,7 @@ fn report_card(bars: &Bars, folder: &Folder, id: CardId, card: Option<&Card>) {
     };
     let fields = json!({
         "card": id, "name": folder.name, "videos": videos, "other_files": others,
+        "image_sequences": folder.shots.len(),
         "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
         "safety_detail": card.map(|card| &card.safety_detail),
         "shortfall": card.and_then(|card| card.shortfall),
@@ -434,12 +443,8 @@ fn report_card(bars: &Bars, folder: &Folder, id: CardId, card: Option<&Card>) {
     } else {
         format!("the folder {}", folder.name)
     };
-    let text = format!(
-        "Uploaded {name}: {} and {}{but}",
-        table::count(videos as u64, "video"),
-        table::count(others as u64, "other file"),
-    );
-    bars.report(&text, "card", fields);
+    let counts = cards::counts(videos as u64, folder.shots.len() as u64, others as u64);
+    bars.report(&format!("Uploaded {name}: {counts}{but}"), "card", fields);
 }
 
 fn system_files(folder: &Folder) -> Vec<String> {

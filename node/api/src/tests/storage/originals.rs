@@ -602,5 +602,5 @@ async fn a_selected_card_includes_its_shots() {
     }
 
     let shown: CardContents = node.get(&format!("/api/v1/cards/{}", card.id)).await.json();
-    assert_eq!((shown.missing_files, shown.image_sequences), (1, 1));
+    assert_eq!((shown.missing_files, shown.card.image_sequences), (1, 1));
 }

@@ -4,6 +4,7 @@ pub(crate) mod confirm;
 mod library;
 mod record;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api_types::problem::Problem;
@@ -14,7 +15,7 @@ use ingest_plan::{Draft, Mode};
 use node_base::runtime::blocking;
 use protocol::format_level::FormatLevel;
 use protocol::id::{FolderId, ProjectId};
-use protocol::upload::{Detect, IntakeError};
+use protocol::upload::IntakeError;
 use tracing::debug;
 
 use self::library::ProjectLibrary;
@@ -81,9 +82,64 @@ async fn plan(
     catch_up(api).await?;
     let project = target_project(api, access, &request)?;
 
-    let obstacle = sequence_obstacle(api);
+    let obstacle = sequence_obstacle(api).filter(|_| request.options.pattern.is_none());
+    let Some(obstacle) = obstacle else {
+        return Box::pin(compare(api, caller, access, project, request, None)).await;
+    };
+
+    let mut first = Box::pin(compare(api, caller, access, project, request.clone(), None)).await?;
+    if !first.draft.plan.is_final {
+        // These shots may be sent as files after all, so they must stay out of the card's manifest.
+        // At older format levels they are part of its file count, which can't be lowered again.
+        if !first.draft.shots.is_empty() && !api.catalog.level().lists_shots_on_cards() {
+            first.draft.plan.card = None;
+        }
+        first.draft.shots.clear();
+        first.draft.plan.shots.clear();
+        for file in &mut first.draft.plan.files {
+            file.shot = None;
+        }
+        return Ok(first);
+    }
+
+    // Shots that are completely stored need no upload. The frames of the others are sent as files.
+    let mut stored = BTreeSet::new();
+    let mut warning = None;
+    for (shot, planned) in first.draft.shots.iter().zip(&first.draft.plan.shots) {
+        if shot.stored_as.is_some() {
+            stored.insert(planned.path.clone());
+        } else if warning.is_none() {
+            warning = Some(format!(
+                "The frames of {} are uploaded as separate files and won't play as one video. {obstacle}",
+                planned.path
+            ));
+        }
+    }
+
+    let mut planned = first;
+    if let Some(warning) = warning {
+        planned = Box::pin(compare(api, caller, access, project, request, Some(stored))).await?;
+        planned.draft.plan.warnings.push(warning);
+    }
+    // Clients don't open a duplicate, which would fail now.
+    for shot in &mut planned.draft.plan.shots {
+        shot.is_duplicate = shot.video.is_some();
+    }
+    Ok(planned)
+}
+
+/// Compares a listing with the library. If there is a set of `shots`, other frames count as files.
+async fn compare(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    project: ProjectId,
+    request: IngestRequest,
+    shots: Option<BTreeSet<String>>,
+) -> Result<Planned, Error> {
     let (request, draft) = blocking(move || {
-        let draft = make_draft(&request, obstacle);
+        let is_wanted = |path: &str| shots.as_ref().is_none_or(|paths| paths.contains(path));
+        let draft = Draft::with_shots(&request.listing, &request.options, Mode::Upload, &is_wanted);
         (request, draft)
     })
     .await;
@@ -159,27 +215,6 @@ fn sequence_obstacle(api: &Api) -> Option<&'static str> {
     }
     (!api.catalog.level().has_image_sequences())
         .then_some("Image sequences require format level 3.")
-}
-
-/// With an `obstacle`, frames are planned as files, unless a pattern names them.
-fn make_draft(
-    request: &IngestRequest,
-    obstacle: Option<&str>,
-) -> Result<Draft, ingest_plan::Error> {
-    let draft = Draft::new(&request.listing, &request.options, Mode::Upload)?;
-    let obstacle = obstacle.filter(|_| request.options.pattern.is_none());
-    let Some((obstacle, shot)) = obstacle.zip(draft.plan.shots.first()) else {
-        return Ok(draft);
-    };
-
-    let mut options = request.options.clone();
-    options.detect = options.detect.without(Detect::SEQUENCES);
-    let mut as_files = Draft::new(&request.listing, &options, Mode::Upload)?;
-    as_files.plan.warnings.push(format!(
-        "The frames of {} are uploaded as separate files and won't play as one video. {obstacle}",
-        shot.path
-    ));
-    Ok(as_files)
 }
 
 fn from_plan_error(error: &ingest_plan::Error) -> Error {

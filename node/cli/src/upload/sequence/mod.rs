@@ -73,6 +73,14 @@ impl SequenceOptions {
             || self.folder.is_some()
     }
 
+    /// Lists the frames of `shot` that were selected, but have no file.
+    pub(super) fn report_absent(&self, shot: &Shot, missing: &mut Missing) {
+        if let Some(absent) = shot.absent(self.expect.as_ref()) {
+            let reason = format!("it has no files for frames {absent}");
+            missing.add(&shot.path().to_string_lossy(), &reason);
+        }
+    }
+
     /// Fails if the options are for a sequence, but none was found.
     pub(super) fn check_found(&self, count: usize) -> Result<(), Error> {
         if count > 0 || !self.is_explicit() {
@@ -260,10 +268,7 @@ impl<'a> Sequences<'a> {
     /// Lists the frames that were selected, but have no file.
     pub(super) fn report_absent(&self, missing: &mut Missing) {
         for (plan, _) in &self.opened {
-            if let Some(absent) = plan.shot.absent(self.args.sequence.expect.as_ref()) {
-                let reason = format!("it has no files for frames {absent}");
-                missing.add(&plan.shot.path().to_string_lossy(), &reason);
-            }
+            self.args.sequence.report_absent(&plan.shot, missing);
         }
     }
 
