@@ -301,8 +301,13 @@ fn path(folder: &str, last: &str) -> String {
 /// Returns the originals that a card's checksum file lists; `None` if one is still being uploaded,
 /// or if there are none.
 pub fn originals(catalog: &Catalog, rules: &Rules, card: CardId) -> Option<Vec<Original>> {
+    // A card's own checksum file can have the delivered one's name, which would then fail to verify.
+    let own_name = format!("{}.mhl", names::stem(&catalog.card(card)?.name));
+    let is_listed =
+        |path: &str| !path.starts_with(MHL_FOLDER) && !path.eq_ignore_ascii_case(&own_name);
+
     let files = catalog.files_of_card(card);
-    let files = files.filter(|(path, file)| rules.includes(file) && !path.starts_with(MHL_FOLDER));
+    let files = files.filter(|(path, file)| rules.includes(file) && is_listed(path));
     let mut originals = Vec::new();
     for (path, file) in files {
         originals.push(Original {

@@ -135,6 +135,22 @@ impl Node {
 }
 
 #[tokio::test]
+async fn a_checksum_file_does_not_list_its_own_name() {
+    let world = World::new().await;
+    let mut node = world.start(|options| options.files = [FileKind::ChecksumFiles].into());
+    for path in ["A001.MHL", "C0001.MXF", "CLIP/A001.mhl"] {
+        world.cluster.video(CARD, path).await;
+    }
+    node.run(0).await;
+    node.run(100).await;
+
+    let list = fs::read_to_string(world.path("A001/A001.mhl")).unwrap();
+    let listed = media::checksum::mhl::parse(&list).unwrap();
+    let paths: Vec<&str> = listed.iter().map(|file| file.path.as_str()).collect();
+    assert_eq!(paths, ["C0001.MXF", "CLIP/A001.mhl"]);
+}
+
+#[tokio::test]
 async fn files_appear_beside_their_originals_and_go_with_them() {
     let world = World::new().await;
     let cluster = &world.cluster;
