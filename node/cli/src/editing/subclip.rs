@@ -43,7 +43,7 @@ enum Action {
         subclip: SubclipId,
     },
     /// Create a subclip, and optionally download it.
-    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mov", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mp4"))]
+    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mov", "subclips create A001C003.mxf --in 10 --out 38 --mode encode -o shot.mov"))]
     Create(CreateArgs),
     /// Download a subclip, rendering it first if necessary.
     ///
