@@ -547,8 +547,25 @@ async fn a_disconnected_node_does_not_ask_for_a_stored_shot_again() {
 
 #[tokio::test]
 async fn a_download_has_the_later_of_a_frame_and_a_file_at_its_path() {
-    let (node, plan) = node_with_shot().await;
+    let (mut node, plan) = node_with_shot().await;
     let id = plan.card.as_ref().unwrap().id;
+    let loose = [
+        SHOT_CARD[0],
+        ("sh010.1002.exr", "new"),
+        ("sh010.1003.exr", "other"),
+    ];
+    for (number, (name, content)) in (30..).zip(&loose[1..]) {
+        store_content(&node, number, name, content).await;
+    }
+    let mut body = request(&loose);
+    body["options"]["detect"] = json!("duplicates");
+    post(&node, "prepare", &body).await;
+
+    // In an outage, each report is later than the previous one, whatever the clock says.
+    node.api.catalog = node.catalog.with_local_view();
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+    node.catalog.simulate_outage(true);
+
     let check = async |expected: [&str; 4], is_superseded: bool| {
         let zip = node.get(&format!("/api/v1/cards/{id}/archive")).await;
         let files = library::zip_downloads::files(&zip.body);
@@ -567,23 +584,11 @@ async fn a_download_has_the_later_of_a_frame_and_a_file_at_its_path() {
         let file = files.find(|file| file.path == "sh010.1002.exr").unwrap();
         assert_eq!(file.is_superseded, is_superseded);
     };
-    // The order of two uploads is known only to the millisecond.
     let prepare = async |body: &Value| {
-        tokio::time::sleep(Duration::from_millis(2)).await;
         let plan: IngestPlan = post(&node, "prepare", body).await.json();
         assert_eq!(plan.card.unwrap().id, id);
     };
 
-    let loose = [
-        SHOT_CARD[0],
-        ("sh010.1002.exr", "new"),
-        ("sh010.1003.exr", "other"),
-    ];
-    for (number, (name, content)) in (30..).zip(&loose[1..]) {
-        store_content(&node, number, name, content).await;
-    }
-    let mut body = request(&loose);
-    body["options"]["detect"] = json!("duplicates");
     prepare(&body).await;
     check(["a.mov", "frame 1001, take 1", "new", "other"], false).await;
 
