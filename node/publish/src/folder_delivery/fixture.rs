@@ -104,12 +104,12 @@ impl Cluster {
         let node = ME;
         self.propose(commands::complete_upload(upload, blob, node))
             .await;
-        self.finish(
-            video,
-            |kind| kind == Kind::Probe,
-            JobResult::Probe(Box::new(probe())),
-        )
-        .await;
+
+        // Sidecar files aren't analysed.
+        if self.catalog.read(|all| all.media_file(video).is_some()) {
+            let result = JobResult::Probe(Box::new(probe()));
+            self.finish(video, |kind| kind == Kind::Probe, result).await;
+        }
         video
     }
 
