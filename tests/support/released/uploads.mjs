@@ -36,7 +36,8 @@ const originalOf = (node, video, token) =>
 export async function finishUploads(node, notes, files, token) {
   await finishTus(node, notes.tus, files, notes.sha256, token);
   await finishTus(node, notes.tus_unknown_length, files, notes.sha256, token);
-  const auth = token ? ["--api-token", token] : [];
+  const { project } = await new Reader(node.url, token && bearer(token)).json(`/api/v1/videos/${notes.quic.video}`);
+  const auth = token ? ["--api-token", token, "--project", project] : [];
   // The file is in another folder than when its upload began, so detection would take it for another video.
   const options = ["--json", "--detect", "none", "--to", node.url, ...auth];
   await run(node.program, ["upload", ...options, join(files, notes.quic.file)]);
