@@ -31,10 +31,10 @@ import { failsWith, jsonLines, run, temporaryFolder } from "../../../support/pro
 import {
   bucketSection,
   folderSection,
+  ONE_ARCHIVE,
   startCountingProxy,
   startSeaweed,
   waitForArchives,
-  ONE_ARCHIVE,
 } from "../../../support/storage/archives.mjs";
 import { Steps } from "../../../support/storage/steps.mjs";
 import { until, untilPasses } from "../../../support/wait.mjs";

@@ -66,7 +66,11 @@ const tapes = ["tape", "shelved"].map((name) => `${folderSection(name, archiveFo
 mkdirSync(join(archiveFolder, ".reelmesh"));
 writeFileSync(join(archiveFolder, ".reelmesh/archive.json"), JSON.stringify({ name: "tape", id: "first" }));
 
-const cluster = await FarmCluster.create(program, ["drive", "other"], [ONE_ARCHIVE, ONE_RENDITION, ...tapes].join("\n"));
+const cluster = await FarmCluster.create(
+  program,
+  ["drive", "other"],
+  [ONE_ARCHIVE, ONE_RENDITION, ...tapes].join("\n"),
+);
 cluster.node("other").role = "learner";
 await cluster.form();
 await waitForArchives(cluster.entry, ["tape"]);
