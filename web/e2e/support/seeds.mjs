@@ -174,7 +174,10 @@ async function createNode(seed) {
   if (archive) {
     const folder = join(node.folder, archive);
     mkdirSync(folder);
-    appendFileSync(node.config, `\n[cluster]\narchive_copies = 1\n[[archive]]\nname = "${archive}"\nurl = "${folder}"\n`);
+    appendFileSync(
+      node.config,
+      `\n[cluster]\narchive_copies = 1\n[[archive]]\nname = "${archive}"\nurl = "${folder}"\n`,
+    );
   }
   return node;
 }
