@@ -40,7 +40,9 @@ pub fn workload(catalog: &Catalog, job: &Job) -> Option<Workload> {
         }
         // Speeds are measured for the modes of subclips, which encode H.264.
         Unit::Subclip if generation.has_recipe() => return None,
-        Unit::Subclip if generation.counts_as_original && !catalog.is_smart_subclip(generation.id) => {
+        Unit::Subclip
+            if generation.counts_as_original && !catalog.is_smart_subclip(generation.id) =>
+        {
             return None;
         }
         Unit::Subclip if catalog.preset_of_generation(generation.id).is_some() => return None,
