@@ -292,18 +292,19 @@ await steps.run("uploading a card again repairs undetected damage in the bucket"
   const path = "C001/index.bin";
   // The whole file is in the sample that identifies its card.
   writeInFolder(source(path), randomBytes(1000));
-  const upload = async () => {
-    const events = await cli("upload", "--wait-safe", source("C001"));
+  const upload = async (option) => {
+    const events = await cli("upload", option, source("C001"));
     return [events.findLast(({ event }) => event === "uploaded").video, events.at(-1).card];
   };
-  const first = await upload();
+  const first = await upload("--wait-safe");
   ids[path] = first[0];
   await archive("bucket", "--card", "C001");
   await assertFreed([path]);
   const file = join(await downloadFromBucket(`Library/${path}`), "index.bin");
   damage(file);
   await store.rclone("copyto", "--ignore-times", file, `store:archive/studio/Library/${path}`);
-  assert.deepEqual(await upload(), first);
+  // `--wait-safe` fails once the nodes have freed their new copies, because the bucket then has the only one.
+  assert.deepEqual(await upload("--verify"), first);
   await untilPasses(async () => assertIsSource(join(await downloadFromBucket(`Library/${path}`), "index.bin"), path));
 });
 
