@@ -98,8 +98,12 @@ export const test = base.extend({
    */
   errors: async ({ node }, use) => {
     const [uncaught, logged] = [[], []];
-    // A video can be deleted, joined or rendered again between its listing and the request for its poster.
-    const allowed = [/404.*\/videos\/[^/]+\/thumbnail\?/];
+    const allowed = [
+      // A video can be deleted, joined or rendered again between its listing and the request for its poster.
+      /404.*\/videos\/[^/]+\/thumbnail\?/,
+      // The player can still be buffering when a deletion, a move or a sign-out ends its grant.
+      /status of 403.*\/hls\/s\//,
+    ];
     await use({
       allow: (pattern) => allowed.push(pattern),
       watch(context) {
