@@ -15,6 +15,10 @@ fn a_worker_deletes_its_replica_and_gets_another_when_it_is_promoted() {
         fs::write(&file, format!("{text}role = \"{role}\"\n")).expect("written");
         cluster.machines[1].kill();
         cluster.start(1, None);
+        eventually("the node has reported its new settings", || {
+            let planned = done(&["apply", &file, "--dry-run", "--to", &first]);
+            (!planned.contains("restart them")).then_some(())
+        });
         done(&["apply", &file, "--to", &first]);
     };
 
