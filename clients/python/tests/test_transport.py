@@ -205,6 +205,14 @@ class TransportTest(ScriptedTest):
         self.assertEqual(logs.output, ["WARNING:reelmesh:a.mov: It is dark."])
         self.assertEqual(node.requests[0].path, "/api/v1/videos/v?wait=25")
 
+    def test_waiting_fails_for_bad_frames_unless_partial(self) -> None:
+        shot = {**VIDEO, "sequence": {"bad_frames": 1}}
+        steps = [respond(shot), respond({"missing": [], "bad": [{"filename": "a.1.exr", "reason": "It is cut off."}]})]
+        client, video = self.client(self.serve(*steps * 2)), reelmesh.Video.parse(shot)
+        with self.assertLogs("reelmesh", "WARNING"):
+            self.assertEqual(self.code_of(lambda: client.wait(video), reelmesh.IncompleteError), "bad_frames")
+            self.assertEqual(client.wait(video, partial=True).id, "v")
+
     def test_waiting_ends_with_a_failed_update_or_the_time_limit(self) -> None:
         failed = {**VIDEO, "error": {"code": "undecodable", "message": "It is damaged."}}
         client = self.client(self.serve(respond(failed)))

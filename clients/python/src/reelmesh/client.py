@@ -98,17 +98,26 @@ class Client:
         grade: Grade | FilePath | None = None,
         into: str | None = None,
         detect: str | None = None,
+        partial: bool = False,
         progress: Progress | None = None,
     ) -> Video:
         """Uploads a file, or a sequence such as `sh010.####.exr`. Call it again to resume an interrupted upload.
 
         `into` is the path of a folder in the project. `detect` is `all` (the default), `none`, or a list such as
         `audio,duplicates`. `progress` is called with the bytes sent and the total.
+        `partial` accepts a sequence with empty or unfinished frames.
         """
         path = Path(path)
         if not path.exists() and Pattern.parse(path.name):
             return self.upload_sequence(
-                path, project=project, fields=fields, grade=grade, into=into, detect=detect, progress=progress
+                path,
+                project=project,
+                fields=fields,
+                grade=grade,
+                into=into,
+                detect=detect,
+                partial=partial,
+                progress=progress,
             )
 
         cdl = _read_grade(grade)
@@ -235,16 +244,22 @@ class Client:
         return list(items.values())
 
     @overload
-    def wait(self, item: Rendered, *, timeout: float = 3600) -> Rendered: ...
+    def wait(self, item: Rendered, *, timeout: float = 3600, partial: bool = False) -> Rendered: ...
     @overload
-    def wait(self, item: str, *, timeout: float = 3600) -> Video: ...
-    def wait(self, item: Video | Subclip | Proxy | str, *, timeout: float = 3600) -> Video | Subclip | Proxy:
-        """Returns the object when it is rendered, and logs its warnings. A string is a video's ID."""
+    def wait(self, item: str, *, timeout: float = 3600, partial: bool = False) -> Video: ...
+    def wait(
+        self, item: Video | Subclip | Proxy | str, *, timeout: float = 3600, partial: bool = False
+    ) -> Video | Subclip | Proxy:
+        """Returns the object when it is rendered, and logs its warnings. A string is a video's ID.
+
+        If frames of a sequence can't be shown, it raises `IncompleteError`, unless `partial`.
+        """
         item = self.get_video(item) if isinstance(item, str) else item
         name = item.name if isinstance(item, Subclip) else item.filename
         # Other videos can be rendered at a disconnected site, where a linearizable read fails.
         linearizable = not isinstance(item, Video) or item.sequence is not None
-        return item.parse(until_rendered(self._http, _route(item), name, timeout, linearizable=linearizable))
+        data = until_rendered(self._http, _route(item), name, timeout, linearizable=linearizable, partial=partial)
+        return item.parse(data)
 
     # Library
 
@@ -625,9 +640,8 @@ class Client:
             video_id = ingest.send_file(plan.files[0], progress)
             warn_if_unattached(self._http, {video_id: plan.files[0].role})
         else:
-            raise UploadError(
-                "no_files", " ".join([*plan.warnings, *(f"{path}: {why}." for why in plan.skipped.values())])
-            )
+            reasons = [f"{path}: {why}." for why in plan.skipped.values()]
+            raise UploadError("no_files", " ".join(plan.warnings + reasons))
         return video_id
 
     def _with_fields(self, video_id: str, fields: Mapping[str, str] | None) -> Video:

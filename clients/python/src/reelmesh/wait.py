@@ -6,7 +6,7 @@ import math
 import time
 from typing import Any
 
-from .errors import RenderError, WaitTimeoutError
+from .errors import IncompleteError, RenderError, WaitTimeoutError
 from .frames import format_ranges
 from .transport import Request, Transport, json_of, log
 
@@ -17,7 +17,9 @@ POLL_SECONDS = 0.25
 UNFINISHED = ("uploading", "probing", "queued", "rendering")
 
 
-def until_rendered(http: Transport, route: str, name: str, timeout: float, *, linearizable: bool) -> dict[str, Any]:
+def until_rendered(
+    http: Transport, route: str, name: str, timeout: float, *, linearizable: bool, partial: bool
+) -> dict[str, Any]:
     """With `linearizable`, the node can't report the state from before a change that another node accepted."""
     deadline = time.monotonic() + timeout
     headers = {"Reelmesh-Consistency": "linearizable"} if linearizable else {}
@@ -43,6 +45,9 @@ def until_rendered(http: Transport, route: str, name: str, timeout: float, *, li
         raise RenderError(error["code"], f"{name} can't be rendered: {error['message']}")
     for warning in _warnings(http, route, data):
         log.warning("%s: %s", name, warning)
+    if (count := (data.get("sequence") or {}).get("bad_frames")) and not partial:
+        detail = f"{name} can't show {count} of its frames. Render and upload them again, or pass partial=True."
+        raise IncompleteError("bad_frames", detail)
     return data
 
 
