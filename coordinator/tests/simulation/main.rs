@@ -910,6 +910,7 @@ fn a_seed_gives_the_same_run_every_time() {
 /// Control run: the simulation must detect disks that lose acknowledged writes. Otherwise its
 /// passing runs would mean nothing.
 #[test]
+#[ignore = "takes a minute; the long test `simulate` runs it"]
 fn a_disk_that_acknowledges_too_early_is_found_out() {
     // Any seeds would do. Starting at one that is known to lose data saves time.
     let found = (8..48).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());

@@ -139,10 +139,9 @@ function tourOf(page) {
 for (const locale of ["en", "de", "fr"])
   test.describe(() => {
     test.use({ locale });
-    const tag = locale === "en" ? [] : "@long";
     test(
       `no text overflows in the language "${locale}"`,
-      { tag },
+      { tag: "@long" },
       async ({ page, node, api, videos, errors }) => {
         test.slow();
         // Closed links, a draining node, a failed sign-out, and a job from before the node started.

@@ -33,6 +33,7 @@ simulate 4 --package coordinator --test simulation whatever -- --skip their_own_
 simulate 12 --package coordinator --test simulation their_own_work
 simulate 8 --package coordinator --test simulation disconnected_site
 simulate 2 --package coordinator --test simulation no_single_clock
+tests/support/rust-test.sh --package coordinator --test simulation --run-ignored only a_disk_that_acknowledges
 simulate 20 --package node-storage --lib archive::simulation::the_
 
 # These run 1,000 seeds at the full size.
