@@ -4,13 +4,16 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use protocol::media::FrameRate;
+
 use super::limit::VISIT_BYTES;
 use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
 use super::rows::quoted;
+use super::time_map::is_time_effect;
 use super::{
-    Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Transitions, colour, grades,
-    parts, table,
+    Budget, Certainty, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Transitions,
+    colour, grades, parts, table,
 };
 
 /// Maximum number of event lines. An event can have one for each track.
@@ -117,6 +120,7 @@ pub(super) fn read(text: &str, budget: &mut Budget) -> Result<List, Error> {
         }
     }
     let per_second = infer_rate(edits.iter().flat_map(|edit| &edit.events));
+    list.rate = per_second.and_then(|rate| FrameRate::new(rate, 1));
     let mut events = Vec::new();
     for edit in edits {
         if edit.is_marker {
@@ -200,6 +204,8 @@ struct Event {
     timecodes: [String; 4],
     /// Playback speed in tenths of a frame per second.
     speed: Option<i64>,
+    /// `Unknown` if a comment names a time effect.
+    certainty: Certainty,
     /// Whether the speed change starts later in the source than the in point.
     starts_at_out_point: bool,
     /// The source timecodes at the video's own rate, from our export of mixed frame rates.
@@ -315,6 +321,7 @@ impl Event {
             added: [0, self.outgoing_frames],
             included: [self.incoming_frames, 0],
             is_whole_event: self.is_empty(),
+            adds_partial_frames: false,
         };
         let is_reel = is_reel(&self.reel);
         let full = reels.get(&self.reel).filter(|_| is_reel).cloned();
@@ -340,6 +347,7 @@ impl Event {
         Cut {
             number: Some(self.number),
             transitions,
+            certainty: self.speed.map_or(self.certainty, |_| Certainty::Exact),
             name: self.subclip,
             files: self.files,
             folders: self.folders,
@@ -492,6 +500,8 @@ impl Edit {
             {
                 budget.add_text(file)?;
                 self.files[usize::from(self.is_incoming)].push(file.trim().to_owned());
+            } else if text.split_whitespace().next().is_some_and(is_time_effect) {
+                self.last().certainty = Certainty::Unknown;
             }
         }
         Ok(())

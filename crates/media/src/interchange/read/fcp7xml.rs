@@ -9,7 +9,6 @@ use roxmltree::{Document, Node};
 use super::markers::MARKERS_MAX;
 use super::range::converted;
 use super::time_remap::Remap;
-use super::transitions::frame_range;
 use super::visible::{Visible, Window, bounded};
 use super::xml::LEVELS_MAX;
 use super::{
@@ -21,6 +20,9 @@ const ITEMS_MAX: usize = 20 * CUTS_MAX;
 
 /// Maximum nesting depth of sequences.
 const DEPTH_MAX: usize = 32;
+
+/// The rate of items in a document that gives none.
+const ANY_RATE: FrameRate = FrameRate::new(25, 1).expect("not zero");
 
 /// A media file, as described by its first occurrence. Later ones give only its id.
 #[derive(Debug, Clone, Default)]
@@ -76,12 +78,15 @@ pub(super) fn files<'a>(
 pub(super) fn read(document: &Document<'_>, budget: &mut Budget) -> Result<List, Error> {
     let is_sequence = |node: &Node<'_, '_>| node.has_tag_name("sequence");
     let sequences = document.descendants().filter(is_sequence);
-    let defined = sequences.clone().filter(Node::has_children);
+    let defined = document.descendants().filter(|node| {
+        ["sequence", "multiclip", "clip"].contains(&node.tag_name().name())
+            && node.first_element_child().is_some()
+    });
     let files = files(document, budget)?;
     let mut reader = Reader {
         files,
-        sequences: defined
-            .filter_map(|node| Some((node.attribute("id")?, node)))
+        defined: defined
+            .filter_map(|node| Some(((node.tag_name().name(), node.attribute("id")?), node)))
             .collect(),
         list: List::new(Kind::Fcp7xml),
         items: 0,
@@ -94,7 +99,8 @@ pub(super) fn read(document: &Document<'_>, budget: &mut Budget) -> Result<List,
     for sequence in sequences.filter(|node| !is_inner(node)) {
         let title = text(sequence, "name").map(str::to_owned);
         reader.list.title = reader.list.title.take().or(title);
-        reader.sequence(sequence, Visible::ALL, 0)?;
+        reader.list.rate = reader.list.rate.or_else(|| rate(sequence));
+        reader.sequence(sequence, Visible::ALL, None)?;
     }
     if reader.list.cuts.is_empty() {
         let items = document.descendants().filter(|node| {
@@ -104,7 +110,11 @@ pub(super) fn read(document: &Document<'_>, budget: &mut Budget) -> Result<List,
         // markers.
         for item in items.filter(|item| number(*item, "in").is_some()) {
             let is_audio = item.ancestors().any(|node| node.has_tag_name("audio"));
-            reader.item(item, Visible::ALL, 0, 0, is_audio)?;
+            let track = Track {
+                is_audio,
+                ..Track::default()
+            };
+            reader.item(item, Visible::ALL, 0, track)?;
         }
     }
     Ok(reader.list)
@@ -112,29 +122,53 @@ pub(super) fn read(document: &Document<'_>, budget: &mut Budget) -> Result<List,
 
 struct Reader<'a, 'input> {
     files: BTreeMap<&'a str, File>,
-    sequences: BTreeMap<&'a str, Node<'a, 'input>>,
+    /// The sequences, multiclips and clips that others can refer to, by element name and id.
+    defined: BTreeMap<(&'a str, &'a str), Node<'a, 'input>>,
     list: List,
     items: usize,
     budget: &'a mut Budget,
 }
 
+/// The track that contains an item.
+#[derive(Debug, Clone, Copy, Default)]
+struct Track {
+    rate: Option<FrameRate>,
+    /// Number of sequences around its own.
+    depth: usize,
+    is_audio: bool,
+    is_disabled: bool,
+}
+
 impl<'a, 'input> Reader<'a, 'input> {
+    /// Reads a sequence, or the clip of a multicam angle. If it is nested on the track `outer`, only
+    /// its tracks of that kind play.
     fn sequence(
         &mut self,
         sequence: Node<'a, 'input>,
         window: Visible,
-        depth: usize,
+        outer: Option<Track>,
     ) -> Result<(), Error> {
         // The items are four levels below the sequence.
         self.budget.visit(sequence, 4)?;
+        let rate = rate(sequence).or_else(|| outer?.rate);
         let media = child(sequence, "media");
         for kind in media.into_iter().flat_map(|media| media.children()) {
             let is_audio = kind.has_tag_name("audio");
-            for track in kind.children().filter(|node| node.has_tag_name("track")) {
+            if outer.is_some_and(|outer| outer.is_audio != is_audio) {
+                continue;
+            }
+
+            for node in kind.children().filter(|node| node.has_tag_name("track")) {
+                let track = Track {
+                    rate,
+                    depth: outer.map_or(0, |outer| outer.depth + 1),
+                    is_audio,
+                    is_disabled: is_disabled(node),
+                };
                 // An item without a position follows the previous one.
                 let mut end = 0;
-                for item in track.children().filter(Node::is_element) {
-                    end = self.item(item, window, end, depth, is_audio)?;
+                for item in node.children().filter(Node::is_element) {
+                    end = self.item(item, window, end, track)?;
                 }
             }
         }
@@ -147,14 +181,13 @@ impl<'a, 'input> Reader<'a, 'input> {
         item: Node<'a, 'input>,
         window: Visible,
         before: i64,
-        depth: usize,
-        is_audio: bool,
+        track: Track,
     ) -> Result<i64, Error> {
         self.items += 1;
         if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX {
             return Err(Error::TooMany);
         }
-        Limit::check(depth, DEPTH_MAX, "levels of nested clips")?;
+        Limit::check(track.depth, DEPTH_MAX, "levels of nested clips")?;
         self.budget.visit(item, 2)?;
 
         match item.tag_name().name() {
@@ -170,44 +203,96 @@ impl<'a, 'input> Reader<'a, 'input> {
         let Some(visible) = window.of_item(timing.record, timing.shown) else {
             return Ok(end);
         };
-        if text(item, "enabled").is_some_and(|text| text.eq_ignore_ascii_case("false")) {
+        if track.is_disabled || is_disabled(item) {
             self.list.left_out.disabled += 1;
             return Ok(end);
         }
+        for filter in item.children().filter(|node| node.has_tag_name("filter")) {
+            self.budget.visit(filter, LEVELS_MAX)?;
+        }
 
         let count = self.list.cuts.len();
-        if let Some(inner) = child(item, "sequence") {
-            let id = inner.attribute("id").unwrap_or_default();
-            let inner = self.sequences.get(id).copied().unwrap_or(inner);
-            for filter in item.children().filter(|node| node.has_tag_name("filter")) {
-                self.budget.visit(filter, LEVELS_MAX)?;
+        let visible = visible.alone_in(timing.alone);
+        for (source, visible) in self.sources(item, visible, track.is_audio)? {
+            if source != item && child(source, "media").is_some() {
+                let own = rate(item).or(track.rate).or_else(|| rate(source));
+                let rates = [own, rate(source).or(own)];
+                let remap = timing.remap(item, track, rates, number(source, "duration"));
+                let outer = Track { rate: own, ..track };
+                self.sequence(source, remap.in_source(visible), Some(outer))?;
+                continue;
             }
 
-            let length = number(inner, "duration");
-            let remap = Remap::of(item, timing.record, timing.points, rate(item), length);
-            self.sequence(inner, remap.in_source(visible), depth + 1)?;
-            self.list.set_record(count, Some((start, end)));
-            return Ok(end);
-        }
-        self.budget.visit(item, LEVELS_MAX)?;
-        let file = child(item, "file").or_else(|| {
-            // A multicam clip has no file of its own, so take the first file among its angles.
-            let mut inner = child(item, "multiclip")?.descendants();
-            inner.find(|node| node.has_tag_name("file"))
-        });
-        let file = file.and_then(|file| file.attribute("id"));
-        let unknown = File::default();
-        match file.map(|id| self.files.get(id).unwrap_or(&unknown)) {
-            Some(file) => match cut(item, file, &timing, visible, is_audio) {
-                Some(cut) => {
-                    self.list.push(cut, self.budget)?;
-                    self.list.set_record(count, Some((start, end)));
-                }
+            self.budget.visit(item, LEVELS_MAX)?;
+            let id = child(source, "file").and_then(|file| file.attribute("id"));
+            let unknown = File::default();
+            let file = id.map(|id| self.files.get(id).unwrap_or(&unknown));
+            match file.and_then(|file| cut(item, file, &timing, visible, track)) {
+                Some(cut) => self.list.push(cut, self.budget)?,
+                None if file.is_none() && source == item => self.list.left_out.titles += 1,
                 None => self.list.left_out.unreadable += 1,
-            },
-            None => self.list.left_out.titles += 1,
+            }
         }
+        self.list.set_record(count, Some((start, end)));
         Ok(end)
+    }
+
+    /// The elements that describe an item's media: its nested sequence, the clips of its active
+    /// multicam angles, or the item itself.
+    fn sources(
+        &mut self,
+        item: Node<'a, 'input>,
+        visible: Visible,
+        is_audio: bool,
+    ) -> Result<Vec<(Node<'a, 'input>, Visible)>, Limit> {
+        let multiclip = self.inner(item, "multiclip");
+        let Some(multiclip) = multiclip.filter(|_| child(item, "file").is_none()) else {
+            return Ok(vec![(
+                self.inner(item, "sequence").unwrap_or(item),
+                visible,
+            )]);
+        };
+        self.budget.visit(multiclip, 3)?;
+
+        let flag = if is_audio {
+            "activeaudioangle"
+        } else {
+            "activevideoangle"
+        };
+        let mut angles = Vec::new();
+        for angle in multiclip.children().filter(|it| it.has_tag_name("angle")) {
+            let clip = self.inner(angle, "clip").unwrap_or(angle);
+            self.budget.visit(clip, 2)?;
+            angles.push((clip, is_true(angle, flag)));
+        }
+
+        // The offsets between the angles aren't written, and are zero only if the angles are synced
+        // by their first frames.
+        let has_active = angles.iter().any(|(_, is_active)| *is_active);
+        let is_aligned = number(multiclip, "synctype").unwrap_or(1) <= 1
+            && angles
+                .iter()
+                .all(|(clip, _)| number(*clip, "in").unwrap_or(0) == 0);
+        let visible = if has_active && is_aligned {
+            visible
+        } else {
+            visible.unknown()
+        };
+        angles.retain(|(_, is_active)| *is_active || !has_active);
+        if angles.is_empty() {
+            angles.push((multiclip, true));
+        }
+        Ok(angles.iter().map(|(clip, _)| (*clip, visible)).collect())
+    }
+
+    /// The child element `name`, or the element that it refers to if it has only an id.
+    fn inner(&self, node: Node<'a, 'input>, name: &'a str) -> Option<Node<'a, 'input>> {
+        let own = child(node, name)?;
+        let id = own
+            .attribute("id")
+            .filter(|_| own.first_element_child().is_none());
+        let defined = id.and_then(|id| self.defined.get(&(name, id)));
+        Some(defined.copied().unwrap_or(own))
     }
 }
 
@@ -266,6 +351,26 @@ impl Timing {
             alone: (incoming.1, outgoing.0),
         }
     }
+
+    /// `rates` are those of the item and of its source.
+    fn remap<'a, 'input>(
+        &self,
+        item: Node<'a, 'input>,
+        track: Track,
+        rates: [Option<FrameRate>; 2],
+        length: Option<u64>,
+    ) -> Remap<'a, 'input> {
+        let [item_rate, source_rate] = rates.map(|rate| rate.unwrap_or(ANY_RATE));
+        Remap {
+            item,
+            record: self.record,
+            points: self.points,
+            sequence_rate: track.rate.unwrap_or(item_rate),
+            item_rate,
+            source_rate,
+            length,
+        }
+    }
 }
 
 /// The frames of `node` if it is a transition. One with the alignment `fade` involves only the clip
@@ -290,9 +395,9 @@ fn cut(
     file: &File,
     timing: &Timing,
     visible: Visible,
-    is_audio: bool,
+    track: Track,
 ) -> Option<Cut> {
-    let rate = rate(item).or(file.rate)?;
+    let rate = rate(item).or(file.rate).or(track.rate)?;
     let subclip = child(item, "subclipinfo");
     let offset = subclip.and_then(|info| number(info, "startoffset"));
     let offset = offset.unwrap_or(0);
@@ -324,20 +429,9 @@ fn cut(
     let here = |frame: u64| converted(frame, file.rate.unwrap_or(rate), rate);
 
     let length = file.frames.map(here);
-    let remap = Remap::of(item, timing.record, timing.points, Some(rate), length);
-    let in_file = |visible| remap.in_source(visible).shifted(bounded(offset.into()));
-    let (frames, mut transitions) = in_file(visible).into_range();
-    let alone = visible.of_item(timing.alone, timing.alone);
-    transitions.included = match alone.and_then(|alone| in_file(alone).cut) {
-        Some(alone) => {
-            let alone = frame_range(alone);
-            [
-                alone.start.saturating_sub(frames.start),
-                frames.end.saturating_sub(alone.end),
-            ]
-        }
-        None => [frames.len(); 2],
-    };
+    let remap = timing.remap(item, track, [Some(rate); 2], length);
+    let visible = remap.in_source(visible).shifted(bounded(offset.into()));
+    let (frames, transitions) = visible.into_range();
 
     Some(Cut {
         name,
@@ -350,11 +444,12 @@ fn cut(
             media_start: Some(0),
         },
         transitions,
+        certainty: visible.certainty,
         media_frames: length,
         media_timecode: file.timecode.map(here),
         markers: markers.take(MARKERS_MAX + 1).collect(),
         media_rate: file.rate,
-        is_audio,
+        is_audio: track.is_audio,
         ..Cut::default()
     })
 }
@@ -369,12 +464,19 @@ pub(super) fn number(node: Node<'_, '_>, name: &str) -> Option<u64> {
 pub(super) fn rate(item: Node<'_, '_>) -> Option<FrameRate> {
     let rate = child(item, "rate")?;
     let timebase: u32 = text(rate, "timebase")?.parse().ok()?;
-    let is_ntsc = text(rate, "ntsc").is_some_and(|ntsc| ntsc.eq_ignore_ascii_case("true"));
-    if is_ntsc {
+    if is_true(rate, "ntsc") {
         FrameRate::new(timebase.checked_mul(1000)?, 1001)
     } else {
         FrameRate::new(timebase, 1)
     }
+}
+
+pub(super) fn is_true(node: Node<'_, '_>, name: &str) -> bool {
+    text(node, name).is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"))
+}
+
+fn is_disabled(node: Node<'_, '_>) -> bool {
+    text(node, "enabled").is_some_and(|text| text.eq_ignore_ascii_case("false"))
 }
 
 pub(super) fn child<'a, 'input>(node: Node<'a, 'input>, name: &str) -> Option<Node<'a, 'input>> {

@@ -8,8 +8,8 @@ use roxmltree::{Document, Node};
 
 use super::conform::{Formats, Speed};
 use super::markers::MARKERS_MAX;
-use super::transitions::frame_range;
-use super::visible::{TimeMap, Visible, Window, bounded};
+use super::time_map::{TimeMap, is_time_effect};
+use super::visible::{Visible, Window, bounded, frame_range};
 use super::xml::LEVELS_MAX;
 use super::{
     Budget, CUTS_MAX, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Purpose, Range,
@@ -19,6 +19,9 @@ use crate::interchange::fcpxml::DESCRIPTION;
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
+
+/// How far a clip can exceed its time map because of rounding: about one frame.
+const OVERRUN_MAX: i64 = FLICKS as i64 / 20;
 
 /// Metadata key of the reel.
 const REEL: &str = "com.apple.proapps.studio.reel";
@@ -115,6 +118,7 @@ pub(super) fn read(
         let title = attribute(project, "name");
         reader.list.title = reader.list.title.take().or(title);
         for sequence in project.children().filter(is("sequence")) {
+            reader.list.rate = reader.list.rate.or_else(|| reader.formats.rate(sequence));
             reader.children(sequence, Visible::ALL, 0)?;
         }
     }
@@ -191,7 +195,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         Limit::check(depth, DEPTH_MAX, "levels of nested clips")?;
         self.budget.visit(node, 1)?;
 
-        let own = |name| time(node, name).map(signed);
+        let own = |name| position(node, name);
         let offset = offset.or_else(|| own("offset")).unwrap_or(0);
         let name = node.tag_name().name();
         let referred = node.attribute("ref");
@@ -238,8 +242,8 @@ impl<'a, 'input> Reader<'a, 'input> {
         // An item's offset and duration are in the time of its container, and its start is in its
         // own.
         let speed = Speed::of(node, &self.formats);
-        let length = own("duration")
-            .map(|length| speed.in_media(length))
+        let length = time(node, "duration")
+            .map(|length| speed.in_media(signed(length)))
             .or_else(|| asset.map(|asset| signed(asset.duration)))
             .or_else(|| time(inner?, "duration").map(signed));
         // Convert the window to the item's local time.
@@ -272,7 +276,9 @@ impl<'a, 'input> Reader<'a, 'input> {
                 }
                 ("ref-clip", None, Some(sequence)) => self.children(sequence, used, depth + 1)?,
                 ("mc-clip", None, Some(multicam)) => {
-                    for angle in angles(node, multicam) {
+                    let angles = angles(node, multicam);
+                    self.list.left_out.unreadable += usize::from(angles.is_empty());
+                    for angle in angles {
                         self.children(angle, used, depth + 1)?;
                     }
                 }
@@ -291,7 +297,7 @@ impl<'a, 'input> Reader<'a, 'input> {
             .children()
             .filter(|child| child.attribute("lane").is_some())
         {
-            let after = time(child, "offset").map_or(0, signed) - start;
+            let after = position(child, "offset").unwrap_or(0) - start;
             self.item(
                 child,
                 Some(offset.saturating_add(speed.on_timeline(after))),
@@ -310,7 +316,7 @@ fn transitions(clip: Node<'_, '_>, offset: i64) -> [i64; 2] {
     let item = audition.unwrap_or(clip);
     let around = |node: Option<Node<'_, '_>>, edit: i64| -> Option<Window> {
         let node = node.filter(|node| node.has_tag_name("transition"))?;
-        let start = signed(time(node, "offset")?);
+        let start = position(node, "offset")?;
         let end = start + signed(time(node, "duration")?);
         (start..=end)
             .contains(&edit)
@@ -381,7 +387,7 @@ fn cut(
     budget.visit(node, 2)?;
 
     let shift = around.map_or(0, |_| {
-        let own = |name| time(node, name).map_or(0, signed);
+        let own = |name| position(node, name).unwrap_or(0);
         own("start") - own("offset")
     });
     let markers = clip.children().filter(|node| node.has_tag_name("marker"));
@@ -417,6 +423,7 @@ fn cut(
         reel: asset.reel.clone(),
         range: placed(frames),
         transitions,
+        certainty: used.certainty,
         media_frames: Some(asset.duration),
         media_rate: asset.rate,
         is_audio: is_heard || asset.is_audio,
@@ -432,12 +439,12 @@ fn whole_frames(used: Visible, asset: &Asset) -> Visible {
     };
     let num = i128::from(rate.num());
     let den = i128::from(rate.den()) * i128::from(FLICKS);
-    let flicks = |frame: i64| bounded(i128::from(frame).saturating_mul(den) / num);
+    let at = |frame: i64| bounded(i128::from(frame).saturating_mul(den) / num);
 
     let begin = signed(asset.start);
     used.shifted(-begin)
         .in_frames(num, den)
-        .map(|(start, end)| (flicks(start), flicks(end)))
+        .map(|(start, end)| (at(start), at(end)))
         .shifted(begin)
 }
 
@@ -448,6 +455,13 @@ fn retimed(
     used: Visible,
     budget: &mut Budget,
 ) -> Result<Visible, Limit> {
+    let mut filters = clip.children().filter(|it| it.has_tag_name("filter-video"));
+    let has_effect = filters.any(|filter| filter.attribute("name").is_some_and(is_time_effect));
+    let is_start_unreadable = clip.has_attribute("start") && position(clip, "start").is_none();
+    if has_effect || is_start_unreadable {
+        return Ok(used.unknown());
+    }
+
     let is_map = |node: &Node<'_, '_>| node.has_tag_name("timeMap");
     let Some(map) = clip.children().find(is_map) else {
         return Ok(used);
@@ -460,14 +474,16 @@ fn retimed(
         return Ok(used);
     }
     let begin = wrapped
-        .and_then(|video| time(video, "offset"))
-        .map_or(begin, signed);
+        .and_then(|video| position(video, "offset"))
+        .unwrap_or(begin);
 
-    let keyframes = map
-        .children()
-        .filter_map(|node| Some((signed(time(node, "time")?), signed(time(node, "value")?))));
-    let Some(map) = TimeMap::new(keyframes) else {
+    let points: Vec<_> = map.children().filter(Node::is_element).collect();
+    if points.is_empty() {
         return Ok(used);
+    }
+    let unknown = used.unknown();
+    let Some(map) = time_map(&points) else {
+        return Ok(unknown);
     };
 
     // Depending on the NLE, the time map either starts at zero or includes the media's start
@@ -480,8 +496,12 @@ fn retimed(
     // Only transitions go beyond the map.
     if let Some((start, end)) = used.cut {
         let (from, to) = (start.clamp(first, last), end.clamp(first, last));
-        used.shown = (from - (start - used.shown.0), to + (used.shown.1 - end));
-        used.cut = Some((from, to));
+        if (from - start).abs().max((end - to).abs()) > OVERRUN_MAX {
+            return Ok(unknown);
+        }
+        let shown = (from - (start - used.shown.0), to + (used.shown.1 - end));
+        used = used.map(|_| (from, to));
+        used.shown = shown;
     }
 
     let used = used.retimed(&map);
@@ -491,6 +511,30 @@ fn retimed(
     Ok(used.shifted(if is_from_zero { begin } else { 0 }))
 }
 
+/// Reads the `timept` elements of a time map; `None` unless all of them are readable.
+fn time_map(points: &[Node<'_, '_>]) -> Option<TimeMap> {
+    let keyframes = points
+        .iter()
+        .map(|point| position(*point, "time").zip(position(*point, "value")));
+    let keyframes: Vec<(i64, i64)> = keyframes.collect::<Option<_>>()?;
+
+    // The speed changes gradually around an inner point, at most as far as its neighbours.
+    let inner = keyframes.windows(3).zip(points.iter().skip(1));
+    let eased = inner
+        .filter(|(_, point)| point.attribute("interp") != Some("linear"))
+        .map(|(around, point)| {
+            let at = around[1].0;
+            let from = position(*point, "inTime").map_or(around[0].0, |before| at - before);
+            let to = position(*point, "outTime").map_or(around[2].0, |after| at + after);
+            (from, to)
+        })
+        .collect();
+
+    let mut map = TimeMap::new(keyframes)?;
+    map.eased = eased;
+    Some(map)
+}
+
 pub(super) fn attribute(node: Node<'_, '_>, name: &str) -> Option<String> {
     let text = node.attribute(name)?.trim();
     (!text.is_empty()).then(|| text.to_owned())
@@ -498,7 +542,20 @@ pub(super) fn attribute(node: Node<'_, '_>, name: &str) -> Option<String> {
 
 /// A time such as `1001/30000s` or `5s` in flicks.
 pub(super) fn time(node: Node<'_, '_>, name: &str) -> Option<u64> {
-    let text = node.attribute(name)?.trim().strip_suffix('s')?;
+    flicks(node.attribute(name)?)
+}
+
+/// Like [`time`], for a time that can be negative.
+fn position(node: Node<'_, '_>, name: &str) -> Option<i64> {
+    let text = node.attribute(name)?;
+    match text.trim().strip_prefix('-') {
+        Some(text) => Some(-signed(flicks(text)?)),
+        None => flicks(text).map(signed),
+    }
+}
+
+fn flicks(text: &str) -> Option<u64> {
+    let text = text.trim().strip_suffix('s')?;
     let (ticks, scale) = text.split_once('/').unwrap_or((text, "1"));
     let (ticks, scale): (u64, u64) = (ticks.parse().ok()?, scale.parse().ok()?);
     let flicks = u128::from(ticks) * u128::from(FLICKS);

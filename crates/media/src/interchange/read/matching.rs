@@ -450,8 +450,7 @@ impl Candidate {
         if cut.is_audio_file() && self.origin.kind != ItemKind::Audio {
             return None;
         }
-        cut.range
-            .with_transitions_on(cut.transitions, &self.clock, self.frames)
+        cut.range.of_event(cut, &self.clock, self.frames)
     }
 
     /// The video's camera card, or else its project. The videos in one list tend to share it.

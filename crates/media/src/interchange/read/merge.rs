@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use super::names::is_generated;
-use super::{Budget, CUTS_MAX, Cut, Error, List, Purpose, Range, audio_files};
+use super::{Budget, CUTS_MAX, Certainty, Cut, Error, List, Purpose, Range, audio_files};
 
 /// Deduplicates the events, and drops those from generators and most audio files.
 ///
@@ -16,6 +16,7 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
         list.cuts.retain(|cut| !cut.transitions.is_whole_event);
         for cut in &mut list.cuts {
             cut.transitions.added = [0; 2];
+            cut.certainty = Certainty::Exact;
         }
     }
 
@@ -36,6 +37,7 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
     // The markers of the events that others have been merged into.
     let mut markers: BTreeMap<usize, BTreeSet<[u8; 32]>> = BTreeMap::new();
     for mut cut in list.cuts {
+        cut.transitions.adds_partial_frames = purpose == Purpose::Pull;
         let mut known = BTreeSet::new();
         cut.files.retain(|name| known.insert(name.clone()));
         let range = format!("{:?}", cut.range);
@@ -60,6 +62,7 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
                 }
                 known.is_audio &= cut.is_audio;
                 known.transitions.merge(cut.transitions);
+                known.certainty = known.certainty.max(cut.certainty);
                 known.grade = known.grade.take().or(cut.grade);
                 if known.is_marker && !cut.is_marker {
                     known.is_marker = false;
@@ -87,7 +90,9 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
         let mut frames = frames.into_iter().flatten();
         let own = Extent::of(&cut.range);
         if purpose == Purpose::Pull {
-            cut.transitions.added != [0; 2] || !frames.any(|frame| own.is_in(frame))
+            cut.transitions.added != [0; 2]
+                || cut.certainty == Certainty::Unknown
+                || !frames.any(|frame| own.is_in(frame))
         } else {
             !frames.any(|frame| own.is_mostly_in(frame))
         }

@@ -22,8 +22,8 @@ mod place;
 mod range;
 pub(super) mod rows;
 mod table;
+mod time_map;
 mod time_remap;
-mod transitions;
 mod visible;
 pub(crate) mod xml;
 
@@ -33,7 +33,9 @@ pub use matching::{Candidate, Library, Match, Offer, Reason};
 pub use names::{NameFilter, stem};
 pub use place::Place;
 pub use range::{Doubt, Placed, Point, Points, Range};
-pub use transitions::Transitions;
+pub use visible::{Certainty, Transitions};
+
+use std::collections::BTreeSet;
 
 use percent_encoding::percent_decode_str;
 use protocol::grade::{self, Cdl};
@@ -55,11 +57,16 @@ const ALL_ENCODINGS_MAX_BYTES: usize = 8 << 20;
 /// Number of folders at the end of a path that are compared.
 const FOLDERS_MAX: usize = 64;
 
+/// Maximum number of files that a warning names.
+const NAMED_MAX: usize = 5;
+
 /// A parsed EDL, timeline or table: its events, and counts of the skipped items.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct List {
     pub kind: Kind,
     pub title: Option<String>,
+    /// The timeline's own frame rate, if the file has one. An EDL's is nominal: 24 can mean 23.976.
+    pub rate: Option<FrameRate>,
     /// The events without duplicates, in the order in which they appear in the file.
     pub cuts: Vec<Cut>,
     pub left_out: LeftOut,
@@ -120,6 +127,7 @@ pub struct Cut {
     pub media_rate: Option<FrameRate>,
     pub range: Range,
     pub transitions: Transitions,
+    pub certainty: Certainty,
     /// Start and end on the timeline, in a unit of the list's format. Merging the events clears it.
     pub record: Option<(i64, i64)>,
     /// Length of the file, at the frame rate of `range`.
@@ -370,6 +378,7 @@ impl List {
         Self {
             kind,
             title: None,
+            rate: None,
             cuts: Vec::new(),
             left_out: LeftOut::default(),
         }
@@ -436,6 +445,7 @@ impl List {
         .into_iter()
         .flatten()
         .collect();
+        warnings.extend(self.timing_warning());
         if markers > 0 {
             warnings.push(format!(
                 "Timeline markers ({markers}) were skipped. To keep them, import them as comments on the video exported from this timeline."
@@ -456,6 +466,23 @@ impl List {
             );
         }
         warnings
+    }
+
+    fn timing_warning(&self) -> Option<String> {
+        let inexact = self
+            .cuts
+            .iter()
+            .filter(|cut| cut.certainty != Certainty::Exact);
+        let files: BTreeSet<&str> = inexact.map(Cut::media).collect();
+        let named: Vec<&str> = files.iter().copied().take(NAMED_MAX).collect();
+        let others = match files.len() - named.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        (!files.is_empty()).then(|| format!(
+            "The timeline doesn't say exactly which frames it shows of {}{others}, usually because of a time effect. Pulls and subclips take every frame that it could show, up to the whole video.",
+            named.join(", ")
+        ))
     }
 }
 

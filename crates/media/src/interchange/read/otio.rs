@@ -9,16 +9,16 @@ use super::json::Value;
 use super::markers::MARKERS_MAX;
 use super::names;
 use super::range::converted;
-use super::visible::{TimeMap, Visible, bounded};
+use super::time_map::{TimeMap, is_time_effect};
+use super::visible::{Visible, Window, bounded, unsigned};
 use super::{
     Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Range, colour, parts,
 };
 
-/// The rate in which positions and durations on a track are counted.
+/// The rate in which all times are counted.
 const FLICK_RATE: FrameRate = FrameRate::new(FLICKS, 1).expect("not zero");
 
-/// Normal speed.
-const BILLION: i64 = 1_000_000_000;
+const SECOND: i64 = FLICKS as i64;
 
 /// Reads the clips of all tracks, including nested ones.
 pub(super) fn read(text: Cow<'_, str>, budget: &mut Budget) -> Result<List, Error> {
@@ -29,8 +29,15 @@ pub(super) fn read(text: Cow<'_, str>, budget: &mut Budget) -> Result<List, Erro
     }
     let mut list = List::new(Kind::Otio);
     list.title = self::text(&value["name"]);
+    // A time that was never set has a rate of 1.
+    let start_rate = value["global_start_time"]["rate"].as_f64();
+    list.rate = start_rate.filter(|rate| *rate > 1.0).and_then(rate);
+    let context = Context {
+        is_premiere: value["metadata"].get("PremierePro_OTIO").is_some(),
+        ..Context::default()
+    };
     // The recursion is bounded, because `serde_json` limits the nesting depth.
-    walk(&value, Visible::ALL, [0; 2], false, &mut list, budget)?;
+    walk(&value, Visible::ALL, [0; 2], context, &mut list, budget)?;
     Ok(list)
 }
 
@@ -63,8 +70,13 @@ fn without_infinity(text: Cow<'_, str>) -> Cow<'_, str> {
     Cow::Owned(replaced)
 }
 
-/// A part of an item, in frames.
-type Used = (FrameRange, FrameRate);
+/// The properties that an item inherits from those around it.
+#[derive(Debug, Clone, Copy, Default)]
+struct Context {
+    is_audio: bool,
+    is_disabled: bool,
+    is_premiere: bool,
+}
 
 /// Reads the part of an item within `window`, and returns the item's duration.
 ///
@@ -74,64 +86,52 @@ fn walk(
     item: &Value<'_>,
     window: Visible,
     [head, tail]: [i64; 2],
-    is_audio: bool,
+    mut context: Context,
     list: &mut List,
     budget: &mut Budget,
 ) -> Result<Option<i64>, Limit> {
-    let kind = kind(item);
-    let mut own = range(&item["source_range"]);
-    if kind == "Clip" {
-        own = own.or_else(|| range(&media(item)["available_range"]));
-    }
-    let length = own.map(|(frames, rate)| flicks(frames.len(), rate));
+    context.is_audio |= item["kind"].as_str() == Some("Audio");
+    context.is_disabled |= is_disabled(item);
+
+    let available = &media(item)["available_range"];
+    let own = range(&item["source_range"], available).or_else(|| range(available, available));
+    let length = own.map(|(start, end)| end - start);
     let end = length.unwrap_or_else(|| signed(u64::MAX));
-    let Some(mut visible) = window.of_item((0, end), (-head, end + tail)) else {
+    let Some(visible) = window.of_item((0, end), (-head, end + tail)) else {
         return Ok(length);
     };
+    let visible = retimed(item, visible, length, context).shifted(own.map_or(0, |own| own.0));
 
-    match kind {
+    match kind(item) {
+        "Clip" if context.is_disabled => list.left_out.disabled += 1,
         "Clip" => {
-            if item["enabled"].as_bool() == Some(false) {
-                list.left_out.disabled += 1;
-            } else if let Some(cut) = cut(item, visible, is_audio, list) {
+            if let Some(cut) = cut(item, own.map(|_| visible), context.is_audio, list) {
                 list.push(cut, budget)?;
             }
-            return Ok(length);
         }
-        "Gap" | "Filler" | "Transition" => return Ok(length),
-        _ => {}
+        "Gap" | "Filler" | "Transition" => {}
+        _ => {
+            let longest = walk_children(item, visible, context, list, budget)?;
+            return Ok(length.or(longest));
+        }
     }
-
-    if let Some((frames, rate)) = own {
-        let available = FrameRange {
-            start: 0,
-            end: u64::MAX,
-        };
-        visible = retimed(item, visible, (frames, rate), Some(available))
-            .shifted(flicks(frames.start, rate));
-    }
-    let longest = walk_children(item, visible, is_audio, list, budget)?;
-    Ok(length.or(longest))
+    Ok(length)
 }
 
 /// Reads the children of a track, a stack, a timeline or a collection, and returns where they end.
 fn walk_children(
     item: &Value<'_>,
     window: Visible,
-    is_audio: bool,
+    context: Context,
     list: &mut List,
     budget: &mut Budget,
 ) -> Result<Option<i64>, Limit> {
-    let is_audio = is_audio || item["kind"].as_str() == Some("Audio");
     let is_track = matches!(kind(item), "Track" | "Sequence");
     let children = item["children"].as_array().unwrap_or_default();
     let overlap = |index: Option<usize>, key: &str| {
         let transition = children.get(index?).filter(|it| kind(it) == "Transition")?;
-        let time = &transition[key];
-        Some(flicks(
-            whole(&time["value"])?,
-            rate(time["rate"].as_f64()?)?,
-        ))
+        let (frames, rate) = time(&transition[key])?;
+        flicks(frames.max(0.0), rate)
     };
 
     let mut start = 0_i64;
@@ -148,7 +148,7 @@ fn walk_children(
         ];
         let count = list.cuts.len();
         let local = window.shifted(-start);
-        let length = walk(child, local, transitions, is_audio, list, budget)?;
+        let length = walk(child, local, transitions, context, list, budget)?;
 
         let end = length.map(|length| start.saturating_add(length));
         longest = longest.max(end);
@@ -168,8 +168,8 @@ fn kind<'a>(item: &'a Value<'_>) -> &'a str {
     schema.split_once('.').map_or(schema, |(kind, _)| kind)
 }
 
-fn flicks(frames: u64, rate: FrameRate) -> i64 {
-    signed(converted(frames, rate, FLICK_RATE))
+fn is_disabled(item: &Value<'_>) -> bool {
+    item["enabled"].as_bool() == Some(false)
 }
 
 /// The media that a clip uses.
@@ -188,7 +188,8 @@ fn text(value: &Value<'_>) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-fn cut(clip: &Value<'_>, visible: Visible, is_audio: bool, list: &mut List) -> Option<Cut> {
+/// `visible` is `None` if the clip has no readable range.
+fn cut(clip: &Value<'_>, visible: Option<Visible>, is_audio: bool, list: &mut List) -> Option<Cut> {
     let media = media(clip);
     // Titles and colour mattes have no file.
     let schema = media["OTIO_SCHEMA"].as_str().unwrap_or_default();
@@ -196,8 +197,10 @@ fn cut(clip: &Value<'_>, visible: Visible, is_audio: bool, list: &mut List) -> O
         list.left_out.titles += 1;
         return None;
     }
-    let available = range(&media["available_range"]);
-    let Some(used) = range(&clip["source_range"]).or(available) else {
+    let available = &media["available_range"];
+    let rate_of = |range: &Value<'_>| rate(range["start_time"]["rate"].as_f64()?);
+    let rate = rate_of(available).or_else(|| rate_of(&clip["source_range"]));
+    let Some((visible, rate)) = visible.zip(rate) else {
         // The range of an audio file can be in samples.
         match media["target_url"].as_str() {
             Some(url) if names::is_audio(url) => list.left_out.audio_only += 1,
@@ -206,21 +209,22 @@ fn cut(clip: &Value<'_>, visible: Visible, is_audio: bool, list: &mut List) -> O
         }
         return None;
     };
-    let available = available.map(|(frames, rate)| FrameRange {
-        start: converted(frames.start, rate, used.1),
-        end: converted(frames.end, rate, used.1),
-    });
-    let (frames, transitions) = retimed(clip, visible, used, available)
+    let frames_of = |value: &Value<'_>| {
+        let (start, end) = range(value, available)?;
+        let [start, end] = [start, end].map(|time| converted(unsigned(time), FLICK_RATE, rate));
+        Some(FrameRange { start, end })
+    };
+    let media_frames = frames_of(available);
+    let (frames, transitions) = visible
         .in_frames(
-            used.1.num().into(),
-            i128::from(used.1.den()) * i128::from(FLICKS),
+            rate.num().into(),
+            i128::from(rate.den()) * i128::from(FLICKS),
         )
-        .shifted(bounded(used.0.start.into()))
         .into_range();
     let placed = |frames| Range::Frames {
         frames,
-        rate: used.1,
-        media_start: available.map(|available| available.start),
+        rate,
+        media_start: media_frames.map(|frames| frames.start),
     };
     let frames_url = || {
         let base = media["target_url_base"].as_str().unwrap_or_default();
@@ -241,11 +245,7 @@ fn cut(clip: &Value<'_>, visible: Visible, is_audio: bool, list: &mut List) -> O
     let images = images.map(|prefix| prefix.trim_end_matches(['.', '_', '-']).to_owned());
     let markers = clip["markers"].as_array().into_iter().flatten();
     let markers = markers.filter_map(|marker| {
-        let (frames, rate) = range(&marker["marked_range"])?;
-        let mut frames = FrameRange {
-            start: converted(frames.start, rate, used.1),
-            end: converted(frames.end, rate, used.1),
-        };
+        let mut frames = frames_of(&marker["marked_range"])?;
         frames.end = frames.end.max(frames.start + 1);
         let named = &marker["color"];
         Some(ClipMarker {
@@ -274,7 +274,8 @@ fn cut(clip: &Value<'_>, visible: Visible, is_audio: bool, list: &mut List) -> O
         video_id: text(&clip["metadata"]["reelmesh"]["video_id"]),
         range: placed(frames),
         transitions,
-        media_frames: available.map(FrameRange::len),
+        certainty: visible.certainty,
+        media_frames: media_frames.map(FrameRange::len),
         markers: markers.take(MARKERS_MAX + 1).collect(),
         is_audio,
         ..Cut::default()
@@ -292,77 +293,100 @@ fn comments(clip: &Value<'_>) -> impl Iterator<Item = String> {
     })
 }
 
-/// Applies the speed change of an item with the source range `used`. The result counts from the start
-/// of that range, whose duration is that on the track.
+/// Applies the time effects of an item that lasts for `length` on its track. The result counts from
+/// the start of its source range.
 fn retimed(
     item: &Value<'_>,
-    visible: Visible,
-    (used, rate): Used,
-    available: Option<FrameRange>,
+    mut visible: Visible,
+    length: Option<i64>,
+    context: Context,
 ) -> Visible {
-    let Some(speed) = speed(item) else {
-        return visible;
-    };
-
-    let mut first = 0;
-    if speed < 0 {
-        // In reverse, the range starts at the first frame that is shown. Some applications write the
-        // earliest frame instead, which is evident only if the media would otherwise run out.
-        let scaled = |time: i128| bounded(time * i128::from(-speed) / i128::from(BILLION));
-        let frames = scaled(used.len().into()).unsigned_abs();
-        let is_earliest = available.is_some_and(|available| {
-            let before = used.start.checked_sub(available.start);
-            before.is_some_and(|before| before + 1 < frames) && used.start + frames <= available.end
-        });
-        first = if is_earliest {
-            scaled(flicks(used.len(), rate).into())
-        } else {
-            flicks(1, rate)
-        };
+    let rate = item["source_range"]["duration"]["rate"].as_f64();
+    let effects = item["effects"].as_array().unwrap_or_default();
+    let mut scalar = 1.0;
+    // The last effect is the one nearest to the timeline.
+    for effect in effects.iter().rev().filter(|effect| !is_disabled(effect)) {
+        let name = effect["effect_name"].as_str().unwrap_or_default();
+        if kind(effect) == "FreezeFrame" {
+            scalar = 0.0;
+        } else if let Some(own) = effect["time_scalar"].as_f64() {
+            scalar *= own;
+        } else if is_time_effect(kind(effect)) || is_time_effect(name) {
+            visible = match rate.and_then(|rate| lookup(effect, rate)) {
+                Some(map) => visible.retimed(&map),
+                None => visible.unknown(),
+            };
+        }
     }
-    visible.retimed(&TimeMap::linear((0, first), (BILLION, first + speed)))
+
+    // The source time that passes in one second.
+    let Some(speed) = flicks(scalar, 1.0) else {
+        return visible.unknown();
+    };
+    let from = |first: i64| visible.retimed(&TimeMap::linear((0, first), (SECOND, first + speed)));
+    match (speed, length) {
+        (SECOND, _) => visible,
+        // Programs that write for Premiere can give the duration in the source instead.
+        (1..SECOND, _) if context.is_premiere => from(0).or(visible),
+        (0.., _) => from(0),
+        // In reverse, the range starts at the earliest frame, except in Premiere's files.
+        (_, Some(length)) if !context.is_premiere => {
+            let earliest = from(bounded(
+                i128::from(length) * i128::from(-speed) / i128::from(SECOND),
+            ));
+            // The in point of an EDL is usually the first frame that is shown.
+            let frame = rate.and_then(|rate| flicks(1.0, rate));
+            match frame.filter(|_| item["metadata"].get("cmx_3600").is_some()) {
+                Some(frame) => from(frame).or(earliest),
+                None => earliest,
+            }
+        }
+        _ => visible.unknown(),
+    }
 }
 
-/// The product of an item's time effects, in billionths; `None` if it has none.
+/// Reads Hiero's time warp, which has an offset for each frame of the item.
+fn lookup(effect: &Value<'_>, rate: f64) -> Option<TimeMap> {
+    let offsets = effect["metadata"]["lookup"].as_array()?;
+    let mut keyframes = Vec::new();
+    for (offset, frame) in offsets.iter().zip(0_u32..) {
+        let offset = flicks(offset.as_f64()?, rate)?;
+        for edge in [frame, frame + 1] {
+            let time = flicks(edge.into(), rate)?;
+            keyframes.push((time, time + offset));
+        }
+    }
+    TimeMap::new(keyframes)
+}
+
+/// A time range in flicks, of an item whose media has the range `available`.
+fn range(value: &Value<'_>, available: &Value<'_>) -> Option<Window> {
+    let (start, own) = time(&value["start_time"])?;
+    let (length, length_rate) = time(&value["duration"])?;
+
+    // Convert with the rates as they are written: hours after midnight, 23.976 and 24000/1001 are
+    // frames apart. A whole frame at the same nominal rate hasn't been converted by the writer.
+    let base = available["start_time"]["rate"].as_f64();
+    let base = base.filter(|base| start.fract() != 0.0 || rate(*base) != rate(own));
+    let base = base.filter(|base| *base > 0.0).unwrap_or(own);
+
+    let (start, length) = (
+        flicks(start * base / own, base)?,
+        flicks(length, length_rate)?,
+    );
+    (start >= 0 && length >= 0).then_some((start, start + length))
+}
+
+/// The value and the rate of a `RationalTime`.
+fn time(value: &Value<'_>) -> Option<(f64, f64)> {
+    value["value"].as_f64().zip(value["rate"].as_f64())
+}
+
 #[expect(clippy::cast_possible_truncation, reason = "checked to fit")]
-fn speed(item: &Value<'_>) -> Option<i64> {
-    let scalars = item["effects"]
-        .as_array()?
-        .iter()
-        .filter_map(|effect| match kind(effect) {
-            "FreezeFrame" => Some(0.0),
-            "LinearTimeWarp" => effect["time_scalar"].as_f64(),
-            _ => None,
-        });
-    let number = (scalars.reduce(|product, scalar| product * scalar)? * 1e9).round();
-    (-1e15..1e15).contains(&number).then_some(number as i64)
-}
-
-/// A time range as frames, at the rate of its start.
-fn range(value: &Value<'_>) -> Option<(FrameRange, FrameRate)> {
-    let rate = rate(value["start_time"]["rate"].as_f64()?)?;
-    let start = whole(&value["start_time"]["value"])?;
-    let duration = &value["duration"];
-    let length = whole(&duration["value"])?;
-    let length = match self::rate(duration["rate"].as_f64()?)? {
-        own if own == rate => length,
-        other => converted(length, other, rate),
-    };
-    let frames = FrameRange {
-        start,
-        end: start.checked_add(length)?,
-    };
-    Some((frames, rate))
-}
-
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "checked to fit"
-)]
-fn whole(value: &Value<'_>) -> Option<u64> {
-    let number = value.as_f64()?.round();
-    (0.0..1e15).contains(&number).then_some(number as u64)
+fn flicks(frames: f64, per_second: f64) -> Option<i64> {
+    let exact = rate(per_second).map(|rate| f64::from(rate.num()) / f64::from(rate.den()));
+    let flicks = (frames / exact.unwrap_or(per_second) * f64::from(FLICKS)).round();
+    (flicks.abs() < 1e17).then_some(flicks as i64)
 }
 
 /// Converts a rate such as 23.976 to its exact fraction.

@@ -5,9 +5,9 @@ use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 
 use super::fcpxml::FLICKS;
-use super::transitions::Unclipped;
-use super::visible::outwards;
-use super::{Conflict, Transitions};
+use super::time_map::TimeMap;
+use super::visible::{Visible, Window, outwards};
+use super::{Certainty, Conflict, Cut};
 
 /// The rate at which a frame lasts one millisecond.
 pub(super) const MILLISECONDS: FrameRate = FrameRate::new(1000, 1).expect("not zero");
@@ -131,19 +131,14 @@ impl Range {
     /// Resolves the range in a video with this clock and length; `None` if it falls outside the
     /// video.
     pub fn on(&self, clock: &Clock, length: u64) -> Option<Placed> {
-        self.with_transitions_on(Transitions::default(), clock, length)
+        self.of_event(&Cut::default(), clock, length)
     }
 
-    /// Like [`Self::on`], for an event with these transitions.
-    pub(super) fn with_transitions_on(
-        &self,
-        transitions: Transitions,
-        clock: &Clock,
-        length: u64,
-    ) -> Option<Placed> {
+    /// Like [`Self::on`], with the transitions, the certainty and the media of `event`.
+    pub(super) fn of_event(&self, event: &Cut, clock: &Clock, length: u64) -> Option<Placed> {
         let (frames, rate, media_start) = match self {
             Self::Points(points) => {
-                let on = |points: &Points| points.on(transitions, clock, length);
+                let on = |points: &Points| points.on(event, clock, length);
                 return on(points).or_else(|| on(&points.with_frame_numbers(clock)?));
             }
             Self::Frames {
@@ -153,16 +148,15 @@ impl Range {
             } => (frames, *rate, *media_start),
         };
         let here = |frame| signed(converted(frame, rate, clock.rate()));
-        let origins = media_start.map(here);
-        let origins = origins
-            .into_iter()
-            .chain([i64::from(clock.start().frame())]);
         // Allow one frame of rounding error if the rates differ.
         let spare = i64::from(rate != clock.rate());
+        // Flicks are exact at every common frame rate.
+        let rounding = if rate.num() == FLICKS { 0 } else { spare };
 
         // Extend a range that is shorter than one frame of the video.
         let start = here(frames.start);
         let end = here(frames.end).max(start + 1);
+        let transitions = event.transitions;
         let [before, after] = transitions.added.map(capped);
         let shown = outwards(
             (signed(frames.start) - before, signed(frames.end) + after),
@@ -170,27 +164,34 @@ impl Range {
             i128::from(rate.num()) * i128::from(clock.rate().den()),
         );
         let added = [(before, start - shown.0), (after, shown.1 - end)];
-        let event = Unclipped {
-            cut: (start, end),
-            added: added.map(|(given, frames)| {
-                if given > 0 {
-                    frames.clamp(0, ADDED_MAX)
-                } else {
-                    0
-                }
-            }),
-            included: transitions
-                .included
-                .map(|frames| here(frames).min(ADDED_MAX)),
-            // Flicks are exact at every common frame rate.
-            rounding: if rate.num() == FLICKS { 0 } else { spare },
-        };
+        let added = added.map(|(given, frames)| {
+            if given > 0 || transitions.adds_partial_frames {
+                frames.clamp(0, ADDED_MAX)
+            } else {
+                0
+            }
+        });
+        let included = transitions
+            .included
+            .map(|frames| here(frames).min(ADDED_MAX));
+        let mut visible = Visible::new((start, end), added, included);
+        visible.certainty = event.certainty;
 
-        origins
-            .filter_map(|origin| {
-                let cut = (start - origin, end - origin);
-                Unclipped { cut, ..event }.within(signed(length), spare)
-            })
+        let length = signed(length);
+        let in_media = media_start.map(|origin| {
+            let visible = visible.shifted(-here(origin));
+            match event.media_frames {
+                // The video can be longer than the NLE says.
+                Some(frames @ 1..) => visible.held(here(frames).max(length)),
+                _ => visible,
+            }
+        });
+        let on_clock = visible.shifted(-i64::from(clock.start().frame()));
+        let is_unknown = event.certainty == Certainty::Unknown;
+        let whole = is_unknown.then(|| Visible::new((0, length), [0; 2], [0; 2]));
+        [in_media, Some(on_clock), whole]
+            .into_iter()
+            .filter_map(|visible| visible?.within(length, spare, rounding))
             .min_by_key(|placed| placed.doubt.is_some())
     }
 
@@ -218,10 +219,7 @@ impl Range {
             None if points.end.is_none() => return None,
             None => {
                 let length = rate.frames_in_ms(DAY_MS);
-                points
-                    .on(Transitions::default(), &clock, length)?
-                    .frames
-                    .len()
+                points.on(&Cut::default(), &clock, length)?.frames.len()
             }
         };
         Some(converted(frames, rate, MILLISECONDS))
@@ -299,7 +297,7 @@ impl Points {
         })
     }
 
-    fn on(&self, transitions: Transitions, clock: &Clock, length: u64) -> Option<Placed> {
+    fn on(&self, event: &Cut, clock: &Clock, length: u64) -> Option<Placed> {
         if self.start.is_none() && self.end.is_none() {
             let frames = FrameRange {
                 start: 0,
@@ -316,11 +314,11 @@ impl Points {
         // Timecodes usually refer to the source timecode, whereas plain times count from the first
         // frame.
         let is_on_clock = points.any(|point| matches!(point, Point::Timecode(_)));
-        let usual = self.counted_from(is_on_clock, transitions, clock, length);
+        let usual = self.counted_from(is_on_clock, event, clock, length);
         if usual.as_ref().is_some_and(|placed| placed.doubt.is_none()) {
             return usual;
         }
-        let other = self.counted_from(!is_on_clock, transitions, clock, length);
+        let other = self.counted_from(!is_on_clock, event, clock, length);
         let other = other.filter(|placed| !matches!(placed.doubt, Some(Doubt::Outside(_))));
         let other = other.map(|placed| Placed {
             doubt: placed
@@ -341,7 +339,7 @@ impl Points {
     fn counted_from(
         &self,
         is_on_clock: bool,
-        transitions: Transitions,
+        event: &Cut,
         clock: &Clock,
         length: u64,
     ) -> Option<Placed> {
@@ -369,19 +367,22 @@ impl Points {
 
         let own = u64::from(clock.start().counting().per_second());
         let in_video = |frames: u64| capped(frames.saturating_mul(own).div_ceil(self.rate(clock)));
-        let mut event = Unclipped {
-            cut: (start, end),
-            added: transitions.added.map(in_video),
-            included: transitions.included.map(in_video),
-            rounding: 0,
-        };
+        let added = event.transitions.added.map(in_video);
+        let included = event.transitions.included.map(in_video);
+        let mut visible = Visible::new((start, end), added, included);
+        let mut rounding = 0;
         if let Some(speed) = &self.speed {
-            let (retimed, doubt) = self.retimed(speed, event, clock)?;
+            let (lasts, map, doubt) = self.time_map(speed, (start, end), clock)?;
             doubts.extend(doubt);
-            event = retimed;
+            visible = Visible::new((0, lasts), added, included)
+                .retimed(&map)
+                .in_frames(1, (10 * self.rate(clock)).into());
+            // Allow two frames of error, because speeds are rounded.
+            rounding = 2;
         }
+        visible.certainty = event.certainty;
 
-        let placed = event.within(signed(length), event.rounding)?;
+        let placed = visible.within(signed(length), rounding, rounding)?;
         Some(Placed {
             doubt: placed.doubt.or_else(|| doubts.into_iter().next()),
             ..placed
@@ -454,65 +455,46 @@ impl Points {
         }
     }
 
-    /// The source frames that a retimed event uses.
+    /// The duration of a retimed event, and its source times. A source frame has ten times as many
+    /// units as a second has frames, so the speed is a whole number.
     ///
     /// Most NLEs write a source range as long as the record range, regardless of speed. Others
     /// write the range that is actually used.
-    fn retimed(
+    fn time_map(
         &self,
         speed: &Speed,
-        written: Unclipped,
+        (start, end): Window,
         clock: &Clock,
-    ) -> Option<(Unclipped, Option<Doubt>)> {
-        // Allow two frames of error, because speeds are rounded.
-        let mut event = Unclipped {
-            rounding: 2,
-            ..Unclipped::default()
-        };
-        let (start, end) = written.cut;
+    ) -> Option<(i64, TimeMap, Option<Doubt>)> {
+        let units = |frame: i64| frame.saturating_mul(capped(10 * self.rate(clock)));
+        let from = |frame| TimeMap::linear((0, units(frame)), (1, units(frame) + speed.tenths));
         if speed.tenths == 0 {
-            event.cut = (start, start + 1);
-            return Some((event, None));
+            return Some((1, from(start), None));
         }
 
         let at = |text: &str| {
             let (timecode, _) = fields(text)?.on(clock, self.per_second)?;
             Some(i64::from(timecode.frame()))
         };
-        let counting = clock.start().counting();
-        let [from, to] = &speed.record;
-        let lasts = (at(to)? - at(from)?).rem_euclid(i64::from(counting.frames_in_day()));
-        let scaled = |frames: i64| {
-            let tenths = frames
-                .unsigned_abs()
-                .saturating_mul(speed.tenths.unsigned_abs());
-            capped(tenths.div_ceil(10 * self.rate(clock)))
-        };
+        let day = i64::from(clock.start().counting().frames_in_day());
+        let lasts = (at(&speed.record[1])? - at(&speed.record[0])?).rem_euclid(day);
 
         let is_backwards = speed.tenths < 0;
         let is_out_point_used =
             lasts != end - start && end != start && (start < end || !is_backwards);
-        let (head, tail) = (scaled(written.included[0]), written.added[1]);
-        let (used, tail) = if is_out_point_used {
-            (end - start, scaled(tail))
-        } else {
-            (scaled(lasts), scaled(lasts + tail) - scaled(lasts))
+        let (first, last) = match (is_backwards, speed.starts_at_out_point || is_out_point_used) {
+            (false, _) => (start, end),
+            (true, true) => (end, start),
+            (true, false) => (start + 1, end),
         };
-        if !is_backwards {
-            event.cut = (start, start + used);
-            (event.included, event.added) = ([head, 0], [0, tail]);
-            return Some((event, None));
+        if !is_out_point_used {
+            return Some((lasts, from(first), None));
         }
 
-        let top = if speed.starts_at_out_point || is_out_point_used {
-            end
-        } else {
-            start + 1
-        };
-        event.cut = (top - used, top);
-        (event.included, event.added) = ([0, head], [tail, 0]);
-        let is_ambiguous = is_out_point_used && !speed.starts_at_out_point;
-        Some((event, is_ambiguous.then_some(Doubt::Backwards)))
+        let lasts = lasts.max(1);
+        let map = TimeMap::linear((0, units(first)), (lasts, units(last)));
+        let is_ambiguous = is_backwards && !speed.starts_at_out_point;
+        Some((lasts, map, is_ambiguous.then_some(Doubt::Backwards)))
     }
 }
 

@@ -1,10 +1,12 @@
-//! Pure: the Time Remap effect of Final Cut Pro 7 XML, which holds an item's speed change.
+//! Pure: the time mapping of an item in Final Cut Pro 7 XML: its in point, its frame rate and its
+//! Time Remap effect.
 
 use protocol::media::FrameRate;
 use roxmltree::Node;
 
-use super::fcp7xml::{child, number, text};
-use super::visible::{TimeMap, Visible, Window, bounded};
+use super::fcp7xml::{child, is_true, number, text};
+use super::time_map::{TimeMap, is_time_effect};
+use super::visible::{Visible, Window, bounded};
 
 /// Premiere's ticks per second.
 const TICKS: i128 = 254_016_000_000;
@@ -17,97 +19,147 @@ const NORMAL: i64 = 100_000;
 
 /// Converts the visible part of an item from frames of its sequence to frames of its source.
 #[derive(Debug)]
-pub(super) struct Remap {
+pub(super) struct Remap<'a, 'input> {
+    pub(super) item: Node<'a, 'input>,
     /// The item's start and end in the sequence.
-    record: Window,
+    pub(super) record: Window,
     /// Its in and out points.
-    points: Window,
-    /// Whether the points of a retimed item count frames of the stretched clip, as they should. Some
-    /// NLEs write source frames instead.
-    is_stretched: bool,
-    map: Option<TimeMap>,
+    pub(super) points: Window,
+    pub(super) sequence_rate: FrameRate,
+    pub(super) item_rate: FrameRate,
+    pub(super) source_rate: FrameRate,
+    /// Length of the source, at its rate.
+    pub(super) length: Option<u64>,
 }
 
-impl Remap {
-    /// `length` is that of the source, at the item's `rate`.
-    pub(super) fn of(
-        item: Node<'_, '_>,
-        record: Window,
-        points: Window,
-        rate: Option<FrameRate>,
-        length: Option<u64>,
-    ) -> Self {
-        let mut remap = Self {
-            record,
-            points,
-            is_stretched: true,
-            map: None,
-        };
-        let effect = item
-            .children()
-            .filter(|node| node.has_tag_name("filter"))
-            .filter_map(|filter| child(filter, "effect"))
-            .find(|effect| text(*effect, "effectid") == Some("timeremap"));
-        let Some(effect) = effect else {
-            return remap;
+impl Remap<'_, '_> {
+    pub(super) fn in_source(&self, mut visible: Visible) -> Visible {
+        let frozen = number(self.item, "stillframeoffset").filter(|frame| *frame > 0);
+        if let Some(frame) = frozen.filter(|_| is_true(self.item, "stillframe")) {
+            let frame = bounded(frame.into());
+            return visible.retimed(&TimeMap::linear((0, frame), (1, frame)));
+        }
+
+        let mut remap = None;
+        let filters = self.item.children().filter(|it| it.has_tag_name("filter"));
+        for effect in filters.filter_map(|filter| child(filter, "effect")) {
+            if remap.is_none() && text(effect, "effectid") == Some("timeremap") {
+                remap = Some(effect);
+            } else if text(effect, "name").is_some_and(is_time_effect) {
+                visible = visible.unknown();
+            }
+        }
+
+        let own = self.with_points_at(self.item_rate, remap, visible);
+        if self.item_rate == self.sequence_rate {
+            return own;
+        }
+
+        // The points should count at the item's rate, but Premiere and Resolve can mean that of the
+        // sequence.
+        let (written, lasts) = (self.points.1 - self.points.0, self.record.1 - self.record.0);
+        let misfit = |rate| fine(written).abs_diff(self.passed(lasts, rate));
+        if let Some(map) = self.of_ticks(self.record, self.source_rate)
+            && remap.is_none()
+        {
+            self.in_frames(visible.map(|window| map.source(window)), self.source_rate)
+        } else if misfit(self.item_rate) + PER_FRAME.unsigned_abs() < misfit(self.sequence_rate) {
+            own
+        } else {
+            self.with_points_at(self.sequence_rate, remap, visible)
+                .or(own)
+        }
+    }
+
+    /// The source frames if the in and out points count at `rate`.
+    fn with_points_at(
+        &self,
+        rate: FrameRate,
+        remap: Option<Node<'_, '_>>,
+        visible: Visible,
+    ) -> Visible {
+        let (first, last) = (fine(self.points.0), fine(self.points.1));
+        let from_in = |frame: i64| first + self.passed(frame - self.record.0, rate);
+        let from_out = |frame: i64| last + self.passed(frame - self.record.1, rate);
+        // Premiere's out point can be one frame short.
+        let stretched =
+            visible.map(|(start, end)| (from_in(start), from_in(end).max(from_out(end))));
+        let Some(effect) = remap else {
+            return self.in_frames(stretched, rate);
         };
 
-        let value = |id| text(parameter(effect, id)?, "value");
-        let speed = value("speed").and_then(thousandths).unwrap_or(0);
-        let is_reversed =
-            speed < 0 || value("reverse").is_some_and(|text| text.eq_ignore_ascii_case("true"));
-        let speed = speed.abs();
-        let scaled =
-            |frames: i64| bounded(i128::from(frames) * i128::from(speed) / i128::from(NORMAL));
-        let in_source = |frames: i64| frames.saturating_mul(PER_FRAME);
+        let speed = parameter(effect, "speed").and_then(|speed| decimal(speed, "value"));
+        let is_set = |id| parameter(effect, id).is_some_and(|flag| is_true(flag, "value"));
+        let is_reversed = speed.is_some_and(i64::is_negative) || is_set("reverse");
+        let speed = speed.map_or(0, i64::abs);
 
-        // Premiere's out point can be off by one frame, so the closer reading wins.
-        let (written, lasts) = (points.1 - points.0, record.1 - record.0);
-        if speed != 0 && written.abs_diff(scaled(lasts)) < written.abs_diff(lasts) {
-            let (first, last) = if is_reversed {
-                (points.1, points.0)
+        // The points should count frames of the stretched clip, but some NLEs write source frames.
+        let (written, lasts) = (last - first, from_in(self.record.1) - first);
+        let used = bounded(i128::from(lasts) * i128::from(speed) / i128::from(NORMAL));
+        if speed != 0 && written.abs_diff(used) < written.abs_diff(lasts) {
+            let (from, to) = if is_reversed {
+                (last, first)
             } else {
-                points
+                (first, last)
             };
-            remap.is_stretched = false;
-            remap.map = Some(TimeMap::linear(
-                (record.0, in_source(first)),
-                (record.1, in_source(last)),
-            ));
-            return remap;
+            let map = TimeMap::linear((self.record.0, from), (self.record.1, to));
+            return self.in_frames(visible.retimed(&map), rate);
         }
 
         // At a constant reverse speed, the keyframes of some NLEs are off by one frame.
-        let is_variable = value("variablespeed") == Some("1");
-        let keyframes = keyframes(effect, points)
-            .filter(|map| !is_reversed || (map.is_reversed() && (is_variable || length.is_none())));
-        remap.map = keyframes.or_else(|| {
-            if speed == 0 {
-                return None;
-            }
-            if is_reversed {
-                let length = length.map_or_else(|| scaled(points.1), |it| bounded(it.into()));
-                let later = (NORMAL, in_source(length - speed));
-                return Some(TimeMap::linear((0, in_source(length)), later));
-            }
-            let constant = || TimeMap::linear((0, 0), (NORMAL, in_source(speed)));
-            Some(of_ticks(item, points, rate).unwrap_or_else(constant))
+        let is_variable = is_set("variablespeed");
+        let keyframes = keyframes(effect, (first, last)).filter(|map| {
+            !is_reversed || (map.is_reversed() && (is_variable || self.length.is_none()))
         });
-        remap
+        let constant = || {
+            if is_reversed {
+                let end = rescaled(fine(bounded(self.length?.into())), self.source_rate, rate);
+                return Some(TimeMap::linear((0, end), (NORMAL, end - speed)));
+            }
+            let ticks = self.of_ticks((first, last), rate);
+            ticks.or_else(|| Some(TimeMap::linear((0, 0), (NORMAL, speed))))
+        };
+        let source = match keyframes.or_else(|| constant().filter(|_| speed != 0 && !is_variable)) {
+            Some(map) => stretched.retimed(&map),
+            None => stretched.unknown(),
+        };
+        self.in_frames(source, rate)
     }
 
-    pub(super) fn in_source(&self, visible: Visible) -> Visible {
-        let (record, points) = (self.record, self.points);
-        let visible = if self.is_stretched {
-            visible.map(|(start, end)| (points.0 + (start - record.0), points.1 + (end - record.1)))
-        } else {
-            visible
+    /// Maps `window` to the source range that Premiere gives in ticks, which is the most precise.
+    fn of_ticks(&self, window: Window, rate: FrameRate) -> Option<TimeMap> {
+        let at = |name| {
+            let ticks = i128::from(number(self.item, name)?) * i128::from(PER_FRAME);
+            Some(bounded(
+                ticks * i128::from(rate.num()) / (i128::from(rate.den()) * TICKS),
+            ))
         };
-        match &self.map {
-            Some(map) => visible.retimed(map).in_frames(1, PER_FRAME.into()),
-            None => visible,
-        }
+        let (start, end) = (at("pproTicksIn")?, at("pproTicksOut")?);
+        (start < end).then(|| TimeMap::linear((window.0, start), (window.1, end)))
     }
+
+    /// Converts frames of the sequence to a source time at `rate`.
+    fn passed(&self, frames: i64, rate: FrameRate) -> i64 {
+        rescaled(fine(frames), self.sequence_rate, rate)
+    }
+
+    /// Converts source times at `rate` to frames of the source.
+    fn in_frames(&self, visible: Visible, rate: FrameRate) -> Visible {
+        let converted = |time| rescaled(time, rate, self.source_rate);
+        visible
+            .map(|(start, end)| (converted(start), converted(end)))
+            .in_frames(1, PER_FRAME.into())
+    }
+}
+
+/// Converts frames to thousandths of a frame.
+fn fine(frames: i64) -> i64 {
+    bounded(i128::from(frames) * i128::from(PER_FRAME))
+}
+
+fn rescaled(time: i64, from: FrameRate, to: FrameRate) -> i64 {
+    let ticks = i128::from(time) * i128::from(from.den()) * i128::from(to.num());
+    bounded(ticks / (i128::from(from.num()) * i128::from(to.den())))
 }
 
 fn parameter<'a, 'input>(effect: Node<'a, 'input>, id: &str) -> Option<Node<'a, 'input>> {
@@ -119,34 +171,30 @@ fn parameter<'a, 'input>(effect: Node<'a, 'input>, id: &str) -> Option<Node<'a, 
 
 /// The keyframes of the effect's graph, if they cover the item's in and out `points`.
 fn keyframes(effect: Node<'_, '_>, points: Window) -> Option<TimeMap> {
-    let keyframes = parameter(effect, "graphdict")?
+    let nodes: Vec<Node<'_, '_>> = parameter(effect, "graphdict")?
         .children()
         .filter(|node| node.has_tag_name("keyframe"))
-        .filter_map(|keyframe| {
-            let when = thousandths(text(keyframe, "when")?)? / PER_FRAME;
-            Some((when, thousandths(text(keyframe, "value")?)?))
-        });
-    let map = TimeMap::new(keyframes)?;
+        .collect();
+    let keyframes = nodes
+        .iter()
+        .map(|node| decimal(*node, "when").zip(decimal(*node, "value")));
+    let mut map = TimeMap::new(keyframes.collect::<Option<Vec<_>>>()?)?;
+
+    let curves = nodes.windows(2).filter(|pair| {
+        let handle = child(pair[0], "outbez").or_else(|| child(pair[1], "inbez"));
+        handle.is_some()
+    });
+    map.eased = curves
+        .filter_map(|pair| decimal(pair[0], "when").zip(decimal(pair[1], "when")))
+        .collect();
 
     let (first, last) = map.times();
-    (first < last && first <= points.0.max(0) && points.1 <= last + 1).then_some(map)
+    (first < last && first <= points.0.max(0) && points.1 <= last + PER_FRAME).then_some(map)
 }
 
-/// The source range that Premiere gives in ticks, which is more precise than its speed.
-fn of_ticks(item: Node<'_, '_>, points: Window, rate: Option<FrameRate>) -> Option<TimeMap> {
-    let rate = rate?;
-    let at = |name| {
-        let ticks = i128::from(number(item, name)?) * i128::from(PER_FRAME);
-        Some(bounded(
-            ticks * i128::from(rate.num()) / (i128::from(rate.den()) * TICKS),
-        ))
-    };
-    let (start, end) = (at("pproTicksIn")?, at("pproTicksOut")?);
-    (start < end).then(|| TimeMap::linear((points.0, start), (points.1, end)))
-}
-
-/// Parses a decimal such as `150` or `47.5` into thousandths.
-fn thousandths(text: &str) -> Option<i64> {
+/// Parses the child element `name`, a decimal such as `150` or `47.5`, into thousandths.
+fn decimal(node: Node<'_, '_>, name: &str) -> Option<i64> {
+    let text = text(node, name)?;
     let (sign, digits) = match text.strip_prefix('-') {
         Some(digits) => (-1, digits),
         None => (1, text),

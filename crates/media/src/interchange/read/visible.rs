@@ -1,9 +1,10 @@
-//! Pure: follows the visible part of a timeline item through nesting and speed changes.
+//! Pure: follows the visible part of a timeline item through nesting and speed changes to the
+//! frames of a video. Readers describe each step, and only this module turns them into frames.
 
 use protocol::media::FrameRange;
 
-use super::Transitions;
-use super::transitions::{frame_range, unsigned};
+use super::time_map::TimeMap;
+use super::{Doubt, Placed};
 
 /// A range of time, in the unit of the timeline's format. It can begin before zero.
 pub(super) type Window = (i64, i64);
@@ -17,27 +18,81 @@ const TOLERANCE_DIVISOR: i128 = 50;
 /// The part of an item that a timeline shows.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Visible {
+    /// The part of `cut` that is outside of transitions.
+    alone: Option<Window>,
     /// The part between the edit points; `None` if the item is only visible during a transition.
     pub(super) cut: Option<Window>,
     /// The cut and its transitions.
     pub(super) shown: Window,
     pub(super) is_retimed: bool,
+    pub(super) certainty: Certainty,
+}
+
+/// How exactly a timeline says which frames an event shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub enum Certainty {
+    #[default]
+    Exact,
+    /// The cut is the likeliest reading, and the shown frames cover all readings.
+    Widened,
+    /// The event can show any frame of its source.
+    Unknown,
+}
+
+/// The transitions at the start and at the end of an event's range.
+///
+/// For [`super::Range::Frames`], they count source frames at its rate, in source order. For an EDL,
+/// they count frames of the timeline, in playback order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Transitions {
+    /// Frames that are shown before and after the range.
+    pub added: [u64; 2],
+    /// Frames of the range itself that are part of a transition.
+    pub included: [u64; 2],
+    /// Whether the event is only visible during a transition, and has no cut of its own.
+    pub is_whole_event: bool,
+    /// Whether to add the frames that the range covers only partly, in a video at another rate.
+    pub adds_partial_frames: bool,
 }
 
 impl Visible {
     pub(super) const ALL: Self = Self {
+        alone: Some((-TIME_MAX, TIME_MAX)),
         cut: Some((-TIME_MAX, TIME_MAX)),
         shown: (-TIME_MAX, TIME_MAX),
         is_retimed: false,
+        certainty: Certainty::Exact,
     };
+
+    /// A cut with the lengths of its [`Transitions`].
+    pub(super) fn new((start, end): Window, added: [i64; 2], included: [i64; 2]) -> Self {
+        Self {
+            alone: intersection((start, end), (start + included[0], end - included[1])),
+            cut: (start != end).then_some((start, end)),
+            shown: (start - added[0], end + added[1]),
+            ..Self::ALL
+        }
+    }
 
     /// The visible part of an item that lasts for `cut`, or for `shown` with its transitions.
     pub(super) fn of_item(self, cut: Window, shown: Window) -> Option<Self> {
-        Some(Self {
+        let shown = match self.certainty {
+            Certainty::Unknown => shown,
+            _ => intersection(self.shown, shown)?,
+        };
+        let item = Self {
             cut: self.cut.and_then(|own| intersection(own, cut)),
-            shown: intersection(self.shown, shown)?,
+            shown,
+            certainty: self.certainty.min(Certainty::Widened),
             ..self
-        })
+        };
+        Some(item.alone_in(cut))
+    }
+
+    /// Counts everything outside of `window` as part of a transition.
+    pub(super) fn alone_in(self, window: Window) -> Self {
+        let alone = self.alone.and_then(|own| intersection(own, window));
+        Self { alone, ..self }
     }
 
     /// Converts to another time base.
@@ -47,6 +102,7 @@ impl Visible {
             (bounded(start.into()), bounded(end.into()))
         };
         Self {
+            alone: self.alone.map(converted),
             cut: self.cut.map(converted),
             shown: converted(self.shown),
             ..self
@@ -59,24 +115,45 @@ impl Visible {
 
     /// Converts from the time of a retimed item to that of its source.
     pub(super) fn retimed(self, map: &TimeMap) -> Self {
-        Self {
+        let linear = Self {
             is_retimed: true,
             ..self.map(|window| map.source(window))
+        };
+        let shown = map.source(map.around_easing(self.shown));
+        linear.or(Self { shown, ..linear })
+    }
+
+    /// Applies a time effect that can't be read.
+    pub(super) fn unknown(self) -> Self {
+        let certainty = Certainty::Unknown;
+        Self { certainty, ..self }
+    }
+
+    /// Adds the frames of another possible reading of the same item.
+    pub(super) fn or(mut self, other: Self) -> Self {
+        let (start, end) = self.shown;
+        self.shown = (start.min(other.shown.0), end.max(other.shown.1));
+        self.certainty = self.certainty.max(other.certainty);
+        if self.shown != (start, end) {
+            self.certainty = self.certainty.max(Certainty::Widened);
         }
+        self
     }
 
     /// Converts to whole frames, of which there are `num` in `den` units of time.
     pub(super) fn in_frames(self, num: i128, den: i128) -> Self {
         let nearest = |time: i64| bounded((i128::from(time) * num + den / 2).div_euclid(den));
-        let cut = self.cut.map(|(start, end)| {
-            if self.is_retimed {
+        let rounded = |(start, end): Window| {
+            let (start, end) = if self.is_retimed {
                 outwards((start, end), num, den)
             } else {
                 (nearest(start), nearest(end))
-            }
-        });
+            };
+            (start < end).then_some((start, end))
+        };
         Self {
-            cut: cut.filter(|(start, end)| start < end),
+            alone: self.alone.and_then(rounded),
+            cut: self.cut.and_then(rounded),
             shown: outwards(self.shown, num, den),
             ..self
         }
@@ -86,73 +163,52 @@ impl Visible {
     pub(super) fn into_range(self) -> (FrameRange, Transitions) {
         let (start, end) = self.cut.unwrap_or(self.shown);
         let frames = frame_range((start, end));
-        let included = if self.cut.is_some() { 0 } else { frames.len() };
+        let included = |(from, to): Window| [from - start.max(0), end - to].map(unsigned);
         let transitions = Transitions {
             added: [start.max(0) - self.shown.0, self.shown.1 - end.max(0)].map(unsigned),
-            included: [included; 2],
+            included: self.alone.map_or([frames.len(); 2], included),
             is_whole_event: self.cut.is_none(),
+            adds_partial_frames: false,
         };
         (frames, transitions)
     }
+
+    /// Removes the time after the end of media that lasts for `length`, and the transition before
+    /// its start. The NLE holds a frame there.
+    pub(super) fn held(self, length: i64) -> Self {
+        let first = self.cut.map_or(0, |(start, _)| start.min(0));
+        self.map(|(start, end)| (start.max(first), end.min(length)))
+    }
+
+    /// Clips the frames to a video of `length` frames; `None` if more than half of the cut is
+    /// outside. Up to `spare` frames can be outside without raising a doubt; transitions count for
+    /// neither. Up to `rounding` frames can be outside without counting as missing.
+    pub(super) fn within(self, length: i64, spare: i64, rounding: i64) -> Option<Placed> {
+        let cut = self.cut.unwrap_or(self.shown);
+        let frames = intersection(cut, (0, length))?;
+        let (alone, needed, shown) = match self.certainty {
+            Certainty::Exact => (self.alone, self.shown, self.shown),
+            Certainty::Widened => (self.alone, cut, self.shown),
+            Certainty::Unknown => (None, frames, (0, length)),
+        };
+
+        let beyond = |(start, end): Window| (-start).max(0) + (end - length).max(0);
+        let (outside, missing) = (alone.map_or(0, beyond), beyond(needed));
+        (outside <= (cut.1 - cut.0) / 2).then(|| Placed {
+            frames: frame_range(frames),
+            shown: frame_range((shown.0, shown.1.min(length))),
+            missing_frames: unsigned(if missing > rounding { missing } else { 0 }),
+            doubt: (outside > spare).then(|| Doubt::Outside(unsigned(outside))),
+        })
+    }
 }
 
-/// A speed change: pairs of a time in the item and the source time that it shows.
-///
-/// The speed is constant between two keyframes, and continues before the first and after the last.
-#[derive(Debug)]
-pub(super) struct TimeMap(Vec<(i64, i64)>);
-
-impl TimeMap {
-    /// Returns `None` if there are no keyframes.
-    pub(super) fn new(keyframes: impl IntoIterator<Item = (i64, i64)>) -> Option<Self> {
-        let mut keyframes: Vec<(i64, i64)> = keyframes
-            .into_iter()
-            .map(|(time, value)| (bounded(time.into()), bounded(value.into())))
-            .collect();
-        keyframes.sort_by_key(|(time, _)| *time);
-        (!keyframes.is_empty()).then_some(Self(keyframes))
-    }
-
-    /// A constant speed through two keyframes, in the order of their times.
-    pub(super) fn linear(first: (i64, i64), second: (i64, i64)) -> Self {
-        Self::new([first, second]).expect("there are two keyframes")
-    }
-
-    /// The times of the first and the last keyframe.
-    pub(super) fn times(&self) -> Window {
-        (self.0[0].0, self.0[self.0.len() - 1].0)
-    }
-
-    pub(super) fn is_reversed(&self) -> bool {
-        self.0[0].1 > self.0[self.0.len() - 1].1
-    }
-
-    /// The source times that `window` shows. A ramp can change direction at any keyframe.
-    fn source(&self, (start, end): Window) -> Window {
-        let inner = self
-            .0
-            .iter()
-            .filter(|(time, _)| start < *time && *time < end);
-        let values = inner.map(|(_, value)| *value).chain([self.at(end)]);
-
-        let first = self.at(start);
-        let (low, high) = values.fold((first, first), |(low, high), value| {
-            (low.min(value), high.max(value))
-        });
-        // A freeze frame still shows one frame.
-        (low, high.max(low + 1))
-    }
-
-    fn at(&self, time: i64) -> i64 {
-        let next = self.0.partition_point(|(own, _)| *own < time);
-        let next = next.max(1).min(self.0.len() - 1);
-        let ((from, value), (to, other)) = (self.0[next.saturating_sub(1)], self.0[next]);
-        if from == to {
-            return value;
-        }
-
-        let passed = i128::from(time) - i128::from(from);
-        bounded(i128::from(value) + i128::from(other - value) * passed / i128::from(to - from))
+impl Transitions {
+    /// Combines the transitions of two uses of the same range.
+    pub(super) fn merge(&mut self, other: Self) {
+        self.added = [0, 1].map(|side| self.added[side].max(other.added[side]));
+        self.included = [0, 1].map(|side| self.included[side].min(other.included[side]));
+        self.is_whole_event &= other.is_whole_event;
     }
 }
 
@@ -167,6 +223,19 @@ pub(super) fn outwards((start, end): Window, num: i128, den: i128) -> Window {
 pub(super) fn bounded(time: i128) -> i64 {
     let max = i128::from(TIME_MAX);
     i64::try_from(time.clamp(-max, max)).expect("clamped")
+}
+
+/// Converts to frames, without those before frame 0.
+pub(super) fn frame_range((start, end): Window) -> FrameRange {
+    FrameRange {
+        start: unsigned(start),
+        end: unsigned(end),
+    }
+}
+
+/// Negative numbers become 0.
+pub(super) fn unsigned(frames: i64) -> u64 {
+    u64::try_from(frames).unwrap_or(0)
 }
 
 fn intersection(one: Window, other: Window) -> Option<Window> {

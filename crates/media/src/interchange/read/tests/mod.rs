@@ -5,6 +5,8 @@ mod edl;
 mod exports;
 mod find;
 mod limits;
+mod oracle;
+mod retimes;
 mod spans;
 mod table;
 mod timelines;

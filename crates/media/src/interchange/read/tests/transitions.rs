@@ -5,7 +5,7 @@ use serde_json::json;
 use super::*;
 
 /// The frames that each event shows, and how many more the video lacks. Every match must be confident.
-fn shown(list: &str, purpose: Purpose) -> Vec<(u64, u64, u64)> {
+pub(super) fn shown(list: &str, purpose: Purpose) -> Vec<(u64, u64, u64)> {
     let cuts = parse_each(list.as_bytes(), purpose).unwrap().remove(0).cuts;
     let matches = library(videos()).find(&cuts);
     let shown = matches.into_iter().map(|found| {
@@ -17,7 +17,7 @@ fn shown(list: &str, purpose: Purpose) -> Vec<(u64, u64, u64)> {
 }
 
 #[track_caller]
-fn check(list: &str, expected: &[(u64, u64)]) {
+pub(super) fn check(list: &str, expected: &[(u64, u64)]) {
     let expected: Vec<_> = expected.iter().map(|it| (it.0, it.1, 0)).collect();
     assert_eq!(shown(list, Purpose::Pull), expected, "{list}");
 }
@@ -37,22 +37,22 @@ fn timecodes(frames: &[u64]) -> String {
 }
 
 /// An EDL line for `A001C003.mov`.
-fn event(number: u32, kind: &str, frames: [u64; 4]) -> String {
+pub(super) fn event(number: u32, kind: &str, frames: [u64; 4]) -> String {
     format!("{number:03} A001R1AB {kind} {}\n", timecodes(&frames))
 }
 
-fn motion(speed: &str, start: u64) -> String {
+pub(super) fn motion(speed: &str, start: u64) -> String {
     format!("M2 A001R1AB {speed} {}\n", timecodes(&[start]))
 }
 
-fn xmeml(items: &[String]) -> String {
+pub(super) fn xmeml(items: &[String]) -> String {
     format!(
         "<xmeml><sequence><media><video><track>{}</track></video></media></sequence></xmeml>",
         items.concat()
     )
 }
 
-fn clip_item([start, end, first, last]: [i32; 4], effect: &str) -> String {
+pub(super) fn clip_item([start, end, first, last]: [i32; 4], effect: &str) -> String {
     format!(
         "<clipitem><rate><timebase>25</timebase></rate><start>{start}</start><end>{end}</end>\
         <in>{first}</in><out>{last}</out>\
@@ -67,7 +67,7 @@ fn transition_item(start: u32, end: u32, alignment: &str) -> String {
     )
 }
 
-fn time_remap(percent: i32, keyframes: &[(u32, u32)]) -> String {
+pub(super) fn time_remap(percent: i32, keyframes: &[(u32, u32)]) -> String {
     let keyframes = keyframes.iter().map(|(when, value)| {
         format!("<keyframe><when>{when}</when><value>{value}</value></keyframe>")
     });
@@ -80,7 +80,7 @@ fn time_remap(percent: i32, keyframes: &[(u32, u32)]) -> String {
 }
 
 /// The compound clip `m` contains the whole video.
-fn fcpxml(items: &[String]) -> String {
+pub(super) fn fcpxml(items: &[String]) -> String {
     format!(
         "<fcpxml><resources><format id='f' frameDuration='1/25s'/>\
         <asset id='a' name='A001C003' format='f' start='3600s' duration='40s'/>\
@@ -90,7 +90,7 @@ fn fcpxml(items: &[String]) -> String {
     )
 }
 
-fn asset_clip([offset, start, duration]: [u32; 3], keyframes: &[(u32, u32)]) -> String {
+pub(super) fn asset_clip([offset, start, duration]: [u32; 3], keyframes: &[(u32, u32)]) -> String {
     let keyframes = keyframes.iter().map(|(time, value)| {
         let [time, value] = [time, value].map(|frame| frame + 90_000);
         format!("<timept time='{time}/25s' value='{value}/25s'/>")
@@ -111,11 +111,11 @@ fn otio_time(frames: u32) -> serde_json::Value {
     json!({ "value": frames, "rate": 25 })
 }
 
-fn otio_range(start: u32, duration: u32) -> serde_json::Value {
+pub(super) fn otio_range(start: u32, duration: u32) -> serde_json::Value {
     json!({ "start_time": otio_time(start), "duration": otio_time(duration) })
 }
 
-fn otio_clip(start: u32, duration: u32, speed: f64) -> serde_json::Value {
+pub(super) fn otio_clip(start: u32, duration: u32, speed: f64) -> serde_json::Value {
     json!({
         "OTIO_SCHEMA": "Clip.1",
         "source_range": otio_range(start, duration),
@@ -128,7 +128,7 @@ fn otio_transition(before: u32, after: u32) -> serde_json::Value {
     json!({ "OTIO_SCHEMA": "Transition.1", "in_offset": otio_time(before), "out_offset": otio_time(after) })
 }
 
-fn otio_track(children: &[serde_json::Value]) -> serde_json::Value {
+pub(super) fn otio_track(children: &[serde_json::Value]) -> serde_json::Value {
     json!({ "OTIO_SCHEMA": "Track.1", "children": children })
 }
 
@@ -180,7 +180,7 @@ fn the_same_edit_has_the_same_frames_in_every_format() {
         otio_clip(100, 50, 1.0),
         otio_transition(5, 5),
         otio_clip(200, 50, 1.0),
-        otio_clip(349, 50, -1.0),
+        otio_clip(300, 50, -1.0),
         otio_clip(400, 50, 2.0),
         otio_clip(600, 50, 2.0),
         otio_transition(5, 5),
@@ -255,7 +255,6 @@ fn a_reversed_event_can_start_at_either_point() {
         &(event(1, "V C", [149, 99, 0, 50]) + &motion("-025.0", 149)),
         &[(100, 150)],
     );
-    check(&otio_clip(10, 50, -1.0).to_string(), &[(10, 60)]);
 }
 
 #[test]
@@ -275,10 +274,12 @@ fn transitions_outside_the_video_are_clipped_and_counted() {
         asset_clip([10, 0, 30], &[]),
     ]);
 
-    for list in [edl.concat(), xmeml] {
-        assert_eq!(shown(&list, Purpose::Pull), [(990, 1000, 25), (0, 15, 20)]);
-    }
-    assert_eq!(shown(&fcpxml, Purpose::Pull), [(990, 1000, 25), (0, 30, 5)]);
+    let expected = [(990, 1000, 25), (0, 15, 20)];
+    assert_eq!(shown(&edl.concat(), Purpose::Pull), expected);
+
+    // These give the length of the media, so the NLE holds its first and last frame.
+    check(&xmeml, &[(990, 1000), (0, 15)]);
+    check(&fcpxml, &[(990, 1000), (0, 30)]);
 }
 
 #[test]
