@@ -1,5 +1,7 @@
 //! Pure: HTTP bodies for camera cards.
 
+use std::collections::BTreeSet;
+
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::safety::CopyShortfall;
 use protocol::time::Timestamp;
@@ -102,6 +104,9 @@ pub struct CardShot {
     /// Total size of its frames.
     #[serde(default)]
     pub size_bytes: u64,
+    /// The frames for which the card has a later file at the same path. A download leaves them out.
+    #[serde(default)]
+    pub superseded_frames: BTreeSet<i64>,
 }
 
 /// A file of the uploaded folder that its card can't provide.
@@ -145,9 +150,7 @@ pub struct CardFile {
     /// Whether a client has reported other content for this path that hasn't been uploaded yet.
     #[serde(default)]
     pub is_outdated: bool,
-    /// Whether it is a frame that was uploaded as a file, and its image sequence was uploaded later.
-    /// If one of the card's `shots` has a frame at this path, download that frame instead of a
-    /// superseded file, and any other file instead of that frame.
+    /// Whether one of the card's `shots` has a later frame at this path. A download leaves the file out.
     #[serde(default)]
     pub is_superseded: bool,
 }

@@ -16,6 +16,7 @@ use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::video::Status;
+use catalog::upload::card::Card;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::archive::paths::{RequestedPath, paths};
@@ -37,6 +38,7 @@ use crate::editing::proxy;
 use crate::error::Error;
 use crate::server::extract::{Form, Id, Json, Query};
 use crate::state::Api;
+use crate::upload::card_frames::FrameChoice;
 use crate::view;
 
 /// Maximum size of the list of videos in bytes: about 200 000 ids.
@@ -324,37 +326,14 @@ pub(crate) async fn of_card(
     Id(id): Id<CardId>,
     Query(query): Query<CardQuery>,
 ) -> Result<Response, Error> {
-    let (mut name, mut files, mut absent, loose) = api.catalog.read(|catalog| {
-        let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
-        let on_card = |path: &str, size_bytes, content| File {
-            card: Some((id, card.name.clone())),
-            path: path.to_owned(),
-            size_bytes,
-            modified_at: card.created_at,
-            content,
-        };
-        let kept = catalog.files_of_card(id);
-        let mut files: Vec<_> = kept
-            .filter(|(_, video)| access.0.sees(video.project))
-            .map(|(path, video)| on_card(path, video.size_bytes, Content::Original(video.id)))
-            .collect();
-        files.extend(
-            card.empty
-                .iter()
-                .map(|path| on_card(path, 0, Content::Text(Bytes::new()))),
-        );
-        files.extend(
-            catalog
-                .empty_folders(id)
-                .map(|path| on_card(path, 0, Content::Folder)),
-        );
-        for shot in view::shots(catalog, &access.0, id) {
-            files.push(on_card(&shot.path, 0, Content::Sequence(shot.video, None)));
-        }
-        let absent = view::missing_files(catalog, &access.0, card);
-        let loose = view::loose_frames(catalog, &access.0, card);
-        Ok::<_, Error>((card.name.clone(), files, absent, loose))
-    })?;
+    let catalog = api.catalog.read(Catalog::clone);
+    let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
+    let choice = Box::pin(FrameChoice::of(&api, &catalog, &access.0, card)).await;
+    let mut name = card.name.clone();
+    let mut files = files_of_card(&catalog, &access, card);
+    let mut absent = view::missing_files(&catalog, &access.0, card);
+    files.retain(|file| !choice.superseded_files.contains(&file.path));
+
     if let Some(folder) = &query.folder {
         files.retain(|file| is_in_folder(&file.path, folder));
         absent.retain(|file| {
@@ -370,9 +349,14 @@ pub(crate) async fn of_card(
         name.extend(parts.flat_map(|part| [" - ", part]));
     }
     let (mut files, mut missing) = available(&api, files).await?;
-    let superseded = choose_frames(&mut files, &loose);
-    files.retain(|file| !superseded.contains(file.path.as_str()));
-    missing.retain(|(path, _)| !superseded.contains(path.as_str()));
+    for file in &mut files {
+        if let Content::Sequence(id, Some(frames)) = &mut file.content
+            && let Some(superseded) = choice.superseded_frames.get(id)
+        {
+            let frames = &mut Arc::make_mut(&mut frames.list).frames;
+            frames.retain(|frame| !superseded.contains(&frame.number));
+        }
+    }
     for file in absent {
         let path = file.path.unwrap_or_else(|| name.clone());
         missing.push((path, Error::no_files(&file.reason)));
@@ -381,33 +365,31 @@ pub(crate) async fn of_card(
     answer(&api, caller, &name, files, &missing).await
 }
 
-/// Removes the frames that a later file replaces from the sequences among `files`. Returns the paths
-/// of the files that a later frame replaces.
-fn choose_frames<'a>(
-    files: &mut [File],
-    loose: &'a BTreeMap<String, view::LooseFrame>,
-) -> BTreeSet<&'a str> {
-    let mut superseded = BTreeSet::new();
-    for file in files {
-        let Content::Sequence(id, Some(frames)) = &mut file.content else {
-            continue;
-        };
+/// The files, empty folders and shots of a card that the caller can see.
+fn files_of_card(catalog: &Catalog, access: &Access, card: &Card) -> Vec<File> {
+    let on_card = |path: &str, size_bytes, content| File {
+        card: Some((card.id, card.name.clone())),
+        path: path.to_owned(),
+        size_bytes,
+        modified_at: card.created_at,
+        content,
+    };
 
-        let mut replaced = BTreeSet::new();
-        for (path, frame) in loose.iter().filter(|(_, frame)| frame.shot == *id) {
-            if !frame.is_superseded {
-                replaced.insert(frame.number);
-            } else if frames.list.get(frame.number).is_some_and(Frame::has_file) {
-                superseded.insert(path.as_str());
-            }
-        }
-        if !replaced.is_empty() {
-            let list = Arc::make_mut(&mut frames.list);
-            list.frames
-                .retain(|frame| !replaced.contains(&frame.number));
-        }
+    let mut files: Vec<_> = catalog
+        .files_of_card(card.id)
+        .filter(|(_, video)| access.0.sees(video.project))
+        .map(|(path, video)| on_card(path, video.size_bytes, Content::Original(video.id)))
+        .collect();
+    for path in &card.empty {
+        files.push(on_card(path, 0, Content::Text(Bytes::new())));
     }
-    superseded
+    for path in catalog.empty_folders(card.id) {
+        files.push(on_card(path, 0, Content::Folder));
+    }
+    for shot in view::shots(catalog, &access.0, card.id) {
+        files.push(on_card(&shot.path, 0, Content::Sequence(shot.video, None)));
+    }
+    files
 }
 
 /// Responds with the frames of an image sequence. The caller records the download.

@@ -20,6 +20,7 @@ use protocol::id::{BlobHash, CardId, FolderId};
 use protocol::upload::card::{CardLocation, check_path};
 use serde::Deserialize;
 
+use super::card_frames::FrameChoice;
 use super::{card_checksums, card_match, card_progress};
 use crate::access::permissions::Access;
 use crate::cluster::connection;
@@ -109,8 +110,9 @@ pub(crate) async fn one(
         .card(id)
         .zip(status)
         .ok_or_else(|| Error::card_not_found(id))?;
+    let choice = Box::pin(FrameChoice::of(&api, &catalog, &access.0, card)).await;
     Ok(Json(view::contents(
-        &catalog, &access.0, card, shown, warnings,
+        &catalog, &access.0, card, shown, warnings, &choice,
     )))
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod batch;
 pub(crate) mod card;
 pub(crate) mod card_checksums;
+pub(crate) mod card_frames;
 pub(crate) mod card_match;
 pub(crate) mod card_progress;
 pub(crate) mod ingest;

@@ -8,6 +8,8 @@
 
 pub(crate) mod archive;
 mod card;
+mod card_gaps;
+mod card_safety;
 pub(crate) mod damage;
 pub(crate) mod format;
 mod identity;
@@ -24,7 +26,9 @@ pub(crate) mod subclip;
 mod video;
 mod warnings;
 
-pub(super) use card::{LooseFrame, card, contents, loose_frames, missing_files, shots};
+pub(super) use card::{contents, shots};
+pub(super) use card_gaps::missing_files;
+pub(super) use card_safety::card;
 pub(super) use job::{WaitReasons, busy_cpus, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};

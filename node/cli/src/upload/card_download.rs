@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use api_types::upload::card::{CardContents, CardFile};
+use api_types::upload::card::CardContents;
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
@@ -142,7 +142,7 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-/// The files of a card, and the frames of its shots. If both have a path, the later upload counts.
+/// The files of a card, and the frames of its shots, except those that are superseded.
 async fn entries(
     client: &Client,
     card: &CardContents,
@@ -159,8 +159,6 @@ async fn entries(
         None => missing.add(&path, "it has not been uploaded completely"),
     };
 
-    let mut own: BTreeMap<&str, &CardFile> =
-        files(card).map(|file| (file.path.as_str(), file)).collect();
     for shot in &card.shots {
         let frames = match frames::list(client, shot.video, None).await {
             Err(error) if error.code().starts_with("original_") => {
@@ -171,15 +169,11 @@ async fn entries(
         };
         let directory = split(&shot.path).0;
         for frame in frames {
-            let route = format!("/videos/{}/frames/{}", shot.video, frame.number);
-            let path = join(directory, &frame.filename);
-            if own
-                .get(path.as_str())
-                .is_some_and(|file| !file.is_superseded)
-            {
+            if shot.superseded_frames.contains(&frame.number) {
                 continue;
             }
-            own.remove(path.as_str());
+            let route = format!("/videos/{}/frames/{}", shot.video, frame.number);
+            let path = join(directory, &frame.filename);
             add(
                 missing,
                 path,
@@ -190,7 +184,7 @@ async fn entries(
         }
     }
 
-    for file in files(card).filter(|file| own.contains_key(file.path.as_str())) {
+    for file in files(card).filter(|file| !file.is_superseded) {
         let blake3 = match file.id {
             Some(_) => file.blake3.clone(),
             None => Some(blake3::hash(b"").to_hex().to_string()),
