@@ -524,6 +524,18 @@ async fn node_with_shot() -> (Node, IngestPlan) {
 }
 
 #[tokio::test]
+async fn the_videos_of_a_card_include_its_shots() {
+    let (node, plan) = node_with_shot().await;
+    let id = plan.card.unwrap().id;
+
+    for (filter, total) in [("", 2), ("&subfolders=false", 2), ("&folder=edit", 0)] {
+        let route = format!("/api/v1/videos?card={id}{filter}");
+        let page: Value = node.get(&route).await.json();
+        assert_eq!(page["total"], total, "{filter}");
+    }
+}
+
+#[tokio::test]
 async fn a_disconnected_node_does_not_ask_for_a_stored_shot_again() {
     let (mut node, first) = node_with_shot().await;
     node.api.catalog = node.catalog.with_local_view();
@@ -578,11 +590,16 @@ async fn a_download_has_the_later_of_a_frame_and_a_file_at_its_path() {
 
         let shown = card(&node, &plan).await;
         let recordings = shown.recordings.iter();
-        let mut files = recordings
+        let superseded: Vec<_> = recordings
             .flat_map(|it| it.parts.iter().chain(&it.sidecars))
-            .chain(&shown.others);
-        let file = files.find(|file| file.path == "sh010.1002.exr").unwrap();
-        assert_eq!(file.is_superseded, is_superseded);
+            .chain(&shown.others)
+            .filter(|file| file.is_superseded)
+            .map(|file| file.path.as_str())
+            .collect();
+        let expected = Vec::from_iter(is_superseded.then_some("sh010.1002.exr"));
+        assert_eq!(superseded, expected);
+        let frames = &shown.shots[0].superseded_frames;
+        assert_eq!(frames.contains(&1002), !is_superseded);
     };
     let prepare = async |body: &Value| {
         let plan: IngestPlan = post(&node, "prepare", body).await.json();

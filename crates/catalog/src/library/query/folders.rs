@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{CardId, ProjectId};
-use protocol::name::{fold_for_search, folder_prefix};
+use protocol::name::{composed, fold_for_search, folder_prefix};
 use roaring::{MultiOps, RoaringBitmap};
 
 use super::VideoQuery;
@@ -24,7 +24,10 @@ impl Catalog {
         let found = self.found(query);
         // Sets instead of sums, because one file can be at several paths.
         let mut subfolders: BTreeMap<&str, RoaringBitmap> = BTreeMap::new();
-        for (rest, videos) in self.card_tree(card, query.folder.as_deref().unwrap_or_default()) {
+        let folder = query.folder.as_deref().unwrap_or_default();
+        let shots = self.card_shots(card, folder);
+        let shots = shots.iter().map(|(rest, shot)| (rest.as_str(), shot));
+        for (rest, videos) in self.card_tree(card, folder).chain(shots) {
             if let Some((name, _)) = rest.split_once('/')
                 && !videos.is_disjoint(&found)
             {
@@ -42,10 +45,43 @@ impl Catalog {
             .collect()
     }
 
-    /// The videos in the folder that `query` selects; `None` if it selects none.
-    pub(super) fn in_folder(&self, query: &VideoQuery) -> Option<RoaringBitmap> {
-        let index = &self.index.videos.by_text;
+    /// The videos on the card and in the folder that `query` selects; `None` if it selects neither.
+    pub(super) fn in_source(&self, query: &VideoQuery) -> Option<RoaringBitmap> {
         let is_direct = query.excludes_subfolders && query.in_folder.is_none();
+        let in_folder = self.in_folder(query, is_direct);
+        let Some(card) = query.card else {
+            return in_folder;
+        };
+
+        let files = self.index.videos.by_text.with(&Facet::Card(card));
+        let mut found = files.cloned().unwrap_or_default();
+        if let Some(in_folder) = in_folder {
+            found &= in_folder;
+        }
+        for (rest, shot) in self.card_shots(card, query.folder.as_deref().unwrap_or_default()) {
+            if !(is_direct && rest.contains('/')) {
+                found |= shot;
+            }
+        }
+        Some(found)
+    }
+
+    /// The image sequences under a folder of a card, each with its path relative to `folder`. They
+    /// have no facets of the card, because only its manifest lists them.
+    fn card_shots(&self, card: CardId, folder: &str) -> Vec<(String, RoaringBitmap)> {
+        let (index, prefix) = (&self.index.videos.by_text, folder_prefix(folder));
+        let shots = self.manifest(card).filter_map(|record| {
+            let shot = self.video(record.entry.sequence?)?;
+            let path = composed(&record.entry.path);
+            let set = index.set_of([(shot.created_at, shot.id)].into_iter());
+            Some((path.strip_prefix(&prefix)?.to_owned(), set))
+        });
+        shots.collect()
+    }
+
+    /// The files in the folder that `query` selects; `None` if it selects none.
+    fn in_folder(&self, query: &VideoQuery, is_direct: bool) -> Option<RoaringBitmap> {
+        let index = &self.index.videos.by_text;
         if is_direct && (query.folder.is_some() || query.card.is_some()) {
             let folder = query.folder.as_deref().unwrap_or_default();
             let facets = [None, query.card].map(|card| Facet::folder(card, folder));

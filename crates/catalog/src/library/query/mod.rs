@@ -254,7 +254,6 @@ impl Catalog {
         let named = |name: &Option<String>| name.as_deref().map(Arc::from);
         let others = [
             query.kind.map(Facet::Kind),
-            query.card.map(Facet::Card),
             named(&query.camera).map(Facet::Camera),
             named(&query.reel).map(Facet::Reel),
             named(&query.shot).map(Facet::RecordedOn),
@@ -278,7 +277,7 @@ impl Catalog {
         if let Some(bin) = query.bin {
             found &= self.in_bins(&self.with_descendants(bin));
         }
-        if let Some(videos) = self.in_folder(query) {
+        if let Some(videos) = self.in_source(query) {
             found &= videos;
         }
         if let Some(videos) = self.in_project_folder(query) {
