@@ -14,7 +14,7 @@ import { dirname, join } from "node:path";
 import { blake3 } from "../../web/node_modules/@noble/hashes/blake3.js";
 import { fetchJson } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
-import { TestNode } from "../support/node.mjs";
+import { TestCluster, TestNode } from "../support/node.mjs";
 import { choosePassword } from "../support/people.mjs";
 import { failsWith, run } from "../support/process.mjs";
 import { until } from "../support/wait.mjs";
@@ -194,7 +194,38 @@ await test("-o replaces a file only with --force", async () => {
   }
 });
 
-await test("an incomplete result is listed, and fails without --partial", () => {
+/** The rows of the next test that need other nodes, an archive or users. No node renders, so jobs stay queued. */
+async function clusterRows() {
+  const settings = `[cluster]\ncopies = 3\narchive_copies = 1\n[[archive]]\nname = "tape"\ncold = true\nurl = "${cwd}/tape"`;
+  mkdirSync(join(cwd, "tape"));
+  const cluster = await TestCluster.create(program, ["a", "b", "c"], settings);
+  for (const each of cluster.nodes) each.section = "slots = 0";
+  for (const each of cluster.nodes.slice(1)) each.role = "learner";
+  await cluster.form();
+  const at = `--server ${cluster.nodes[0].url}`;
+
+  put("notes.pdf", "%PDF-1.4\n%%EOF\n");
+  cli(`upload M001 notes.pdf ${at}`);
+  cli(`originals archive notes.pdf --to tape --wait ${at}`);
+
+  // Ben can edit only some of the card's videos.
+  cli(`users create ana --admin ${at}`);
+  const ben = await choosePassword(cli(`users create ben ${at}`).stdout.trim(), "correct horse battery");
+  cli(`projects create Other ${at}`);
+  cli(`projects member Library ben editor ${at}`);
+  cli(`projects member Other ben viewer ${at}`);
+  cli(`mv good.mov --project Other ${at}`);
+
+  return [
+    `originals verify notes.pdf ${at}`,
+    `jobs priority --card M001 high --api-token ${ben} ${at}`,
+    `nodes drain b ${at}`,
+    // A node can be removed only once.
+    [`nodes rm b ${at}`, `nodes rm c ${at}`],
+  ];
+}
+
+await test("an incomplete result is listed, and fails without --partial", async () => {
   // The card has a video that can't be analysed, and one that gets no proxy.
   const makeVideo = (path, seconds) => {
     put(path, "");
@@ -221,8 +252,13 @@ await test("an incomplete result is listed, and fails without --partial", () => 
   const marker = (number, at) =>
     `00${number}  001  V  C  ${at}:00 ${at}:01 ${at}:00 ${at}:01\n |C:ResolveColorBlue |M:Marker ${number} |D:1\n`;
   put("markers.edl", `TITLE: Markers\nFCM: NON-DROP FRAME\n\n${marker(1, "00:00:00")}${marker(2, "00:09:00")}`);
+  put("H001/a.txt", "shown");
+  put("H001/.private/b.txt", "hidden");
 
-  const lines = [
+  const rows = [
+    "upload H001",
+    "cards download M001 -o M001-copy",
+    "cards download M001 -o M001-card.zip --force",
     "proxies create --card M001 --preset h264-intra --wait",
     "download --card M001 --proxies -o M001.zip --force",
     "subclips import lost.csv --files lost",
@@ -235,14 +271,15 @@ await test("an incomplete result is listed, and fails without --partial", () => 
     "grades import show.ccc",
     `comments import ${id} markers.edl --start 00:00:00:00`,
     "jobs retry --card M001",
+    ...(await clusterRows()),
   ];
-  // These need a card that is incomplete, an archive, a user without permission or a second node.
-  const others = ["upload", "cards download", "originals verify", "jobs priority", "nodes drain", "nodes rm"];
-  assertCovers(lines, commandsWith("--partial`"), others);
-  for (const line of lines) {
+  assertCovers(rows.flat(), commandsWith("--partial`"), []);
+  for (const row of rows) {
+    const [line, again = line] = [row].flat();
     assert.match(cli(line, 1).stderr, /^Missing: .*--partial/ms, line);
-    assert.match(cli(`${line} --partial --json`).stdout, /"event":"missing"/, line);
+    assert.match(cli(`${again} --partial --json`).stdout, /"event":"missing"/, again);
   }
+  cli("cards rm H001");
   cli("cards rm M001");
   cli("trash empty");
 });

@@ -18,6 +18,7 @@ use super::pools;
 use super::status::Readiness;
 use crate::client::Client;
 use crate::library::originals;
+use crate::missing::Missing;
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, examples, missing, prompt, table};
 
@@ -109,7 +110,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if undo || no_wait {
                 return Ok(());
             }
-            check_not_needed(&[node], partial)
+            check_not_needed(shared, &[node], partial)
         }
         Some(Action::Restart { name }) => restart(shared, &client, &name).await,
         Some(Action::Rm {
@@ -122,18 +123,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if lost {
                 return Ok(());
             }
-            check_not_needed(&nodes, partial)
+            check_not_needed(shared, &nodes, partial)
         }
     }
 }
 
 /// Fails if the cluster needs the data folder of one of `nodes`, which a script may delete next.
-fn check_not_needed(nodes: &[Node], partial: missing::Args) -> Result<(), Error> {
-    let needed = nodes.iter().filter(|node| {
-        let removal = removal_of(node);
-        node.pool.is_none() && !removal.is_safe && !affects_only_pools(&removal)
-    });
+fn check_not_needed(shared: &Shared, nodes: &[Node], partial: missing::Args) -> Result<(), Error> {
+    let needed = nodes.iter().filter(|node| is_needed(node));
     let names: Vec<&str> = needed.map(|node| node.name.as_str()).collect();
+    let mut missing = Missing::new(&Bars::new(shared), partial);
+    for name in &names {
+        let reason = "The other nodes can't replace it yet, so keep its data folder.";
+        missing.add(&format!("a replacement for {name}"), reason);
+    }
     if names.is_empty() || partial.is_accepted() {
         return Ok(());
     }
@@ -142,6 +145,11 @@ fn check_not_needed(nodes: &[Node], partial: missing::Args) -> Result<(), Error>
     let message = format!("the cluster may still need the data folder of {names}");
     Err(Error::new(Kind::Failed, message)
         .hint("keep it until the problems above are resolved; --partial accepts this result"))
+}
+
+fn is_needed(node: &Node) -> bool {
+    let removal = removal_of(node);
+    node.pool.is_none() && !removal.is_safe && !affects_only_pools(&removal)
 }
 
 /// Returns the node's last state.
@@ -310,14 +318,14 @@ async fn remove(
             println!("{}", describe_removal(node));
         }
     }
-    if !shared.json && nodes.iter().any(|node| node.pool.is_none()) {
+    if nodes.iter().any(|node| node.pool.is_none()) {
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let voters = page.items.iter().filter(|node| node.role == "voter");
         let voters = voters.count();
         if voters % 2 == 0 {
-            println!(
+            Bars::new(shared).say(&format!(
                 "{voters} voters remain, but nodes only start if cluster.toml lists 1, 3 or 5. When you remove the node from the file, also add a voter or change one to a learner."
-            );
+            ));
         }
     }
     Ok(nodes)
@@ -709,8 +717,7 @@ mod tests {
             let node = worker(&json!({ "removal": removal }));
             let (is_done, text) = drain_progress(&node);
             let can_delete = describe_removal(&node).contains("delete its data folder");
-            let status = check_not_needed(&[node], missing::Args::default());
-            assert_eq!(status.is_ok(), can_delete);
+            assert_ne!(is_needed(&node), can_delete);
             [is_done, text.contains("drained"), can_delete]
         };
         let removal = |is_safe, is_pending| NodeRemoval {
