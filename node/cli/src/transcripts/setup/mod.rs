@@ -18,14 +18,11 @@ use crate::output::{Part, interruptible};
 use crate::progress::Bars;
 use crate::{Error, Kind, Shared, prompt, table, upload};
 
-/// The model for a script that names none. On a terminal, the command asks instead.
-const DEFAULT_MODEL: &str = "openai/whisper-large-v3-turbo";
-
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// `auto` for a Whisper model that suits the hardware, a model on Hugging Face such as `small` or
     /// `openai/whisper-small`, a folder with its files, or a file in whisper.cpp's format [default:
-    /// the cluster's current model; otherwise a prompt on a terminal, or `large-v3-turbo`].
+    /// the cluster's current model; otherwise `auto`, or a prompt on a terminal].
     #[arg(long, value_name = "NAME|FOLDER|FILE")]
     model: Option<String>,
     /// Only install the engine on this machine. Use this on each further node.
@@ -59,7 +56,7 @@ pub(super) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 
     // A wrong name fails before the slow steps.
-    let name = args.model.as_deref().unwrap_or(DEFAULT_MODEL);
+    let name = args.model.as_deref().unwrap_or(AUTO);
     let source = resolve(name, SUPPORTS_CUDA && engine::has_nvidia_gpu())?;
     let Some(path) = &args.output else {
         return Box::pin(set_up_cluster(shared, &bars, &args)).await;
@@ -82,7 +79,7 @@ async fn set_up_cluster(shared: &Shared, bars: &Bars, args: &Args) -> Result<(),
         Some(name) => Some(name.clone()),
         None if stored_model(&setup).is_some() => None,
         None if prompt::is_interactive() && !shared.json => Some(ask_for_model()?),
-        None => Some(DEFAULT_MODEL.to_owned()),
+        None => Some(AUTO.to_owned()),
     };
 
     interruptible(Box::pin(async {
