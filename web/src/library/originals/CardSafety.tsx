@@ -12,9 +12,9 @@ import { COPIES } from "./copyStrings";
 export const UNSAFE_POLL_MS = 3000;
 export const SAFE_POLL_MS = 15_000;
 
-/** Whether a card has all the copies that it will get. On a single node, it still isn't safe. */
+/** Whether a card has all the files and copies that it will get. It still may not be safe, as on a single node. */
 export const isSettled = (card: Body<"Card">) =>
-  card.safe_to_erase || card.is_single_copy || !!card.shortfall;
+  card.safe_to_erase || card.is_partial || card.is_single_copy || !!card.shortfall;
 
 export function CardSafety({ id, isBrief = false }: { id: string; isBrief?: boolean }) {
   const { data, error, isFetchedAfterMount } = useQuery({

@@ -68,13 +68,9 @@ export function Thread(props: ThreadProps) {
       : { ...marker, resolved_at: null, resolved_by: null };
     void update(marker, next, () => changeMarker(id, { resolved, by: author() }));
   };
-  const toggleShared = () => {
-    const shared = !marker.shared;
-    void update(marker, { ...marker, shared }, () => changeMarker(id, { shared }));
-  };
-  const toggleAllLinks = () => {
-    const all_links = !marker.all_links;
-    void update(marker, { ...marker, all_links }, () => changeMarker(id, { all_links }));
+  const toggle = (key: "shared" | "all_links") => {
+    const change = { [key]: !marker[key] };
+    void update(marker, { ...marker, ...change }, () => changeMarker(id, change));
   };
   const toggleReplyShared = (reply: Reply) => {
     const shared = !reply.shared;
@@ -280,14 +276,14 @@ export function Thread(props: ThreadProps) {
             <Icon name={resolved_at === null ? "check" : "loop"} />
           </Tool>
           {!marker.guest && canModerate(user, marker) && (
-            <VisibilityTool name={name} shared={marker.shared} onPress={toggleShared} />
+            <VisibilityTool name={name} shared={marker.shared} onPress={() => toggle("shared")} />
           )}
           {sharesReplyByDefault(marker) && canModerate(user, marker) && (
             <Tool
               title={marker.all_links ? M.keepOnLink : M.shareWithAllLinks}
               label={M.allLinksLabel(name)}
               pressed={marker.all_links}
-              onPress={toggleAllLinks}
+              onPress={() => toggle("all_links")}
             >
               <Icon name="user" />
             </Tool>
