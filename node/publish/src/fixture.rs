@@ -30,6 +30,9 @@ use uuid::Uuid;
 
 pub(crate) const ME: NodeId = NodeId(1);
 
+/// The content of a copied pull whose original is `0123456789`.
+pub const PULLED: &[u8] = b"these234 are78 the bytes of clip";
+
 /// Options for publishing from `outbox` on the leader, without a grace period.
 pub fn options(outbox: &Path) -> crate::Options {
     crate::Options {
@@ -272,7 +275,7 @@ fn copied_pull_layout(
     let pull = catalog.read(|all| all.generation(generation)?.pull.clone())?;
     pull.preset.is_none().then(|| Layout {
         size_bytes: stored.size_bytes + 5,
-        blake3: stored.blake3,
+        blake3: BlobHash::of(PULLED),
         extents: vec![[5, 2, 3].into(), [4, 7, 2].into()],
     })
 }

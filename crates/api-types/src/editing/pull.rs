@@ -1,5 +1,7 @@
 //! Pure: HTTP bodies for pulls: the frames of the originals that a cut uses.
 
+use std::collections::BTreeMap;
+
 use protocol::id::{SubclipId, VideoId};
 use serde::{Deserialize, Serialize};
 
@@ -8,6 +10,19 @@ use crate::estimate::Estimate;
 
 /// The name of a pulled file, without its extension, unless the request has a template.
 pub const NAME_TEMPLATE_DEFAULT: &str = "{source}_{timecode}";
+
+/// The name of the pull list in a pull's folder.
+pub const LIST_NAME: &str = "pull list.csv";
+
+/// The files in a pull's folder that ASC MHL tools skip. The pull list changes with every recut,
+/// which would fail a verification.
+pub const UNVERIFIED_PATTERNS: &[&str] = &[
+    ".DS_Store",
+    "ascmhl",
+    "ascmhl/",
+    ".reelmesh-*",
+    "pull list*.csv",
+];
 
 /// What to pull. Give one of `timeline`, `events` and `subclips`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -41,11 +56,15 @@ pub struct NewPull {
     /// Other paths that new files must not have, because the client has different files there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub taken_paths: Vec<String>,
+    /// Why the client could not save a file, by the file's `path`. The file then counts as `failed`,
+    /// also in `missing` and in the pull list.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub failed_downloads: BTreeMap<String, String>,
     /// Only plan the pull, and queue nothing.
     pub dry_run: bool,
     /// The `finished_files` of the previous response. The node then waits for up to 10 seconds
-    /// until more files have finished. Leave it out in the first request, which also retries the
-    /// files that failed earlier.
+    /// until more files have finished: one, or about 3% of a large pull. Leave it out in the first
+    /// request, which also retries the files that failed earlier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub finished_files: Option<u64>,
 }
@@ -60,7 +79,8 @@ pub struct PullEvent {
     /// The event's name in the timeline.
     #[serde(default)]
     pub name: Option<String>,
-    /// The file or reel name that the event refers to.
+    /// The file or reel name in the timeline. With it, an uploaded edit proxy is replaced by its
+    /// original. Leave it out to pull exactly the video `video_id`.
     #[serde(default)]
     pub media: Option<String>,
     /// `null` if no video matches. The event is then listed in `missing`.
@@ -142,11 +162,20 @@ pub struct PullFile {
     pub video_id: VideoId,
     /// The video's file name.
     pub source: String,
-    /// The first frame of the video that the file has. It can move back to a keyframe when the file
-    /// is ready.
+    /// The first frame of the video that the file has.
     pub in_frame: u64,
     /// The first frame after those that the file has.
     pub out_frame: u64,
+    /// `in_frame` as a timecode of the source; `null` if the frame rate has no timecode.
+    #[serde(default, rename = "in")]
+    pub in_timecode: Option<String>,
+    /// `out_frame` as a timecode of the source.
+    #[serde(default, rename = "out")]
+    pub out_timecode: Option<String>,
+    /// Whether the file is a copy of long-GOP video, which grows to whole GOPs. Its range is an
+    /// estimate until the file is `ready`.
+    #[serde(default)]
+    pub has_whole_gops: bool,
     /// Identifies the original's content and the preset.
     pub fingerprint: String,
     /// For a whole original, a full sentence with its size that says why the pull has it. Show it

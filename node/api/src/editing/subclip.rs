@@ -292,11 +292,11 @@ pub(crate) async fn download(
     if is_frames {
         let folder = portable_name(&subclip.name);
         let frames = pull::progress::frames_of(&api, subclip.video, subclip.frames, &folder);
-        let frames = frames.await?;
+        let (_, frames) = frames.await?;
         return pull::zip::send(&api, caller, &subclip.name, frames, None).await;
     }
 
-    let response = send(&api, &subclip, &headers).await?;
+    let response = send(&api, &subclip, Recipient::User, &headers).await?;
     if is_original && response.status().is_success() {
         original::record_download(&api, caller, subclip.video, &headers).await?;
     }
@@ -307,6 +307,7 @@ pub(crate) async fn download(
 pub(crate) async fn send(
     api: &Api,
     subclip: &catalog::editing::subclip::Subclip,
+    recipient: Recipient,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let generation = api.catalog.read(|catalog| {
@@ -325,7 +326,19 @@ pub(crate) async fn send(
     let key = key_of(&generation, &file.name);
     let (_, ending) = file.name.rsplit_once('.').unwrap_or_default();
     let name = format!("{}.{ending}", subclip.name);
-    immutable::file(api, headers, &key, &file, &name).await
+    let private = match recipient {
+        Recipient::User => Vec::new(),
+        Recipient::Guest => manifest.private,
+    };
+    immutable::redacted_file(api, headers, &key, &file, &name, private).await
+}
+
+/// Who downloads a subclip's file.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Recipient {
+    User,
+    /// Gets a copy without the camera's metadata and data tracks, which can have a location.
+    Guest,
 }
 
 pub(crate) fn shown(api: &Api, id: SubclipId) -> Result<Subclip, Error> {

@@ -216,7 +216,7 @@ impl Error {
     }
 
     pub(super) fn pulled_file_not_found() -> Self {
-        let detail = "The pulled file has expired, or its original has changed. Repeat the pull.";
+        let detail = "The pulled file has expired or was lost, or its original has changed. Repeat the pull.";
         Self::new(StatusCode::NOT_FOUND, "pulled_file_not_found", detail)
     }
 

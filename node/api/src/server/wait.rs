@@ -50,8 +50,11 @@ pub(crate) enum Subject {
     Video(VideoId),
     Subclip(SubclipId),
     Proxy(ProxyId),
-    /// The first of these pulled files to finish.
-    Pull(Vec<GenerationId>),
+    /// Any `count` of these pulled files.
+    Pull {
+        files: Vec<GenerationId>,
+        count: usize,
+    },
 }
 
 /// Response extension: the render has not finished, and the client wants to wait for it.
@@ -112,15 +115,17 @@ impl Subject {
                 catalog.proxy(id).map(|it| catalog.status_of_proxy(it)),
                 Some(proxy::Status::Queued | proxy::Status::Rendering)
             ),
-            Self::Pull(ref files) => files.iter().all(|id| {
-                let file = catalog
-                    .generation(*id)
-                    .filter(|it| it.stage != Stage::Retired);
-                matches!(
-                    file.map(|it| catalog.status_of_pulled_file(it)),
-                    Some(pull::Status::Queued | pull::Status::Rendering)
-                )
-            }),
+            Self::Pull { ref files, count } => {
+                let has_finished = |id: &&GenerationId| {
+                    let file = catalog.generation(**id);
+                    let file = file.filter(|it| it.stage != Stage::Retired);
+                    !matches!(
+                        file.map(|it| catalog.status_of_pulled_file(it)),
+                        Some(pull::Status::Queued | pull::Status::Rendering)
+                    )
+                };
+                files.iter().filter(has_finished).count() < count
+            }
         }
     }
 }

@@ -13,6 +13,7 @@ use protocol::subclip::{Method, Mode};
 
 const USE_ORIGINAL_QUALITY: &str = "To avoid that, choose original quality (`--mode original`).";
 const ASK_MANAGER: &str = "Only a project manager can avoid that, by choosing original quality.";
+const USE_WHOLE_ORIGINAL: &str = "To avoid that, download the whole original.";
 const USE_PULL: &str = "To get the original's frames, pull them without a preset.";
 
 /// The file of a subclip that is made by `method`. `mode` is `None` at original quality.
@@ -86,15 +87,25 @@ pub(crate) fn of_range(video: &Video, preset: &Preset) -> Option<OutputFormat> {
     Some(report)
 }
 
-/// A pulled file with copied frames.
-pub(crate) fn of_pulled_movie(video: &Video) -> Option<OutputFormat> {
+/// A pulled file with copied frames, whose job has listed `lost_metadata`.
+pub(crate) fn of_pulled_movie(video: &Video, lost_metadata: &[String]) -> Option<OutputFormat> {
     let output = worker::subclip::method::format(probe_of(video)?, Method::Copy);
-    report(
-        video,
-        &output,
-        &[],
-        "To avoid that, download the whole original.",
-    )
+    let mut report = report(video, &output, &[], USE_WHOLE_ORIGINAL)?;
+
+    let losses = lost_metadata.iter().map(|lost| FormatLoss {
+        property: "metadata".to_owned(),
+        original: lost.clone(),
+        output: "none".to_owned(),
+        is_chosen: false,
+    });
+    report.losses.extend(losses);
+    if let Some(lost) = listed(lost_metadata) {
+        report.warning = Some(match report.warning {
+            Some(warning) => format!("{warning} It also loses {lost}."),
+            None => format!("The file loses {lost}. {USE_WHOLE_ORIGINAL}"),
+        });
+    }
+    Some(report)
 }
 
 /// The original itself, or the original frames of an image sequence.

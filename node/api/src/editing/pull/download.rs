@@ -10,11 +10,15 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use bytes::Bytes;
+use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
+use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
+use coordinator::raft::idempotency::side_step;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::hls::{manifest, names};
+use node_storage::edge;
 use node_storage::origin::key_of;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -22,6 +26,7 @@ use protocol::media::FrameRange;
 use protocol::media::manifest::Object;
 use protocol::media::pull::{Layout, Part};
 use protocol::sequence::list::Frame;
+use tracing::{debug, warn};
 
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -32,7 +37,7 @@ use crate::server::extract::Id;
 use crate::server::immutable::{self, Answer, Meta};
 use crate::state::Api;
 
-type ByteStream = BoxStream<'static, io::Result<Bytes>>;
+pub(super) type ByteStream = BoxStream<'static, io::Result<Bytes>>;
 
 /// Download a pulled movie
 ///
@@ -43,7 +48,7 @@ type ByteStream = BoxStream<'static, io::Result<Bytes>>;
     responses(
         (status = 200, content_type = "application/octet-stream"),
         (status = 206, content_type = "application/octet-stream"),
-        (status = 404, body = Problem, description = "The file has expired, or its original has changed"),
+        (status = 404, body = Problem, description = "The file has expired or was lost, or its original has changed"),
         (status = 409, body = Problem, description = "The original is only in a cold archive"),
         (status = 416, body = Problem)))]
 pub(crate) async fn download(
@@ -64,6 +69,7 @@ pub(crate) async fn download(
         Ok::<_, Error>((generation, stem))
     })?;
     let movie = PulledMovie::of(&api, &generation).await?;
+    let movie = movie.ok_or_else(Error::pulled_file_not_found)?;
     api.transient.uses.add([movie.video]);
 
     let meta = Meta {
@@ -136,6 +142,7 @@ pub(super) struct PulledMovie {
     id: GenerationId,
     video: VideoId,
     pub(super) frames: FrameRange,
+    pub(super) lost_metadata: Vec<String>,
     /// The bytes that the worker stored, and their key in the origin.
     stored: Object,
     key: String,
@@ -144,31 +151,31 @@ pub(super) struct PulledMovie {
 }
 
 impl PulledMovie {
-    pub(super) async fn of(api: &Api, generation: &Generation) -> Result<Self, Error> {
+    /// Returns `None` if the file's manifest is missing from the origin, or damaged.
+    pub(super) async fn of(api: &Api, generation: &Generation) -> Result<Option<Self>, Error> {
         let key = key_of(generation, &names::unit_manifest(Unit::Subclip));
-        let bytes = hls::whole(api, &key, manifest::BYTES_MAX).await?;
-        let manifest = manifest::parse(Unit::Subclip, &bytes)
-            .map_err(|error| Error::internal("read the pulled file's manifest", &error))?;
+        let bytes = match hls::whole(api, &key, manifest::BYTES_MAX).await {
+            Err(error) if error.code() == "object_not_found" => return Ok(None),
+            read => read?,
+        };
+        let Ok(manifest) = manifest::parse(Unit::Subclip, &bytes) else {
+            return Ok(None);
+        };
 
-        let (stored, frames) = manifest
-            .subclip
-            .zip(manifest.frames)
-            .ok_or_else(Error::object_not_found)?;
-        let layout = manifest.layout;
-        if layout
-            .as_ref()
-            .is_some_and(|it| !it.fits(stored.size_bytes, u64::MAX))
-        {
-            return Err(Error::object_not_found());
-        }
-        Ok(Self {
+        let movie = manifest.subclip.zip(manifest.frames);
+        let movie = movie.map(|(stored, frames)| Self {
             id: generation.id,
             video: generation.video,
             frames,
+            lost_metadata: manifest.lost_metadata,
             key: key_of(generation, &stored.name),
             stored,
-            layout,
-        })
+            layout: manifest.layout,
+        });
+        Ok(movie.filter(|movie| {
+            let layout = movie.layout.as_ref();
+            layout.is_none_or(|it| it.fits(movie.stored.size_bytes, u64::MAX))
+        }))
     }
 
     pub(super) fn size_bytes(&self) -> u64 {
@@ -209,7 +216,7 @@ impl PulledMovie {
         }
 
         let stored = match stored {
-            Some(range) => api.edge.stream(&self.key, range).await?,
+            Some(range) => self.stored_bytes(api, range).await?,
             None => stream::empty().boxed(),
         };
         let original = if extents.is_empty() {
@@ -220,6 +227,68 @@ impl PulledMovie {
         };
         Ok(interleave(parts, stored, original).boxed())
     }
+
+    /// Streams `range` of the stored object, and discards the file if that is missing or damaged.
+    /// Only the whole object can be verified.
+    async fn stored_bytes(&self, api: &Api, range: Range<u64>) -> Result<ByteStream, Error> {
+        let hash = (range == (0..self.stored.size_bytes)).then_some(self.stored.blake3);
+        let bytes = match api.edge.stream(&self.key, range.clone()).await {
+            Err(edge::Error::NotFound) => {
+                discard(api, self.id).await;
+                return Err(Error::pulled_file_not_found());
+            }
+            opened => verified(opened?, range.end - range.start, hash),
+        };
+
+        let (api, id) = (api.clone(), self.id);
+        let bytes = bytes.or_else(move |error| {
+            let api = api.clone();
+            async move {
+                if error.kind() == io::ErrorKind::InvalidData {
+                    discard(&api, id).await;
+                }
+                Err(error)
+            }
+        });
+        Ok(bytes.boxed())
+    }
+}
+
+/// Retires a lost file, so that a pull renders it again.
+pub(super) async fn discard(api: &Api, generation: GenerationId) {
+    let command = Command::Delivery(DeliveryCommand::LoseGeneration { generation });
+    match side_step(api.catalog.propose(Caller::Node, command)).await {
+        Ok(_) => warn!(%generation, "a pulled file is missing from the origin, or damaged"),
+        // The next request finds the loss again.
+        Err(error) => debug!(%generation, %error, "cannot retire a pulled file"),
+    }
+}
+
+/// Passes `bytes` on, but fails with `InvalidData` if they have another size or hash. It then
+/// withholds the last part, so that no client takes the file for complete.
+pub(super) fn verified(
+    mut bytes: ByteStream,
+    size_bytes: u64,
+    hash: Option<BlobHash>,
+) -> ByteStream {
+    let damaged = || io::Error::new(io::ErrorKind::InvalidData, "the file is damaged");
+    let verified = async_stream::try_stream! {
+        let (mut hasher, mut left) = (blake3::Hasher::new(), size_bytes);
+        while let Some(part) = bytes.try_next().await? {
+            left = left.checked_sub(part.len() as u64).ok_or_else(damaged)?;
+            if let Some(hash) = hash {
+                hasher.update(&part);
+                if left == 0 && hash != BlobHash::from(hasher.finalize()) {
+                    Err(damaged())?;
+                }
+            }
+            yield part;
+        }
+        if left > 0 {
+            Err(damaged())?;
+        }
+    };
+    verified.boxed()
 }
 
 /// Takes the bytes of each part from the stream that has them.

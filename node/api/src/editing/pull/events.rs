@@ -32,7 +32,8 @@ pub(super) struct Cut {
 pub(super) struct Event {
     pub(super) number: String,
     pub(super) name: Option<String>,
-    /// The file or reel name in the timeline.
+    /// The file or reel name in the timeline. It is empty if the user chose the video itself, until
+    /// [`originals::find`] fills in the video's name.
     pub(super) media: String,
     pub(super) video: VideoId,
     /// Empty if the video can't be decoded.
@@ -171,7 +172,7 @@ impl Cut {
             Ok(Event {
                 number: format!("{position:03}"),
                 name: Some(subclip.name.clone()),
-                media: video.filename.clone(),
+                media: String::new(),
                 video: video.id,
                 frames: subclip.frames,
                 missing_frames: 0,

@@ -42,9 +42,13 @@ use crate::server::wait::{Held, Hold, Subject};
 use crate::state::Api;
 use crate::view::job::unpublished_on;
 
-/// Longest time for which a request waits until another file has finished. A client then
-/// learns why none has.
+/// Longest time for which a request waits until more files have finished. A client then learns why
+/// they haven't.
 const WAIT: Duration = Duration::from_secs(10);
+
+/// A request waits for one in this many of the pull's files. Each request plans all of them, so a
+/// response for every file would take quadratic time.
+const PROGRESS_STEPS: usize = 32;
 
 /// Pull the frames that a cut uses
 ///
@@ -70,17 +74,19 @@ pub(crate) async fn create(
         return Ok((None, Json(snapshot.report(&api, &request, &cut))));
     }
 
+    for lost in snapshot.progress.iter().filter_map(|it| it.lost) {
+        download::discard(&api, lost).await;
+    }
     let commands = snapshot.commands(&api, request.finished_files.is_none());
-    let has_news = request.finished_files != Some(snapshot.finished_files());
     let mut hold = None;
     if !commands.is_empty() {
         api.catalog.propose_all(caller, commands).await?;
         api.transient.outlook.clear().await;
         snapshot = Snapshot::take(&api, &access, &request, &cut).await?;
-    } else if !has_news && !snapshot.pending().is_empty() {
+    } else if let Some(subject) = request.finished_files.and_then(|it| snapshot.awaited(it)) {
         let body = serde_json::to_vec(&request).expect("a parsed request can be written");
         hold = Some(Extension(Hold {
-            subject: Subject::Pull(snapshot.pending()),
+            subject,
             limit: WAIT,
             body: body.into(),
         }));
@@ -107,7 +113,7 @@ impl Snapshot {
         let plan = api
             .catalog
             .read(|catalog| Plan::of(catalog, access, request, cut))?;
-        let progress = progress::of_all(api, &plan).await?;
+        let progress = progress::of_all(api, request, &plan).await?;
         Ok(Self { plan, progress })
     }
 
@@ -116,8 +122,15 @@ impl Snapshot {
             .read(|catalog| report::of(catalog, request, cut, &self.plan, &self.progress))
     }
 
-    fn finished_files(&self) -> u64 {
-        self.progress.iter().filter(|it| it.is_finished()).count() as u64
+    /// What to wait for, unless there is enough news for a client that knows of `known` finished files.
+    fn awaited(&self, known: u64) -> Option<Subject> {
+        let finished = self.progress.iter().filter(|it| it.is_finished()).count();
+        let news = finished.checked_sub(usize::try_from(known).ok()?)?;
+        let step = self.progress.len().div_ceil(PROGRESS_STEPS);
+
+        let files = self.pending();
+        let count = step.saturating_sub(news).min(files.len());
+        (count > 0).then_some(Subject::Pull { files, count })
     }
 
     /// The commands that queue new files, renew those that expire soon, and maybe retry failed jobs.
@@ -131,7 +144,7 @@ impl Snapshot {
             let pull = generation.as_ref().and_then(|it| it.pull.as_deref());
             let is_due = match &progress.failure {
                 Some((cause, _)) => retries && *cause == Cause::Failed,
-                None => pull.is_none_or(|pull| pull.needs_renewal(now)),
+                None => progress.lost.is_some() || pull.is_none_or(|pull| pull.needs_renewal(now)),
             };
             if is_due {
                 commands.push(Command::Pull(PullCommand::Request(RequestPull {

@@ -8,11 +8,10 @@
 
 use std::collections::BTreeSet;
 
+use api_types::editing::pull::LIST_NAME;
 use protocol::name::{fitted, folded, portable};
 use protocol::preset::template::{Token, Values, expand, tokens};
 
-/// The name of the pull list in a pull's folder.
-pub(super) const LIST_NAME: &str = "pull list.csv";
 /// The folder of a pull's checksum files.
 pub(super) const CHECKSUM_FOLDER: &str = "ascmhl";
 
@@ -71,9 +70,14 @@ impl<'a> Names<'a> {
     }
 
     fn is_free(&self, path: &str) -> bool {
-        let mut endings = EXTENSIONS.into_iter().chain([""]);
-        !endings.any(|ending| self.taken.contains(&folded(&format!("{path}{ending}"))))
+        !with_extensions(path).any(|path| self.taken.contains(&folded(&path)))
     }
+}
+
+/// The paths that a file can get from its reserved `path`.
+pub(super) fn with_extensions(path: &str) -> impl Iterator<Item = String> {
+    let endings = EXTENSIONS.into_iter().chain([""]);
+    endings.map(move |ending| format!("{path}{ending}"))
 }
 
 /// Keeps a path out of hidden folders and the checksum folder, which clients use themselves.

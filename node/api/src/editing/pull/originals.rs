@@ -9,6 +9,8 @@
     clippy::iter_over_hash_type
 )]
 
+use std::collections::BTreeMap;
+
 use catalog::Catalog;
 use catalog::library::video::Video;
 use media::interchange::read::stem;
@@ -22,18 +24,27 @@ use crate::access::permissions::Access;
 /// The number of a RED clip's first file.
 const FIRST_PART: u32 = 1;
 
-/// Replaces proxies in `cut` by their originals, and matches the names of undecodable files.
+/// Replaces the proxies that a timeline names by their originals, and matches the names of
+/// undecodable files.
 pub(super) fn find(catalog: &Catalog, access: &Access, cut: &mut Cut) {
+    let mut originals = BTreeMap::new();
     for event in &mut cut.events {
         let video = catalog.video(event.video);
-        let video = video.filter(|video| access.0.sees(video.project));
-        if let Some(proxy) = video
-            && let Some(original) = original_of(catalog, proxy)
-        {
+        let Some(video) = video.filter(|video| access.0.sees(video.project)) else {
+            continue;
+        };
+        if event.media.is_empty() {
+            // The user chose this video, so there is nothing to guess.
+            event.media.clone_from(&video.filename);
+            continue;
+        }
+
+        let original = originals.entry(video.id);
+        if let Some(original) = original.or_insert_with(|| original_of(catalog, video)) {
             event.video = original.id;
             cut.remarks.push(format!(
                 "{:?} is a smaller copy of {:?}, with the same timecode and length, so the pull takes its frames from the larger file.",
-                proxy.filename, original.filename
+                video.filename, original.filename
             ));
         }
     }

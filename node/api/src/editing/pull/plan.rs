@@ -17,6 +17,7 @@ use catalog::access::users::Permission;
 use catalog::editing::pull::Status;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
+use media::interchange::reel;
 use protocol::id::VideoId;
 use protocol::media::FrameRange;
 use protocol::media::fallback::is_avoidable;
@@ -50,12 +51,16 @@ pub(super) struct Plan {
 pub(super) struct File {
     pub(super) video: Arc<Video>,
     pub(super) content: Content,
+    /// The frames that its events need, with their handles.
     pub(super) frames: FrameRange,
+    /// For a copy of a part of a long-GOP video, the estimated frames of its whole GOPs.
+    pub(super) whole_gops: Option<FrameRange>,
     /// The positions of its events in the cut, in order.
     pub(super) events: Vec<usize>,
     /// Without the extension of a new movie, which the worker decides.
     pub(super) path: String,
     pub(super) fingerprint: String,
+    pub(super) reel: Option<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -189,9 +194,11 @@ impl File {
                 None => Content::Original("Reelmesh can't decode it"),
             },
             frames: FrameRange::default(),
+            whole_gops: None,
             events,
             path: earlier.map_or_else(String::new, |it| it.path.clone()),
             fingerprint,
+            reel: None,
         }
     }
 
@@ -285,7 +292,10 @@ impl VideoPlanner<'_> {
                 let generation = self.catalog.pulled_file(self.video, frames, self.preset);
                 Content::Movie(generation.cloned())
             };
-            self.file(content, frames, events)
+            File {
+                whole_gops: self.whole_gops(frames).filter(|_| grows),
+                ..self.file(content, frames, events)
+            }
         };
         let files: Vec<File> = merged.into_iter().map(file).collect();
 
@@ -293,6 +303,12 @@ impl VideoPlanner<'_> {
             return whole("its frames turned out not to be safe to copy");
         }
         Ok(files)
+    }
+
+    fn whole_gops(&self, frames: FrameRange) -> Option<FrameRange> {
+        let (keyframes, length) = (&self.probe.found.keyframes, self.probe.frames_before_hold());
+        let can_grow = keyframes.longest_gap > 1 && frames.len() < length;
+        can_grow.then(|| ranges::whole_gops(frames, keyframes, length))
     }
 
     fn reason_for_whole_original(&self, wanted: &[(usize, FrameRange)]) -> Option<&'static str> {
@@ -330,10 +346,17 @@ impl VideoPlanner<'_> {
             video: Arc::clone(self.video),
             content,
             frames,
+            whole_gops: None,
             events,
             path: String::new(),
             fingerprint: String::new(),
+            reel: self.probe.reel.clone(),
         };
+        let gets_reel =
+            file.kind() == PullFileKind::Movie && self.catalog.level().copies_metadata();
+        if gets_reel && file.reel.is_none() {
+            file.reel = Some(reel::for_copy(&self.video.filename));
+        }
         file.fingerprint = self.fingerprint(file.kind());
         file
     }
@@ -407,7 +430,7 @@ fn name_values(file: &File, event: &Event) -> Values {
         ("event", Some(event.number.clone())),
         ("name", event.name.clone().or_else(|| Some(video.stem()))),
         ("source", Some(video.stem())),
-        ("reel", probe.and_then(|probe| probe.reel.clone())),
+        ("reel", file.reel.clone()),
         ("timecode", Some(timecode)),
         ("first", Some(number(file.frames.start))),
         ("last", Some(number(file.frames.end.saturating_sub(1)))),

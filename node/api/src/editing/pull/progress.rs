@@ -1,19 +1,20 @@
 //! Finds out how far each file of a pull is, and what there is to download.
 
-use api_types::editing::pull::{PullDownload, PullFileStatus};
+use api_types::editing::pull::{NewPull, PullDownload, PullFileStatus};
 use catalog::editing::proxy_rule;
 use catalog::editing::pull::Status;
+use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
-use protocol::id::{BlobHash, VideoId};
+use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::FrameRange;
 use protocol::name::{folded, numbered, portable_name};
 use protocol::preset::Preset;
 use protocol::sequence::FrameNumber;
-use protocol::sequence::list::Frame;
 
-use super::download::{PulledMovie, Supply};
+use super::download::{ByteStream, PulledMovie, Supply, verified};
 use super::events::Cause;
+use super::names::with_extensions;
 use super::originals::camera_files;
 use super::plan::{Content, File, Plan};
 use crate::error::Error;
@@ -29,14 +30,18 @@ const PARALLEL: usize = 16;
 pub(super) struct Progress {
     pub(super) status: PullFileStatus,
     pub(super) path: String,
-    /// The frames that the file has, or will have at least.
+    /// The frames that the file has, or is expected to have.
     pub(super) frames: FrameRange,
     pub(super) size_bytes: u64,
     pub(super) downloads: Vec<Download>,
     /// Why the file has failed.
     pub(super) failure: Option<(Cause, String)>,
-    /// The frames in its range for which an image sequence has no file.
+    /// The frames in its range whose images an image sequence lacks.
     pub(super) gaps: Vec<u64>,
+    /// The original's metadata and tracks that a finished copy doesn't have.
+    pub(super) lost_metadata: Vec<String>,
+    /// The published movie to replace, because it is missing from the origin or damaged.
+    pub(super) lost: Option<GenerationId>,
 }
 
 /// One file to save, and where its bytes come from.
@@ -49,24 +54,45 @@ pub(crate) struct Download {
 }
 
 /// The state of each file of `plan`, in the same order.
-pub(super) async fn of_all(api: &Api, plan: &Plan) -> Result<Vec<Progress>, Error> {
+pub(super) async fn of_all(
+    api: &Api,
+    request: &NewPull,
+    plan: &Plan,
+) -> Result<Vec<Progress>, Error> {
     let lookups = plan.files.iter();
     let lookups: Vec<_> = lookups
-        .map(|file| of_file(api, file, plan.preset.as_ref()))
+        .map(|file| of_file(api, request, file, plan.preset.as_ref()))
         .collect();
     stream::iter(lookups).buffered(PARALLEL).try_collect().await
 }
 
-async fn of_file(api: &Api, file: &File, preset: Option<&Preset>) -> Result<Progress, Error> {
+async fn of_file(
+    api: &Api,
+    request: &NewPull,
+    file: &File,
+    preset: Option<&Preset>,
+) -> Result<Progress, Error> {
     let mut progress = Progress {
         status: PullFileStatus::Ready,
         path: file.path.clone(),
-        frames: file.frames,
+        frames: file.whole_gops.unwrap_or(file.frames),
         size_bytes: 0,
         downloads: Vec::new(),
         failure: None,
         gaps: Vec::new(),
+        lost_metadata: Vec::new(),
+        lost: None,
     };
+    let mut paths = with_extensions(&file.path);
+    if let Some((path, why)) = paths.find_map(|it| request.failed_downloads.get_key_value(&it)) {
+        progress.path.clone_from(path);
+        progress.fail(
+            Cause::Failed,
+            format!("{path} could not be downloaded: {why}"),
+        );
+        return Ok(progress);
+    }
+
     let found = match &file.content {
         Content::Movie(generation) => {
             let generation = generation.as_deref();
@@ -85,6 +111,11 @@ async fn of_file(api: &Api, file: &File, preset: Option<&Preset>) -> Result<Prog
     };
 
     match found {
+        // Only the first request renders a file again, so that a broken origin can't cause a loop.
+        Ok(()) if progress.lost.is_some() && request.finished_files.is_some() => {
+            let reason = "The pulled file is missing from the origin, or damaged. Repeat the pull to render it again.";
+            progress.fail(Cause::Failed, reason.to_owned());
+        }
         Ok(()) => {}
         Err(error) if error.is_original_unavailable() => {
             let is_cold = api.catalog.read(|catalog| {
@@ -98,7 +129,9 @@ async fn of_file(api: &Api, file: &File, preset: Option<&Preset>) -> Result<Prog
             };
             progress.fail(cause, error.detail().to_owned());
         }
-        Err(error) => return Err(error),
+        // An outage concerns all files, and clients repeat the request.
+        Err(error) if error.status().is_server_error() => return Err(error),
+        Err(error) => progress.fail(Cause::Failed, error.detail().to_owned()),
     }
     if progress.status == PullFileStatus::Ready {
         progress.size_bytes = progress.downloads.iter().map(|it| it.size_bytes).sum();
@@ -132,7 +165,7 @@ impl Progress {
             "mov"
         };
         self.path = format!("{}.{extension}", file.path);
-        self.size_bytes = estimated_bytes(api, file, preset);
+        self.size_bytes = estimated_bytes(api, &file.video, self.frames, preset);
 
         let status = |it| api.catalog.read(|all| all.status_of_pulled_file(it));
         self.status = match generation.map(|generation| (generation, status(generation))) {
@@ -144,10 +177,15 @@ impl Progress {
                 return Ok(());
             }
             Some((generation, Status::Ready)) => {
-                let movie = PulledMovie::of(api, generation).await?;
+                let Some(movie) = PulledMovie::of(api, generation).await? else {
+                    self.status = PullFileStatus::Planned;
+                    self.lost = Some(generation.id);
+                    return check_sources(api, file).await;
+                };
                 movie.check_readable(api).await?;
                 self.path = format!("{}.{}", file.path, movie.extension());
                 self.frames = movie.frames;
+                self.lost_metadata.clone_from(&movie.lost_metadata);
                 self.downloads.push(Download {
                     path: self.path.clone(),
                     size_bytes: movie.size_bytes(),
@@ -163,17 +201,30 @@ impl Progress {
     }
 
     async fn find_frames(&mut self, api: &Api, file: &File) -> Result<(), Error> {
-        self.downloads = frames_of(api, file.video.id, file.frames, &file.path).await?;
+        (self.frames, self.downloads) =
+            frames_of(api, file.video.id, file.frames, &file.path).await?;
         Ok(())
     }
 
     /// A gap in an image sequence makes its file incomplete, also if an earlier pull has saved that,
     /// or if a movie has a held frame in its place.
     async fn find_gaps(&mut self, api: &Api, file: &File) -> Result<(), Error> {
-        if file.video.sequence().is_some() {
-            let frames = Frames::of(api, file.video.id).await?;
-            self.gaps = gaps(api, &frames, file.video.id, file.frames);
-        }
+        let Some(sequence) = file.video.sequence() else {
+            return Ok(());
+        };
+        let list = Frames::of(api, file.video.id).await?.list;
+        let missing = list.missing(sequence.expected_set().as_ref());
+        let first = first_number(api, file.video.id);
+
+        // A shot on twos holds a frame by design. It lacks an image only if that frame is missing.
+        let has_image = |index: u64| {
+            let number = first.saturating_add_unsigned(index);
+            let last_gap = missing[..missing.partition_point(|gap| gap.first <= number)].last();
+            let shown = list.up_to(number).last().filter(|it| it.has_file());
+            shown.is_some_and(|shown| last_gap.is_none_or(|gap| gap.first < shown.number))
+        };
+        let indexes = file.frames.start..file.frames.end;
+        self.gaps = indexes.filter(|index| !has_image(*index)).collect();
         Ok(())
     }
 
@@ -203,6 +254,7 @@ impl Progress {
     fn fail(&mut self, cause: Cause, reason: String) {
         self.status = PullFileStatus::Failed;
         self.failure = Some((cause, reason));
+        self.lost = None;
         self.downloads.clear();
         self.size_bytes = 0;
     }
@@ -217,17 +269,28 @@ impl Download {
             blake3: self.blake3.map(|hash| hash.to_string()),
         }
     }
+
+    /// Streams the file, and fails before its end if it has another size or hash than announced.
+    pub(super) async fn open(&self, api: &Api) -> Result<ByteStream, Error> {
+        let bytes = self.supply.open(api).await?;
+        Ok(verified(bytes, self.size_bytes, self.blake3))
+    }
 }
 
-/// The files of `range` of an image sequence, in `folder`.
+/// The files that `range` of an image sequence shows, in `folder`, and their range. It starts earlier
+/// if the first frame holds a previous one, as in a shot on twos.
 pub(crate) async fn frames_of(
     api: &Api,
     video: VideoId,
-    range: FrameRange,
+    mut range: FrameRange,
     folder: &str,
-) -> Result<Vec<Download>, Error> {
+) -> Result<(FrameRange, Vec<Download>), Error> {
     let frames = Frames::readable(api, video).await?;
     let first = first_number(api, video);
+    let start = first.saturating_add_unsigned(range.start);
+    if let Some(shown) = frames.list.up_to(start).last() {
+        range.start = range.start.saturating_sub(start.abs_diff(shown.number));
+    }
 
     let numbers = (range.start..range.end).map(|index| first.saturating_add_unsigned(index));
     let files = numbers.filter_map(|number| frames.list.get(number).filter(|it| it.has_file()));
@@ -240,18 +303,7 @@ pub(crate) async fn frames_of(
         blake3: frame.hash,
         supply: Supply::Frame(video, frames.clone(), *frame),
     });
-    Ok(downloads.collect())
-}
-
-fn gaps(api: &Api, frames: &Frames, video: VideoId, range: FrameRange) -> Vec<u64> {
-    let first = first_number(api, video);
-    let has_file = |index: &u64| {
-        let frame = frames.list.get(first.saturating_add_unsigned(*index));
-        frame.is_some_and(Frame::has_file)
-    };
-    (range.start..range.end)
-        .filter(|it| !has_file(it))
-        .collect()
+    Ok((range, downloads.collect()))
 }
 
 /// The number of the frame at index 0.
@@ -278,15 +330,15 @@ async fn check_sources(api: &Api, file: &File) -> Result<(), Error> {
     Ok(())
 }
 
-fn estimated_bytes(api: &Api, file: &File, preset: Option<&Preset>) -> u64 {
-    let Some(probe) = file.video.probe.as_deref() else {
+fn estimated_bytes(api: &Api, video: &Video, frames: FrameRange, preset: Option<&Preset>) -> u64 {
+    let Some(probe) = video.probe.as_deref() else {
         return 0;
     };
     let whole = match preset {
         Some(preset) => proxy_rule::size_bytes(preset, probe).unwrap_or(0),
-        None => api.catalog.read(|all| all.size_of_sources(&file.video)),
+        None => api.catalog.read(|all| all.size_of_sources(video)),
     };
 
-    let share = u128::from(whole) * u128::from(file.frames.len());
+    let share = u128::from(whole) * u128::from(frames.len());
     u64::try_from(share / u128::from(probe.video.frames.max(1))).unwrap_or(u64::MAX)
 }

@@ -58,6 +58,24 @@ pub(super) fn merge(
     files
 }
 
+/// Estimates the whole GOPs around `frames`, in a video of `length` frames. Only the worker knows
+/// the leading frames of open GOPs, and the keyframes that a long video doesn't list.
+pub(super) fn whole_gops(frames: FrameRange, keyframes: &Keyframes, length: u64) -> FrameRange {
+    let listed = || keyframes.frames.iter().map(|key| u64::from(*key));
+    let gap = keyframes.longest_gap.max(1);
+    let keyframe_of = |frame: u64| {
+        let key = listed().take_while(|key| *key <= frame).last().unwrap_or(0);
+        frame - (frame - key) % gap
+    };
+
+    let next = listed().find(|key| *key >= frames.end).unwrap_or(length);
+    let end = next.min(keyframe_of(frames.end.saturating_sub(1)) + gap);
+    FrameRange {
+        start: keyframe_of(frames.start),
+        end: end.min(length).max(frames.end),
+    }
+}
+
 /// Whether the frame `earlier` can be in the GOP of the frame `later`.
 fn share_a_gop(keyframes: &Keyframes, earlier: u64, later: u64) -> bool {
     let is_between = |key: &u32| (earlier + 1..=later).contains(&u64::from(*key));
@@ -110,6 +128,31 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn the_estimate_is_exact_for_listed_or_evenly_spaced_keyframes(
+            gops in prop_oneof![
+                prop::collection::vec(1..40_u32, 1..20),
+                (1..40_u32, 500..1500_usize).prop_map(|(gop, count)| vec![gop; count]),
+            ],
+            (one, other) in any::<(u64, u64)>(),
+        ) {
+            let ends = gops.iter().scan(0, |end, gop| {
+                *end += gop;
+                Some(*end)
+            });
+            let mut keys: Vec<u32> = [0].into_iter().chain(ends).collect();
+            let bounds: Vec<u64> = keys.iter().map(|key| u64::from(*key)).collect();
+            let length = u64::from(keys.pop().unwrap());
+            let (one, other) = (one % length, other % length);
+            let frames = FrameRange { start: one.min(other), end: one.max(other) + 1 };
+
+            let expected = FrameRange {
+                start: *bounds.iter().rfind(|key| **key <= frames.start).unwrap(),
+                end: *bounds.iter().find(|key| **key >= frames.end).unwrap(),
+            };
+            prop_assert_eq!(whole_gops(frames, &Keyframes::of(keys, length), length), expected);
+        }
+
         #[test]
         fn every_event_is_in_one_file_and_no_files_overlap(
             ranges in prop::collection::vec((0..200_u64, 1..30_u64), 1..12),

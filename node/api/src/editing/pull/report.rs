@@ -180,7 +180,7 @@ impl Report {
             event.name.clone().unwrap_or_default(),
             body.source.clone(),
             card.to_owned(),
-            probe.and_then(|it| it.reel.clone()).unwrap_or_default(),
+            file.reel.clone().unwrap_or_default(),
             start.unwrap_or_else(|| position_of(event.frames.start)),
             end.unwrap_or_else(|| position_of(event.frames.end)),
             head.to_string(),
@@ -253,7 +253,9 @@ fn file_body(
     let format = match (kind, preset) {
         _ if is_unreadable || is_still => None,
         (PullFileKind::Movie, Some(preset)) => view::format::of_range(video, preset),
-        (PullFileKind::Movie, None) => view::format::of_pulled_movie(video),
+        (PullFileKind::Movie, None) => {
+            view::format::of_pulled_movie(video, &progress.lost_metadata)
+        }
         (PullFileKind::Frames | PullFileKind::Original, _) => view::format::of_original(video),
     };
     let reason = match file.content {
@@ -264,6 +266,8 @@ fn file_body(
         )),
         _ => None,
     };
+    let clock = video.probe.as_deref().and_then(Clock::of);
+    let timecode = |frame: u64| clock.map(|clock| clock.at(frame).to_string());
 
     PullFile {
         path: progress.path.clone(),
@@ -273,6 +277,9 @@ fn file_body(
         source: video.filename.clone(),
         in_frame: progress.frames.start,
         out_frame: progress.frames.end,
+        in_timecode: timecode(progress.frames.start),
+        out_timecode: timecode(progress.frames.end),
+        has_whole_gops: file.whole_gops.is_some(),
         fingerprint: file.fingerprint.clone(),
         reason,
         format,

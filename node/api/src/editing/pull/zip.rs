@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use api_types::editing::pull::NewPull;
+use api_types::editing::pull::{LIST_NAME, NewPull, UNVERIFIED_PATTERNS};
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::response::Response;
@@ -20,7 +20,7 @@ use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use super::events::Cut;
-use super::names::{CHECKSUM_FOLDER, LIST_NAME};
+use super::names::CHECKSUM_FOLDER;
 use super::progress::Download;
 use super::{Snapshot, invalid};
 use crate::access::permissions::Access;
@@ -48,7 +48,8 @@ pub(crate) struct PullZipForm {
 /// Download a pull as a ZIP archive
 ///
 /// Request the pull with `POST /api/v1/pulls` first, and wait until it has finished. The archive
-/// also has the pull list and an ASC MHL history. An interrupted download starts over.
+/// also has the pull list and an ASC MHL history. An interrupted download starts over. The node
+/// interrupts it if a file doesn't match its hash.
 #[utoipa::path(post, path = "/api/v1/pulls/zip", tag = "clips", operation_id = "download_pull_zip",
     request_body(content = PullZipForm, content_type = "application/x-www-form-urlencoded"),
     responses(
@@ -145,13 +146,14 @@ impl Archive {
             .collect();
 
         let hashed_at = self.at.to_string();
-        let checksums = mhl::write(&NewChecksumFile {
+        let checksums = NewChecksumFile {
             files: &files,
             known: &[],
             hashed_at: &hashed_at,
             host: &self.host,
             version: env!("CARGO_PKG_VERSION"),
-        });
+        };
+        let checksums = mhl::write_ignoring(&checksums, UNVERIFIED_PATTERNS);
         let time = hashed_at.split(['.', 'Z']).next().unwrap_or_default();
         let name = format!("0001_pull_{}Z.mhl", time.replace('T', "_").replace(':', ""));
         let mut c4 = Hasher::new(Algorithm::C4);
@@ -199,7 +201,7 @@ impl Contents for Archive {
                 }
             };
 
-            let mut bytes = self.downloads[index].supply.open(&self.api).await?;
+            let mut bytes = self.downloads[index].open(&self.api).await?;
             let hashes = Arc::clone(&self.hashes);
             let hashed = async_stream::try_stream! {
                 let mut hasher = Hasher::new(ALGORITHM);

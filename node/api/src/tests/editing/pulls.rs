@@ -2,7 +2,7 @@
 
 use api_types::Page;
 use api_types::editing::format::OutputChoices;
-use api_types::editing::pull::{Pull, PullFileKind, PullFileStatus};
+use api_types::editing::pull::{Pull, PullFileKind, PullFileStatus, UNVERIFIED_PATTERNS};
 use api_types::editing::subclip::{Subclip, SubclipStatus};
 use api_types::library::trash::AuditEntry;
 use base64::Engine as _;
@@ -11,6 +11,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::AssignJob;
 use catalog::render::generation::Stage;
+use node_publish::fixture::PULLED;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::BlobHash;
 use protocol::media::Resolution;
@@ -21,9 +22,6 @@ use serde_json::{Value, json};
 use crate::tests::access::users::{secret, test_project, user};
 use crate::tests::library::zip_downloads::files;
 use crate::tests::*;
-
-/// What the fixture's stored bytes and its extents of [`ORIGINAL`] add up to.
-const PULLED: &[u8] = b"these234 are78 the bytes of clip";
 
 fn event(number: &str, video: VideoId, in_frame: u64, out_frame: u64) -> Value {
     json!({"event": number, "video_id": video, "in_frame": in_frame, "out_frame": out_frame})
@@ -107,16 +105,39 @@ impl Node {
     }
 
     async fn pull_zip(&self, request: &Value, more: &str) -> Answer {
-        let pull = percent_encoding::utf8_percent_encode(
-            &request.to_string(),
-            percent_encoding::NON_ALPHANUMERIC,
-        )
-        .to_string();
-        let form = [("content-type", "application/x-www-form-urlencoded")];
-        let body = format!("pull={pull}{more}");
-        self.call(Method::POST, "/api/v1/pulls/zip", &form, &body)
-            .await
+        self.send(zip_request(request, more)).await
     }
+
+    /// Whether the response to `request` succeeds, and has its whole body.
+    async fn completes(&self, request: Request<Body>) -> bool {
+        let response = self.router.clone().oneshot(request).await.unwrap();
+        response.status().is_success() && response.into_body().collect().await.is_ok()
+    }
+
+    /// Replaces or deletes the first object of a pulled file in the origin whose key ends like this.
+    async fn damage_pulled_file(&self, ending: &str, content: Option<&str>) {
+        let stored = self.api.edge.origin().list("pulls").await.unwrap();
+        let key = stored.keys().find(|key| key.ends_with(ending)).unwrap();
+        let path = self.data.path().join("origin").join(key);
+        match content {
+            Some(content) => std::fs::write(path, content).unwrap(),
+            None => std::fs::remove_file(path).unwrap(),
+        }
+    }
+}
+
+fn zip_request(pull: &Value, more: &str) -> Request<Body> {
+    let pull = pull.to_string();
+    let pull = percent_encoding::utf8_percent_encode(&pull, percent_encoding::NON_ALPHANUMERIC);
+    Request::post("/api/v1/pulls/zip")
+        .header("host", "localhost:8080")
+        .header("content-type", "application/x-www-form-urlencoded")
+        .body(Body::from(format!("pull={pull}{more}")))
+        .unwrap()
+}
+
+fn statuses(pull: &Pull) -> Vec<PullFileStatus> {
+    pull.files.iter().map(|file| file.status).collect()
 }
 
 #[tokio::test]
@@ -162,7 +183,7 @@ async fn a_cut_is_merged_queued_and_put_together_from_its_original() {
     let list = ready.list_csv.unwrap();
     assert_eq!(
         list.lines().nth(1).unwrap(),
-        "001,,A001.mxf,,,01:00:00;02,01:00:00;10,2,4,A001_01000000.mp4,01:00:00;00,01:00:00;24,\"DNxHR HQX, 10-bit 4:2:2\",ok,"
+        "001,,A001.mxf,,A001,01:00:00;02,01:00:00;10,2,4,A001_01000000.mp4,01:00:00;00,01:00:00;24,\"DNxHR HQX, 10-bit 4:2:2\",ok,"
     );
 
     let download = &ready.files[0].downloads[0];
@@ -192,6 +213,150 @@ async fn a_cut_is_merged_queued_and_put_together_from_its_original() {
     let mut hasher = media::checksum::Hasher::new(media::checksum::Algorithm::Xxh64);
     hasher.update(PULLED);
     assert_eq!(checksums[1].best().unwrap().1, hasher.text());
+    assert!(String::from_utf8_lossy(&found[3].1).contains("<pattern>pull list*.csv</pattern>"));
+}
+
+#[test]
+fn the_python_client_leaves_the_same_files_unverified() {
+    let client = include_str!("../../../../../clients/python/src/reelmesh/pull_folder.py");
+    assert!(client.contains(&format!("IGNORED = {UNVERIFIED_PATTERNS:?}")));
+}
+
+#[tokio::test]
+async fn a_lost_manifest_fails_only_its_file_until_the_pull_is_repeated() {
+    use PullFileStatus::{Failed, Queued, Ready};
+
+    for content in [None, Some(r#"{"unit":"#)] {
+        let node = Node::new().await;
+        let video = node.source("A001.mxf", dnxhr()).await;
+        let events = [event("001", video, 0, 5), event("002", video, 30, 35)];
+        let request = json!({"events": events});
+        node.pull(&request).await;
+        node.finish_files(video).await;
+        node.damage_pulled_file(".json", content).await;
+
+        let poll = json!({"events": events, "finished_files": 0});
+        let polled = node.pull(&poll).await;
+        assert_eq!(statuses(&polled), [Failed, Ready], "{content:?}");
+        assert_eq!(polled.missing[0].cause, "failed");
+
+        assert_eq!(statuses(&node.pull(&request).await), [Queued, Ready]);
+        node.finish_files(video).await;
+        assert_eq!(statuses(&node.pull(&poll).await), [Ready, Ready]);
+    }
+}
+
+#[tokio::test]
+async fn a_damaged_file_is_never_delivered_and_is_rendered_again() {
+    let contents = [None, Some("these"), Some("THESE are the bytes of clip")];
+    for preset in [None, Some("prores-hq")] {
+        let node = Node::new().await;
+        let video = node.source("A001.mxf", dnxhr()).await;
+
+        for (content, is_zip) in contents
+            .into_iter()
+            .flat_map(|it| [(it, true), (it, false)])
+        {
+            let request = json!({"events": [event("001", video, 0, 5)], "preset": preset});
+            let case = format!("{preset:?}, {content:?}, {is_zip}");
+            let queued = statuses(&node.pull(&request).await);
+            assert_eq!(queued, [PullFileStatus::Queued], "before {case}");
+            // The previous case's file is retired, but may not have been deleted yet.
+            let origin = node.api.edge.origin();
+            let retired = origin.list("pulls").await.unwrap();
+            origin.delete_all(retired.into_keys()).await.unwrap();
+            node.finish_files(video).await;
+            node.damage_pulled_file(".mp4", content).await;
+
+            let pull = node.pull(&request).await;
+            let download = if is_zip {
+                zip_request(&request, "")
+            } else {
+                let get = Request::get(&pull.files[0].downloads[0].url);
+                let get = get.header("host", "localhost:8080");
+                get.body(Body::empty()).unwrap()
+            };
+            assert!(!node.completes(download).await, "{case}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_zip_is_not_completed_with_the_frames_of_a_damaged_original() {
+    let node = Node::new().await;
+    let video = node.source("A001.mxf", dnxhr()).await;
+    let request = json!({"events": [event("001", video, 0, 5)]});
+    node.pull(&request).await;
+    node.finish_files(video).await;
+    assert!(node.completes(zip_request(&request, "")).await);
+
+    let original = node.api.blobs.path(&BlobHash::of(ORIGINAL));
+    std::fs::remove_file(&original).unwrap();
+    std::fs::write(&original, "9876543210").unwrap();
+    assert!(!node.completes(zip_request(&request, "")).await);
+}
+
+#[tokio::test]
+async fn a_failed_download_is_missing_in_the_pull_list() {
+    let node = Node::new().await;
+    let video = node.source("A001.mxf", dnxhr()).await;
+    let mut request = json!({"events": [event("001", video, 0, 5), event("002", video, 30, 35)]});
+    node.pull(&request).await;
+    node.finish_files(video).await;
+
+    request["failed_downloads"] = json!({"A001_01000000.mp4": "it broke off"});
+    let pull = node.pull(&request).await;
+
+    assert_eq!((pull.missing.len(), pull.events.len()), (1, 1));
+    assert_eq!(
+        pull.list_csv.unwrap().lines().nth(1).unwrap(),
+        "001,,A001.mxf,,,,,,,,,,,failed,A001_01000000.mp4 could not be downloaded: it broke off"
+    );
+}
+
+#[tokio::test]
+async fn the_plan_of_a_long_gop_copy_has_its_whole_gops() {
+    let node = Node::new().await;
+    let mut probe = fixture::probe();
+    probe.video.random_access = true;
+    probe.found.keyframes = Keyframes::of(vec![0, 25, 50], 60);
+    let video = node.source("A001.mov", probe).await;
+
+    for ((start, end), preset, expected) in [
+        ((12, 30), None, (0, 50, true)),
+        ((51, 52), None, (50, 60, true)),
+        ((0, 60), None, (0, 60, false)),
+        ((12, 30), Some("prores-hq"), (12, 30, false)),
+    ] {
+        let events = [event("001", video, start, end)];
+        let request = json!({"events": events, "preset": preset, "dry_run": true});
+        let file = node.pull(&request).await.files.remove(0);
+        assert_eq!(
+            (file.in_frame, file.out_frame, file.has_whole_gops),
+            expected
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_poll_of_a_large_pull_waits_for_several_files() {
+    let node = Node::new().await;
+    let mut probe = dnxhr();
+    probe.video.frames = 66;
+    let video = node.source("A001.mxf", probe).await;
+    let events = (0..33).map(|index| event("001", video, 2 * index, 2 * index + 1));
+    let mut request = json!({"events": events.collect::<Vec<_>>()});
+    node.pull(&request).await;
+    request["finished_files"] = 0.into();
+
+    for (finished, is_held) in [(1, true), (2, false)] {
+        node.fail_job_of(video, FailureCode::Cancelled).await;
+        tokio::time::pause();
+        let began = tokio::time::Instant::now();
+        assert_eq!(node.pull(&request).await.finished_files, finished);
+        assert_eq!(began.elapsed().as_secs() >= 10, is_held);
+        tokio::time::resume();
+    }
 }
 
 #[tokio::test]
@@ -303,7 +468,7 @@ async fn an_event_that_outlasts_its_video_gets_the_other_frames() {
 }
 
 #[tokio::test]
-async fn an_event_that_names_an_uploaded_proxy_gets_the_original() {
+async fn only_a_timeline_that_names_an_uploaded_proxy_gets_the_original() {
     let node = Node::new().await;
     let original = node.source("A001.mxf", dnxhr()).await;
     let mut probe = fixture::probe();
@@ -311,7 +476,7 @@ async fn an_event_that_names_an_uploaded_proxy_gets_the_original() {
         width: 960,
         height: 540,
     };
-    fixture::probed_as(&node.catalog, 2, "A001.mov", b"proxy", probe).await;
+    let (proxy, _) = fixture::probed_as(&node.catalog, 2, "A001.mov", b"proxy", probe).await;
 
     let pull = node
         .pull_event("A001.mov", "01:00:00;10", "01:00:00;20")
@@ -322,6 +487,25 @@ async fn an_event_that_names_an_uploaded_proxy_gets_the_original() {
 
     let short = node.pull_event("A001.mov", "01:00:01;10", "01:00:02;05");
     assert_eq!(short.await.files[0].video_id, original);
+
+    let (path, range) = (
+        format!("/api/v1/videos/{proxy}/clips"),
+        r#"{"in_frame":0,"out_frame":9}"#,
+    );
+    let subclip: Subclip = node.json(Method::POST, &path, range).await.json();
+    let mut named = event("001", proxy, 0, 9);
+    named["media"] = "A001.mov".into();
+    for (request, expected) in [
+        (json!({"events": [named]}), original),
+        (json!({"events": [event("001", proxy, 0, 9)]}), proxy),
+        (json!({"subclips": [subclip.id]}), proxy),
+    ] {
+        assert_eq!(
+            node.pull(&request).await.files[0].video_id,
+            expected,
+            "{request}"
+        );
+    }
 }
 
 #[tokio::test]
@@ -613,6 +797,44 @@ async fn a_sequence_gives_its_original_frames_and_reports_those_it_lacks() {
         b"frame 1002, take 1".to_vec(),
     );
     assert_eq!(files(&archive.body)[1..], [frame]);
+}
+
+#[tokio::test]
+async fn a_shot_on_twos_is_complete_with_the_frames_that_it_holds() {
+    let node = Node::new().await;
+    let video = node.empty_shot("/renders").await;
+    let numbers = (1001..=1089).step_by(2).filter(|number| *number != 1041);
+    node.add_frames(video, numbers, 1).await;
+    node.play_shot(video, |_| {}).await;
+
+    for ((first, last), numbers, is_complete) in [
+        ((1003, 1006), &["1003", "1005"][..], true),
+        ((1004, 1007), &["1003", "1005", "1007"], true),
+        ((1040, 1040), &["1039"], true),
+        ((1039, 1041), &["1039"], false),
+        ((1042, 1043), &["1039", "1043"], false),
+        ((1043, 1044), &["1043"], true),
+    ] {
+        let events = [event("001", video, first - 1001, last - 1000)];
+        let pull = node.pull(&json!({"events": events})).await;
+        let downloads = pull.files[0].downloads.iter();
+        let found: Vec<_> = downloads
+            .filter_map(|it| it.path.rsplit('.').nth(1))
+            .collect();
+        assert_eq!(
+            (&found[..], pull.missing.is_empty()),
+            (numbers, is_complete)
+        );
+        assert_eq!((pull.files[0].in_frame + 1001).to_string(), numbers[0]);
+    }
+
+    let events = [event("001", video, 10, 20)];
+    for preset in [None, Some("prores-hq")] {
+        let request = json!({"events": events, "handles": 5, "preset": preset});
+        let pull = node.pull(&request).await;
+        let handles = (pull.events[0].head_handle, pull.events[0].tail_handle);
+        assert_eq!((handles, pull.missing.len()), ((5, 5), 0));
+    }
 }
 
 #[tokio::test]

@@ -49,6 +49,12 @@ impl Node {
         let video = self.empty_shot(folder).await;
         self.add_frames(video, (1001..=1010).chain(1013..=1090), 1)
             .await;
+        self.play_shot(video, change).await;
+        video
+    }
+
+    /// Analyses and renders a sequence that starts at 1001.
+    pub(crate) async fn play_shot(&self, video: VideoId, change: fn(&mut Header)) {
         let space = ColourSpace::LinearRec709;
         let mut probe = ProbeBuilder::new(1920, 1036, 1).build();
         probe.found.sequence = Some(Box::new(SequenceProbe {
@@ -69,7 +75,6 @@ impl Node {
         change(&mut probe.found.sequence.as_mut().expect("just set").header);
         fixture::finish_probe(&self.catalog, video, probe).await;
         self.play(video).await;
-        video
     }
 
     /// Uploads a pack and lists its frames.
