@@ -11,6 +11,7 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import { join, parse } from "node:path";
+import { fetchJson } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
 import { sha256 } from "../support/files.mjs";
 import { TestNode } from "../support/node.mjs";
@@ -146,6 +147,7 @@ for (const { path, reel, extension, isLongGop } of USED_SOURCES) {
   const [file, original, [firstNeeded, lastNeeded]] = [pulledOf(reel), originalOf(reel), neededRange(reel)];
   assert.match(file.path, new RegExp(`/${parse(path).name}_\\d{8}${extension ? "" : "\\.mov"}$`));
   assert.deepEqual(file.format, original.format, file.path);
+  assert.match(first.stdout, new RegExp(`^${parse(file.path).base} +${file.hashes.length} `, "m"));
 
   const readings = isLongGop ? [file, await readMedia(file.path, ["-ignore_editlist", "1"])] : [file];
   for (const reading of readings) {
@@ -185,7 +187,13 @@ for (const [index, row] of rows.entries()) {
   assert.ok(row.Format && row.Status, `event ${row.Event} has a format and a status`);
 }
 await verifyChecksums(folder);
-console.log("ok: the pull list describes the files, and `ascmhl` verifies them");
+
+const form = { pull: JSON.stringify({ timeline: readFileSync(timelines.edl, "base64"), handles: HANDLES }) };
+const archive = await fetch(`${node.url}/api/v1/pulls/zip`, { method: "POST", body: new URLSearchParams(form) });
+writeFileSync(join(work, "pull.zip"), Buffer.from(await archive.arrayBuffer()));
+await run("python3", ["-m", "zipfile", "--extract", join(work, "pull.zip"), join(work, "Unpacked")]);
+await verifyChecksums(join(work, "Unpacked"));
+console.log("ok: the pull list describes the files, and `ascmhl` verifies the folder and the ZIP archive");
 
 // Other timeline formats
 
@@ -267,6 +275,36 @@ assert.deepEqual(
   [event.source.reel, event.source.start + event.first - HANDLES, event.length + 2 * HANDLES, tracks.length, []],
 );
 console.log("ok: a preset encodes exactly the event and its handles");
+
+// Camera metadata
+
+const phone = join(media, "IMG_0001.mov");
+const tags = ["make=Example", "location=+48.8577+002.2950/"].flatMap((tag) => ["-metadata", tag]);
+await run("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc2=s=128x72:r=25:d=1", "-g", "5", ...tags, phone]);
+await run(program, ["upload", "--wait", phone, "--server", node.url]);
+const copied = join(work, "copied.mov");
+const create = ["subclips", "create", "IMG_0001.mov", "--in", "5", "--out", "15", "--mode", "original", "-o", copied];
+await run(program, [...create, "--server", node.url]);
+const [{ clip: subclip }] = (await fetchJson(`${node.url}/api/v1/clips`)).items;
+const link = await fetchJson(`${node.url}/api/v1/shares`, {
+  method: "POST",
+  headers: { "content-type": "application/json" },
+  body: JSON.stringify({
+    title: "Cut",
+    items: [{ clip: subclip.id }],
+    download: ["subclip"],
+    restrict_subclips: false,
+  }),
+});
+const shared = await fetch(`${node.url}${new URL(link.url).pathname}/files/subclip/${subclip.id}`);
+const ofGuest = join(work, "guest.mov");
+writeFileSync(ofGuest, Buffer.from(await shared.arrayBuffer()));
+const hasTags = (path) => ["Example", "48.8577"].map((text) => readFileSync(path).includes(text));
+assert.deepEqual(hasTags(copied), [true, true]);
+assert.deepEqual(hasTags(ofGuest), [false, false]);
+const [own, guests] = await Promise.all([readMedia(copied), readMedia(ofGuest)]);
+assert.deepEqual([own.reel, own.hashes.length, guests.hashes], ["IMG_0001", 10, own.hashes]);
+console.log("ok: a copy gets a reel and keeps its location, except for a guest");
 
 await node.remove();
 process.exit(0);

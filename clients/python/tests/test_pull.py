@@ -41,7 +41,7 @@ class Node:
         return {
             "files": files,
             "events": [],
-            "missing": self.missing,
+            "missing": self.missing + [{**UNMATCHED, "media": path} for path in body.get("failed_downloads", {})],
             "warnings": [],
             "finished_files": finished,
             "is_finished": finished >= len(files),
@@ -147,10 +147,12 @@ class PullTest(ScriptedTest):
         self.pull()
         self.assertEqual((len(self.node.downloads), self.media()["a.mov"]), (3, MOVIE))
 
-    def test_a_wrong_download_is_not_saved(self) -> None:
-        for self.node.has_hashes, content in [(True, MOVIE[::-1]), (False, MOVIE[1:])]:
-            self.node.faults = [respond(content)]
-            self.assertEqual((self.code_of(self.pull, reelmesh.Error), self.media()), ("download_damaged", {}))
+    def test_a_wrong_or_lost_download_fails_only_its_file(self) -> None:
+        faults = [(True, respond(MOVIE[::-1])), (False, respond(MOVIE[1:])), (True, problem(404, "not_found"))]
+        for self.node.has_hashes, fault in faults:
+            self.node.faults = [fault]
+            self.assertRaisesRegex(reelmesh.IncompletePullError, r"\(a\.mov\)", self.pull)
+            self.assertEqual(self.media(), FRAMES)
 
     def test_a_deleted_frame_is_fetched_again(self) -> None:
         self.pull()

@@ -178,7 +178,10 @@ class Proxy(Output):
 
 @dataclass(frozen=True)
 class PullFile(Output):
-    """A `movie` file, a folder of `frames`, or a folder with a whole `original`. `path` is relative to the pull."""
+    """A `movie` file, a folder of `frames`, or a folder with a whole `original`. `path` is relative to the pull.
+
+    In a dry run, the range of a file with whole GOPs is an estimate.
+    """
 
     path: str
     kind: str
@@ -190,6 +193,7 @@ class PullFile(Output):
     size_bytes: int
     reason: str | None = None
     """For a whole original, why the pull has it."""
+    has_whole_gops: bool = False
 
 
 @dataclass(frozen=True)

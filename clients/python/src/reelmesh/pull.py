@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from .errors import IncompletePullError, WaitTimeoutError
+from .errors import Error, IncompletePullError, WaitTimeoutError
 from .models import Pull
 from .pull_folder import PullFolder
 from .transport import Request, Transport, json_of, log
@@ -73,13 +73,24 @@ def _plan(http: Transport, body: Mapping[str, object], folder: PullFolder) -> tu
 
 def _save_files(http: Transport, request: Mapping[str, object], folder: PullFolder, timeout: float) -> Pull:
     pull = _send(http, request)
-    saved: set[str] = set()
+    attempted: set[str] = set()
+    failures: dict[str, str] = {}
     finished_files, deadline = -1, 0.0
     while True:
         for file in pull.files:
-            if file.status == "ready" and file.path not in saved:
-                folder.save(http, file)
-                saved.add(file.path)
+            if file.status == "ready" and file.path not in attempted:
+                attempted.add(file.path)
+                try:
+                    folder.save(http, file)
+                except Error as error:
+                    # These errors concern only this file.
+                    if error.status not in (404, 409) and error.code != "download_damaged":
+                        raise
+                    failures[file.path] = error.detail
+        if pull.is_finished and failures:
+            # The node lists their events as missing, also in the pull list.
+            progress = {"finished_files": pull.data["finished_files"], "failed_downloads": failures}
+            return _send(http, {**request, **progress, "dry_run": True})
         if pull.is_finished:
             return pull
 

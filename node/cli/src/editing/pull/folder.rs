@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use api_types::editing::pull::{ExistingPullFile, PullDownload, PullFile};
+use api_types::editing::pull::{ExistingPullFile, PullDownload, PullFile, UNVERIFIED_PATTERNS};
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
@@ -13,13 +13,10 @@ use crate::output::mirror::{CHECKSUMS, Expected, Layout, Mirror, Presence};
 
 const STATE: &str = ".reelmesh-pull";
 
-pub(super) const LIST: &str = "pull list.csv";
-
 pub(super) const LAYOUT: Layout = Layout {
     state: STATE,
     title: "pull",
-    // The pull list changes with every recut, which would fail a verification.
-    ignored: &[".DS_Store", CHECKSUMS, "ascmhl/", STATE, "pull list*.csv"],
+    ignored: UNVERIFIED_PATTERNS,
 };
 
 /// A file of a pull. It is stored before its first download, so that a later run recognises even a
@@ -202,10 +199,8 @@ mod tests {
         let paths: Vec<&str> = contents.existing.iter().map(|it| &*it.path).collect();
         assert_eq!(paths, existing);
         assert_eq!(contents.taken_paths, taken);
-        assert_eq!(
-            contents.changed_paths == ["changed"],
-            taken.contains(&"changed")
-        );
+        let changed = taken.iter().copied().filter(|path| *path == "changed");
+        assert_eq!(contents.changed_paths, changed.collect::<Vec<_>>());
     }
 
     #[tokio::test]

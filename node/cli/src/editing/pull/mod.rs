@@ -86,7 +86,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     // The first request is not retried, so that a wrong address fails at once.
     let mut pull = Box::pin(client.post_and_wait::<Pull>(ROUTE, &request)).await?;
     let mut report = Report::new(shared);
-    report.plan(&pull);
+    report.plan(&pull, args.dry_run);
     for path in &contents.changed_paths {
         report.changed(path);
     }

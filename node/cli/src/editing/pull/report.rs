@@ -1,6 +1,6 @@
 //! Reports the plan of a pull, what was downloaded, and the events that are missing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use api_types::editing::pull::{
@@ -21,8 +21,6 @@ pub(super) struct Report {
     originals: BTreeSet<String>,
     /// The warnings that have been printed.
     warnings: BTreeSet<String>,
-    /// Why a file of the pull was not saved, by its path.
-    failures: BTreeMap<String, String>,
     /// Files that this run downloaded. Each frame of an image sequence counts.
     downloaded: u64,
     downloaded_bytes: u64,
@@ -37,21 +35,22 @@ impl Report {
             list: None,
             originals: BTreeSet::new(),
             warnings: BTreeSet::new(),
-            failures: BTreeMap::new(),
             downloaded: 0,
             downloaded_bytes: 0,
             unverified: 0,
         }
     }
 
-    /// Prints the whole originals, the files and the warnings of the first response.
-    pub(super) fn plan(&mut self, pull: &Pull) {
+    /// Prints the whole originals, the totals and the warnings of the first response. Only a dry run
+    /// lists the files now, because their ranges can change until they are ready.
+    pub(super) fn plan(&mut self, pull: &Pull, is_dry_run: bool) {
         self.announce_originals(pull);
+        if is_dry_run {
+            self.print_files(pull);
+        }
         if self.bars.is_json() {
             self.bars.event("plan", crate::json!({ "pull": pull }));
         } else if !pull.files.is_empty() {
-            let rows: Vec<_> = pull.files.iter().map(row).collect();
-            table::print(["FILE", "FRAMES", "SIZE", "FORMAT"], &rows);
             self.print(&totals(pull));
         }
         self.warn(pull);
@@ -76,42 +75,20 @@ impl Report {
         self.unverified += u64::from(download.blake3.is_none());
     }
 
-    /// Records why the file at `path` was not saved. The first reason counts.
-    pub(super) fn fail(&mut self, path: &str, reason: &str) {
-        let failure = self.failures.entry(path.to_owned());
-        failure.or_insert_with(|| reason.to_owned());
-    }
-
-    /// The events that the node lists as missing, and those of the files that were not saved.
-    pub(super) fn missing(&self, pull: &Pull) -> Vec<MissingEvent> {
-        let unsaved = pull.events.iter().filter_map(|event| {
-            let reason = self.failures.get(&event.path)?;
-            Some(MissingEvent {
-                event: event.event.clone(),
-                media: event.source.clone(),
-                start: None,
-                end: None,
-                cause: "failed".to_owned(),
-                reason: format!("{} could not be downloaded: {reason}", event.path),
-            })
-        });
-        pull.missing.iter().cloned().chain(unsaved).collect()
-    }
-
-    /// Prints the totals and the missing events. A dry run has no `folder`.
+    /// Prints the saved files and the missing events. A dry run has no `folder`.
     pub(super) fn finish(&self, pull: &Pull, folder: Option<&Path>, missing: &mut Missing) {
         match folder {
-            Some(folder) => self.print_saved(folder),
+            Some(folder) => self.print_saved(pull, folder),
             None => self.print("This was a dry run, so nothing was written."),
         }
 
-        for event in self.missing(pull) {
+        for event in &pull.missing {
             let fields =
                 json!({ "number": event.event, "media": event.media, "cause": event.cause });
-            missing.add_with(&event_name(&event), &event.reason, fields);
+            missing.add_with(&event_name(event), &event.reason, fields);
         }
 
-        let summary = json!({
+        let summary = crate::json!({
             "complete": missing.count() == 0,
             "dry_run": folder.is_none(),
             "files": pull.files.len(),
@@ -121,6 +98,7 @@ impl Report {
             "unverified": self.unverified,
             "missing": missing.count(),
             "list": self.list,
+            "pull": pull,
         });
         self.bars.event("summary", summary);
     }
@@ -160,7 +138,15 @@ impl Report {
         }
     }
 
-    fn print_saved(&self, folder: &Path) {
+    fn print_files(&self, pull: &Pull) {
+        if !self.bars.is_json() && !pull.files.is_empty() {
+            let rows: Vec<_> = pull.files.iter().map(row).collect();
+            table::print(["FILE", "FRAMES", "SIZE", "FORMAT"], &rows);
+        }
+    }
+
+    fn print_saved(&self, pull: &Pull, folder: &Path) {
+        self.print_files(pull);
         self.print(&format!(
             "Downloaded {} ({}) to {}.",
             table::count(self.downloaded, "file"),
@@ -191,9 +177,14 @@ fn row(file: &PullFile) -> [String; 4] {
         PullFileStatus::Failed => "failed".to_owned(),
         _ => table::bytes(file.size_bytes),
     };
-    let frames = match file.kind {
-        PullFileKind::Original => "all".to_owned(),
-        _ => file.out_frame.saturating_sub(file.in_frame).to_string(),
+    let count = file.out_frame.saturating_sub(file.in_frame);
+    let frames = match (file.kind, file.status) {
+        (_, PullFileStatus::Failed) => String::new(),
+        (PullFileKind::Original, _) => "all".to_owned(),
+        (_, status) if file.has_whole_gops && status != PullFileStatus::Ready => {
+            format!("about {count}")
+        }
+        _ => count.to_string(),
     };
     let format = file.format.as_ref();
     let format = format.map_or_else(String::new, |format| format.description.clone());
@@ -272,25 +263,11 @@ mod tests {
     }
 
     #[test]
-    fn each_event_of_a_failed_download_is_missing() {
-        let mut report = Report::new(&Shared {
-            json: true,
-            to: None,
-            usual: String::new(),
-            api_token: None,
-        });
-        report.fail("a.mov", "it broke off");
-        report.fail("replaced.mov", "it has expired");
-
-        let line = |event: &MissingEvent| format!("{}: {}", event_name(event), event.reason);
-        let lines: Vec<String> = report.missing(&pull()).iter().map(line).collect();
-        assert_eq!(
-            lines,
-            [
-                "event 004 (B002): No match.",
-                "event 001 (A001.mxf): a.mov could not be downloaded: it broke off",
-                "event 002 (A001.mxf): a.mov could not be downloaded: it broke off",
-            ]
-        );
+    fn the_frames_of_whole_gops_are_an_estimate_until_they_are_copied() {
+        let mut file = pull().files.remove(0);
+        file.has_whole_gops = true;
+        assert_eq!(row(&file)[1], "about 50");
+        file.status = PullFileStatus::Ready;
+        assert_eq!(row(&file)[1], "50");
     }
 }

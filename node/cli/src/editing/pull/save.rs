@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use api_types::editing::pull::{NewPull, Pull, PullDownload, PullFileStatus};
+use api_types::editing::pull::{LIST_NAME, NewPull, Pull, PullDownload, PullFileStatus};
 use futures::future::{LocalBoxFuture, OptionFuture};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -13,7 +13,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
 use super::ROUTE;
-use super::folder::{LIST, Record, expected};
+use super::folder::{Record, expected};
 use super::report::Report;
 use crate::client::Client;
 use crate::client::transfer::{self, Failure, cannot_write};
@@ -45,6 +45,7 @@ pub(super) async fn all(
         report,
         records: BTreeMap::new(),
         queue: VecDeque::new(),
+        failures: BTreeMap::new(),
     };
     let downloaded = Box::pin(saver.download(client, request, pull)).await;
     saver.report.bars.finish();
@@ -54,6 +55,17 @@ pub(super) async fn all(
     let listed = Box::pin(saver.mirror.finish()).await;
     downloaded?;
     listed.map_err(|error| cannot_write(&error))?;
+
+    if !saver.failures.is_empty() {
+        // The node lists their events as missing, also in the pull list.
+        let request = NewPull {
+            failed_downloads: std::mem::take(&mut saver.failures),
+            finished_files: Some(pull.finished_files),
+            dry_run: true,
+            ..request.clone()
+        };
+        *pull = client.long_poll(ROUTE, &request).await?;
+    }
     let finished = Box::pin(saver.finish(pull)).await;
     finished.map_err(|error| cannot_write(&error))
 }
@@ -64,6 +76,8 @@ struct Saver<'a> {
     /// The files whose downloads have been queued, by their paths.
     records: BTreeMap<String, Record>,
     queue: VecDeque<Job>,
+    /// Why a file was not saved, by its path.
+    failures: BTreeMap<String, String>,
 }
 
 struct Job {
@@ -137,10 +151,13 @@ impl Saver<'_> {
                 continue;
             }
             if file.downloads.is_empty() {
-                self.report.fail(&file.path, "the node sent no download");
+                let reason = "the node sent no download".to_owned();
+                self.failures.insert(file.path.clone(), reason);
                 continue;
             }
 
+            // The node may have rendered a damaged file again.
+            self.failures.remove(&file.path);
             let stored = self.mirror.add_memo(&record);
             stored.map_err(|error| cannot_write(&error))?;
             for (index, download) in file.downloads.iter().enumerate() {
@@ -181,7 +198,9 @@ impl Saver<'_> {
         }
         match result {
             Ok(()) => {}
-            Err(Failure::Item(reason)) => self.report.fail(&job.file, &reason),
+            Err(Failure::Item(reason)) => {
+                self.failures.entry(job.file.clone()).or_insert(reason);
+            }
             Err(Failure::Fatal(error)) => return Err(error),
         }
         Ok(())
@@ -189,10 +208,10 @@ impl Saver<'_> {
 
     async fn finish(&mut self, pull: &Pull) -> io::Result<()> {
         if let Some(list) = &pull.list_csv {
-            let path = self.mirror.put("list", LIST, list.as_bytes()).await?;
+            let path = self.mirror.put("list", LIST_NAME, list.as_bytes()).await?;
             self.report.list = Some(path);
         }
-        if self.report.missing(pull).is_empty() {
+        if pull.missing.is_empty() {
             self.mirror.discard_partials()?;
         }
         self.mirror.finish().await
