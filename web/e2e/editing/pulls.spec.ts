@@ -79,5 +79,8 @@ test("pulls the selected subclips, selected videos and a marked range", async ({
   await expect(page.locator(".player-poster"), "a mark shows its frame").toHaveCount(0);
   await press(page, "Shift+ArrowRight", "i", "Shift+ArrowRight", "o");
   await button(page, "Pull…").click();
-  await expectText(page.getByRole("dialog", { name: "Pull A003_C012" }), "A003_C012_01000100.mov");
+  const ofRange = page.getByRole("dialog", { name: "Pull A003_C012" });
+  await expectText(ofRange, "A003_C012_01000100.mov");
+  await expectText(ofRange, /copied from keyframe to keyframe/);
+  await expect(ofRange.getByRole("cell", { name: /^about \d+$/ })).toBeVisible();
 });

@@ -33,9 +33,11 @@ interface PullContentsProps {
 
 export function PullContents({ pull, origin, hasStarted = false }: PullContentsProps) {
   const originals = pull.files.filter(({ reason }) => reason);
+  const hasWholeGops = pull.files.some(({ has_whole_gops }) => has_whole_gops);
+  const remarks = [...(origin.remarks ?? []), ...(hasWholeGops ? [PULL.wholeGops] : [])];
   return (
     <>
-      {origin.remarks?.[0] && <p className="hint">{origin.remarks.join(" ")}</p>}
+      {remarks[0] && <p className="hint">{remarks.join(" ")}</p>}
       <Part title={wordsFor(origin).missing} items={pull.missing} limit={NOTICES_SHOWN}>
         {(shown) => (
           <ul>
@@ -131,13 +133,26 @@ function Part<Item>({ title, items, limit, children }: PartProps<Item>) {
 }
 
 function columnsFor(hasStarted: boolean): Column<PullFile>[] {
-  const { file, format, size, status } = PULL.columns;
+  const { file, frames, format, size, status } = PULL.columns;
   const columns: Column<PullFile>[] = [
-    { name: file, cell: ({ path }) => <NameCell>{path}</NameCell> },
+    { name: file, cell: (row) => <NameCell detail={rangeOf(row)}>{row.path}</NameCell> },
+    { name: frames, kind: "number", cell: framesOf },
     { name: format, cell: (row) => row.format?.description },
     { name: size, kind: "number", cell: ({ size_bytes }) => bytes(size_bytes) },
   ];
   return hasStarted ? [...columns, { name: status, kind: "number", cell: statusChip }] : columns;
+}
+
+function rangeOf(file: PullFile) {
+  return file.in && file.status !== "failed" && `${file.in} – ${file.out}`;
+}
+
+function framesOf({ kind, status, in_frame, out_frame, has_whole_gops }: PullFile) {
+  if (status === "failed") return null;
+  if (kind === "original") return PULL.allFrames;
+
+  const frames = grouped(out_frame - in_frame);
+  return has_whole_gops && status !== "ready" ? PULL.aboutFrames(frames) : frames;
 }
 
 function statusChip({ status }: PullFile) {

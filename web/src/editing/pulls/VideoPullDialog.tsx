@@ -22,7 +22,7 @@ export default function VideoPullDialog({ name, videos, range = null, onClose }:
       name={name}
       video={withPresets.id}
       handles={range ? 0 : null}
-      isOfVideos
+      videos={videos.map(({ filename }) => filename)}
       remarks={[range ? PULL.markedRange : PULL.wholeVideos]}
       loadSource={async () => ({ events: videoEvents(videos, range) })}
       onClose={onClose}

@@ -7,20 +7,21 @@ import { PULL } from "./strings";
 export interface Origin {
   /** For a pull of subclips, their names in the order of the request. */
   subclips?: readonly string[];
-  isOfVideos?: boolean;
+  /** For a pull of videos, their names in the order of the request. */
+  videos?: readonly string[];
   /** Sentences about what the pull covers, such as the titles that an import skipped. */
   remarks?: readonly string[];
 }
 
-export const wordsFor = ({ subclips, isOfVideos }: Origin) =>
-  subclips ? PULL.subclips : isOfVideos ? PULL.videos : PULL;
+export const wordsFor = ({ subclips, videos }: Origin) =>
+  subclips ? PULL.subclips : videos ? PULL.videos : PULL;
 
-/** The node numbers subclips from 1. */
+/** The node numbers subclips from 1, and videos are numbered alike. */
 export function missingLabel(
   { event, media }: Pick<Pull["missing"][number], "event" | "media">,
-  { subclips, isOfVideos }: Origin,
+  { subclips, videos }: Origin,
 ): string {
-  if (isOfVideos) return media;
+  if (videos) return videos[Number(event) - 1] ?? media;
 
   const name = subclips?.[Number(event) - 1] ?? (event ? PULL.event(event) : PULL.unreadable);
   return [name, media].filter(Boolean).join(" · ");

@@ -25,7 +25,11 @@ export const PULL = texts("PULL", {
   incomplete: (number: number) => `This pull is incomplete. Missing events: ${grouped(number)}.`,
   warnings: (number: number) => count(number, "warning"),
   files: "Files",
-  columns: { file: "File", format: "Format", size: "Size", status: "Status" },
+  columns: { file: "File", frames: "Frames", format: "Format", size: "Size", status: "Status" },
+  allFrames: "All",
+  aboutFrames: (frames: string) => `about ${frames}`,
+  wholeGops:
+    "Long-GOP video is copied from keyframe to keyframe, so a file can start earlier and end later. For an exact range, choose another format.",
   states: {
     planned: "Planned",
     queued: "Queued",
@@ -54,7 +58,7 @@ export const PULL = texts("PULL", {
   refused: "The node refused the download. Check the updated pull, then download it again.",
   retryFailed: "Retry failed files",
   back: "Back",
-  markedRange: "This pull has only the marked range.",
+  markedRange: "This pull covers the marked range.",
   wholeVideos: "This pull has all frames. To pull fewer, mark a range in the player or import a timeline.",
   /** The texts that differ in a pull of videos. */
   videos: {

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { videoEvents } from "./videoEvents";
 
-const first = { id: "a", filename: "A001.mov", duration_frames: 200 };
-const second = { id: "b", filename: "A002.mov", duration_frames: 50 };
+const first = { id: "a", duration_frames: 200 };
+const second = { id: "b", duration_frames: 50 };
 
 test("whole videos are numbered in their order", () => {
   expect(videoEvents([first, second], null)).toEqual([
-    { event: "001", media: "A001.mov", video_id: "a", in_frame: 0, out_frame: 200 },
-    { event: "002", media: "A002.mov", video_id: "b", in_frame: 0, out_frame: 50 },
+    { event: "001", video_id: "a", in_frame: 0, out_frame: 200 },
+    { event: "002", video_id: "b", in_frame: 0, out_frame: 50 },
   ]);
 });
 

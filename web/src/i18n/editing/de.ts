@@ -319,7 +319,11 @@ export default {
     incomplete: (number) => `Dieser Pull ist unvollständig. Fehlende Events: ${grouped(number)}.`,
     warnings: (number) => n(number, "Warnung", "Warnungen"),
     files: "Dateien",
-    columns: { file: "Datei", format: "Format", size: "Größe", status: "Status" },
+    columns: { file: "Datei", frames: "Frames", format: "Format", size: "Größe", status: "Status" },
+    allFrames: "Alle",
+    aboutFrames: (frames) => `ca. ${frames}`,
+    wholeGops:
+      "Long-GOP-Video wird von Keyframe zu Keyframe kopiert, daher kann eine Datei früher beginnen und später enden. Wählen Sie für einen exakten Bereich ein anderes Format.",
     states: {
       planned: "Geplant",
       queued: QUEUED,
@@ -350,7 +354,7 @@ export default {
       "Der Knoten hat den Download abgelehnt. Prüfen Sie den aktualisierten Pull und laden Sie ihn erneut herunter.",
     retryFailed: "Fehlgeschlagene wiederholen",
     back: "Zurück",
-    markedRange: "Dieser Pull enthält nur den markierten Bereich.",
+    markedRange: "Dieser Pull deckt den markierten Bereich ab.",
     wholeVideos:
       "Dieser Pull enthält alle Frames. Für einen Ausschnitt markieren Sie im Player einen Bereich oder importieren Sie eine Timeline.",
     videos: {

@@ -300,7 +300,11 @@ export default {
     incomplete: (number) => `Cette extraction est incomplète. Plans manquants : ${grouped(number)}.`,
     warnings: (number) => n(number, "avertissement", "avertissements"),
     files: "Fichiers",
-    columns: { file: "Fichier", format: "Format", size: "Taille", status: "État" },
+    columns: { file: "Fichier", frames: "Images", format: "Format", size: "Taille", status: "État" },
+    allFrames: "Toutes",
+    aboutFrames: (frames) => `env. ${frames}`,
+    wholeGops:
+      "La vidéo Long GOP est copiée d’une image clé à l’autre, donc un fichier peut commencer plus tôt et finir plus tard. Pour une plage exacte, choisissez un autre format.",
     states: {
       planned: "Prévu",
       queued: QUEUED,
@@ -332,7 +336,7 @@ export default {
       "Le nœud a refusé le téléchargement. Vérifiez l’extraction actualisée, puis téléchargez-la à nouveau.",
     retryFailed: "Relancer les fichiers en échec",
     back: "Retour",
-    markedRange: "Cette extraction ne contient que la plage marquée.",
+    markedRange: "Cette extraction couvre la plage marquée.",
     wholeVideos:
       "Cette extraction contient toutes les images. Pour en extraire moins, marquez une plage dans le lecteur ou importez une timeline.",
     videos: {
