@@ -2,13 +2,13 @@
 
 use protocol::media::probe::Recording;
 
-use super::gps;
 use super::mp4::movie::Movie;
+use super::{gps, mxf};
 
 /// Maximum length of a name in characters.
 const NAME_MAX: usize = 100;
 /// Seconds from the MP4 epoch (1904) to the Unix epoch (1970).
-const MOVIE_EPOCH: i64 = 2_082_844_800;
+pub(crate) const MOVIE_EPOCH: i64 = 2_082_844_800;
 /// The earliest plausible recording year. An earlier date means that the camera's clock was not
 /// set.
 const FIRST_YEAR: i16 = 1996;
@@ -68,6 +68,38 @@ pub fn of(movie: &Movie<'_>, xml: &str) -> Recording {
             movie.text_of(&format!("com.{maker}.camera.ColorGammaSxS"))
         }),
     }
+}
+
+/// Reads the creation time in the header metadata of an MXF file, and the device or program that
+/// wrote the file (SMPTE ST 377-1, A.3). The keys are those that `FFmpeg` shows for them.
+pub(crate) fn of_mxf(head: &[u8]) -> (Option<String>, Vec<(&'static str, String)>) {
+    const IDENTIFICATION: u8 = 0x30;
+    const CREATION_DATE: u16 = 0x4405;
+    const KEYS: [(u16, &str); 3] = [
+        (0x3c01, "company_name"),
+        (0x3c02, "product_name"),
+        (0x3c04, "product_version"),
+    ];
+
+    let first = |kind: u8| {
+        let mut packets = mxf::header_packets(head)?;
+        let found = packets.find(|(key, _)| key.starts_with(&mxf::METADATA) && key[14] == kind);
+        Some(mxf::Set::parse(kind, found?.1))
+    };
+    let created = first(mxf::MATERIAL_PACKAGE).and_then(|package| {
+        let [high, low, month, day, hour, minute, second, _] = package.bytes(CREATION_DATE)?;
+        let day = format!("{:04}-{month:02}-{day:02}", u16::from_be_bytes([high, low]));
+        date(&format!("{day}T{hour:02}:{minute:02}:{second:02}Z"))
+    });
+
+    let identification = first(IDENTIFICATION);
+    let keys = KEYS.into_iter().filter_map(|(tag, key)| {
+        let units = identification.as_ref()?.property(tag)?.as_chunks().0;
+        let units: Vec<u16> = units.iter().copied().map(u16::from_be_bytes).collect();
+        let text = String::from_utf16_lossy(&units);
+        Some((key, name(text.split('\0').next()?)?))
+    });
+    (created, keys.collect())
 }
 
 /// Whether Sony's XML says that the timecode is drop-frame; `None` if it has no timecode.

@@ -123,6 +123,7 @@ pub fn subclip_task(probe: Probe, frames: FrameRange, mode: Mode) -> SubclipTask
         output: SubclipOutput::ByMode,
         encoder: (mode != Mode::Instant).then_some(Encoder::X264),
         threads: 2,
+        keeps_metadata: mode != Mode::Encode,
     }
 }
 

@@ -357,6 +357,13 @@ rules! {
     archives_follow_copies = 7,
     /// Restricting a project gives it a copy of each backup policy for all projects.
     inherits_backup_policies = 7,
+    /// A LUT keeps an input range beyond black and white, and encoded files of log footage from
+    /// earlier levels are rendered again.
+    has_lut_inputs = 7,
+    /// Probes have the gamma of a MOV file.
+    records_gamma = 7,
+    /// Pulls and copied subclips have a reel and the source's metadata, which guests don't get.
+    copies_metadata = 7,
 }
 
 impl FormatLevel {

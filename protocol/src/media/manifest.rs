@@ -4,6 +4,7 @@
 //! origin. The catalogue holds only its totals. Playlists are generated from manifests alone.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
@@ -254,6 +255,13 @@ pub struct Manifest {
     /// Set for a pulled file that refers to its original. `subclip` then has only its other bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub layout: Option<crate::media::pull::Layout>,
+    /// The bytes of a copy that have the source's metadata, in ascending order. Guests get `free`
+    /// and zeros instead, so a range in the index starts at the type of its box.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub private: Vec<Range<u64>>,
+    /// The source's metadata and tracks that a copy couldn't keep, such as `the chapters`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_metadata: Vec<String>,
     /// An edit proxy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proxy: Option<Proxy>,

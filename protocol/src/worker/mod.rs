@@ -481,6 +481,10 @@ pub struct SubclipTask {
     pub encoder: Option<Encoder>,
     /// Number of threads for the encoder.
     pub threads: u16,
+    /// Whether a copy keeps the source's metadata and data tracks, which can include a location.
+    #[serde(default)]
+    #[since(7)]
+    pub keeps_metadata: bool,
 }
 
 /// The kind of file that a [`SubclipTask`] writes.
@@ -862,6 +866,7 @@ mod tests {
         let lut = Lut {
             name: "day".to_owned(),
             size: LUT_SIZE_MAX,
+            input: crate::preset::LutInput::Levels,
             table: vec![u16::MAX; usize::from(LUT_SIZE_MAX).pow(3) * 3],
         };
         let bytes = frame(&lut).expect("small enough");

@@ -24,7 +24,8 @@ pub struct OutputFormat {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FormatLoss {
-    /// `codec`, `bit_depth`, `chroma`, `alpha`, `interlacing`, `colour`, `audio` or `timecode`.
+    /// `codec`, `bit_depth`, `chroma`, `alpha`, `interlacing`, `colour`, `audio`, `timecode` or
+    /// `metadata`. A pull lists lost metadata when its file is ready.
     pub property: String,
     /// The original's value, such as `10-bit`.
     pub original: String,

@@ -233,6 +233,14 @@ impl Catalog {
     }
 
     fn pull_key(&self, video: &Video, frames: FrameRange, preset: Option<&Preset>) -> BlobHash {
-        hash(&(video.id, self.pull_fingerprint(video, preset), frames))
+        let content = (video.id, self.pull_fingerprint(video, preset), frames);
+        if !self.level.copies_metadata() {
+            return hash(&content);
+        }
+
+        // A file without a reel gets one from the video's name. The files of earlier format levels,
+        // which have no metadata, never have this key.
+        let has_reel = video.probe.as_ref().is_some_and(|it| it.reel.is_some());
+        hash(&(content, (!has_reel).then_some(&video.filename)))
     }
 }

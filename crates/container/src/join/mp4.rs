@@ -6,7 +6,7 @@
 use std::io::{Read, Seek};
 
 use protocol::media::FrameRange;
-use protocol::media::isobmff::{Boxes, Reader, descend};
+use protocol::media::isobmff::{self, Boxes, Reader, descend};
 
 use super::recipe::Recipe;
 use super::{BAD_INDEX, DIFFERENT_FORMATS, Error, TOO_LONG, TRIMMED, no_files, size_of};
@@ -14,11 +14,12 @@ use crate::audio_clock::AudioClock;
 use crate::error::{OnSkip, unsupported};
 use crate::mp4::cut::{Chunk, Cut, Span, TrackCut};
 use crate::mp4::layout::Layout;
+use crate::mp4::metadata::Metadata;
 use crate::mp4::moov::Moov;
 use crate::mp4::movie::{Kind, Movie, Track};
 use crate::mp4::samples::{MAX_FRAMES, Presentation, in_order};
 use crate::mp4::timed_text;
-use crate::mp4::write::{Brand, FileLayout, boxed};
+use crate::mp4::write::{Brand, FileLayout};
 
 /// The file index of PCM silence.
 const SILENCE: usize = usize::MAX;
@@ -68,46 +69,23 @@ pub fn join(files: &mut [impl Read + Seek], on_skip: OnSkip<'_>) -> Result<Recip
         )?;
         movies.push(movie);
     }
-    let layout = FileLayout::of(&cut(&movies, on_skip)?, brand.unwrap_or(Brand::Mp4), None);
+    let (cut, brand) = (cut(&movies, on_skip)?, brand.unwrap_or(Brand::Mp4));
+    let metadata = Metadata::of_movie(&movies[0], meta.as_deref());
+    let layout = FileLayout::of_source(&cut, brand, None, None, Some(&metadata));
     let layout = layout.map_err(|error| match error.detail() {
         "" => BAD_INDEX.because(&error),
         detail => BAD_INDEX.because(detail),
     })?;
-    let mut recipe = recipe(&layout, &movies[0])
-        .ok_or_else(|| BAD_INDEX.because("the joined index is incomplete"))?;
-    if let Some(meta) = meta {
-        recipe.push_bytes(&boxed(*b"meta", &meta));
-    }
-    Ok(recipe)
-}
 
-/// Adds the metadata of `first` to the index of `layout`. The index moves to the end of the file,
-/// so that the offsets in it stay valid.
-fn recipe(layout: &FileLayout, first: &Movie<'_>) -> Option<Recipe> {
-    /// The position of the creation time in a `moov` box that starts with a version 1 `mvhd`.
-    const CREATED: usize = 8 + 4;
-    let start = 8 + Boxes::new(&layout.head).find(*b"ftyp")?.len();
-    let mut moov = Boxes::new(&layout.head).find(*b"moov")?.to_vec();
     let mut recipe = Recipe::default();
-    recipe.push_bytes(&[layout.head.get(..start + 4)?, b"free"].concat());
-    recipe.push_zeros(moov.len() as u64);
-    recipe.push_bytes(layout.head.get(start + 8 + moov.len()..)?);
+    recipe.push_bytes(&layout.head);
     for (file, range) in &layout.extents {
         match *file {
             SILENCE => recipe.push_zeros(range.end - range.start),
             file => recipe.push_file(file, range.clone()),
         }
     }
-    let created = first.created().unwrap_or(0).to_be_bytes();
-    moov.get_mut(CREATED..CREATED + 8)?
-        .copy_from_slice(&created);
-    for (kind, content) in Boxes::new(first.bytes()) {
-        if matches!(&kind, b"udta" | b"meta") {
-            moov.extend(boxed(kind, content));
-        }
-    }
-    recipe.push_bytes(&boxed(*b"moov", &moov));
-    Some(recipe)
+    Ok(recipe)
 }
 
 /// Joins all tracks, in the order of the first file.
@@ -122,6 +100,7 @@ fn cut<'a>(movies: &'a [Movie<'a>], on_skip: OnSkip<'_>) -> Result<Cut<'a>, Erro
         tracks: Vec::new(),
         main_video: 0,
         begins_with_key: true,
+        source: None,
     };
     let count = |movie: &Movie<'_>| movie.of_kind(Kind::Audio).count();
     for (file, movie) in movies.iter().enumerate() {
@@ -145,10 +124,13 @@ fn cut<'a>(movies: &'a [Movie<'a>], on_skip: OnSkip<'_>) -> Result<Cut<'a>, Erro
         } else if track.kind == Kind::Audio || is_text {
             cut.tracks
                 .push(join_track(&parts, position, cut.timescale)?);
-        } else if track.kind != Kind::Other || matches!(&track.codec, b"rtmd" | b"gpmd") {
-            // Only the start of these tracks is read, for the timecode and the location.
-            match join_track(&parts[..1], position, cut.timescale) {
-                Ok(start) => cut.tracks.push(start),
+        } else if track.kind != Kind::Other || (is_timed_data(track) && track.entries() == 1) {
+            // Copies keep data tracks. Only the start of the others is read, as for the timecode.
+            let is_data = track.kind == Kind::Other;
+            let whole = is_data.then(|| join_track(&parts, position, cut.timescale).ok());
+            let start = || join_track(&parts[..1], position, cut.timescale);
+            match whole.flatten().map_or_else(start, Ok) {
+                Ok(joined) => cut.tracks.push(joined),
                 Err(error) => on_skip(unsupported!(
                     "track {} is left out of the joined files, because {error}",
                     track.id
@@ -157,6 +139,12 @@ fn cut<'a>(movies: &'a [Movie<'a>], on_skip: OnSkip<'_>) -> Result<Cut<'a>, Erro
         }
     }
     Ok(cut)
+}
+
+fn is_timed_data(track: &Track<'_>) -> bool {
+    let handler = descend(track.trak, &[*b"mdia", *b"hdlr"]).and_then(isobmff::handler);
+    matches!(&track.codec, b"rtmd" | b"gpmd")
+        || (handler == Some(*b"meta") && &track.codec != b"fdsc")
 }
 
 /// Joins the main video tracks. The result's duration is in their timescale.

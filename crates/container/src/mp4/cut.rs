@@ -10,7 +10,7 @@ use super::movie::{Kind, Movie, Track};
 use super::samples::{Edges, MAX_FRAMES, Sample, in_order};
 
 /// The samples to copy from all tracks, and their timing.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Cut<'a> {
     /// Ticks per second of [`Cut::duration`] and of the edits. Equal to the video track's
     /// timescale.
@@ -23,6 +23,8 @@ pub struct Cut<'a> {
     /// Whether the first frame is a keyframe, so that even players that ignore edit lists show
     /// nothing before it.
     pub begins_with_key: bool,
+    /// The movie that was cut, and the start of the cut in it, in ticks of the cut.
+    pub source: Option<(&'a Movie<'a>, i64)>,
 }
 
 /// The samples to copy from one track.
@@ -60,7 +62,7 @@ pub struct Seam {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Chunk {
     /// Decoding time of the chunk's first sample, in ticks of the track, relative to the first
-    /// copied sample.
+    /// copied sample. It only decides the order of the chunks in the file.
     pub start: u64,
     pub duration: u64,
     pub spans: Vec<Span>,
@@ -194,6 +196,7 @@ impl<'a> Cut<'a> {
             begins_with_key: i64::try_from(video.media_time) == Ok(video.shift),
             tracks: vec![video],
             main_video: 0,
+            source: None,
         }
     }
 
@@ -269,7 +272,19 @@ impl<'a> Cut<'a> {
             tracks,
             main_video,
             begins_with_key,
+            source: Some((movie, begin)),
         })
+    }
+
+    /// The part of the source's data track `id` that plays during the cut; `None` if it can't be
+    /// cut, or if the frames weren't cut by the source's own sample tables.
+    pub(super) fn data_track(&self, id: u32) -> Option<TrackCut<'a>> {
+        let (movie, begin) = self.source?;
+        let track = movie.of_kind(Kind::Other).find(|track| track.id == id)?;
+        let clock = (self.timescale, begin, self.duration);
+        let mut cut = cut_secondary_track(track, movie.timescale, clock).ok()?;
+        cut.shorten_first_sample();
+        Some(cut)
     }
 
     /// Finds the first keyframe after the in point that starts a closed GOP, so that everything
@@ -352,6 +367,7 @@ impl<'a> Cut<'a> {
             tracks: vec![track],
             main_video: 0,
             begins_with_key: self.begins_with_key,
+            source: None,
         }
     }
 }
@@ -452,6 +468,30 @@ impl<'a> TrackCut<'a> {
         let step = shift.saturating_sub(self.shift);
         self.media_time = self.media_time.saturating_add_signed(step);
         self.shift = shift;
+    }
+
+    /// Cuts off the part of the first sample that the edit list would hide. `FFmpeg` discards such a
+    /// sample of a data or text track, and moves the others by the rest of its duration.
+    fn shorten_first_sample(&mut self) -> Option<()> {
+        let chunk = self.chunks.first_mut()?;
+        let first = *chunk.spans.first()?;
+        let duration = u64::from(first.duration).checked_sub(self.media_time)?;
+        let duration = u32::try_from(duration).ok().filter(|it| *it > 0)?;
+
+        let shortened = Span {
+            count: 1,
+            duration,
+            ..first
+        };
+        let others = Span {
+            offset: first.offset.saturating_add(first.size.into()),
+            count: first.count - 1,
+            ..first
+        };
+        let spans = [shortened, others].into_iter();
+        chunk.spans.splice(..1, spans.filter(|span| span.count > 0));
+        chunk.duration -= std::mem::take(&mut self.media_time);
+        Some(())
     }
 
     /// Takes all samples from the file with the index `file`.

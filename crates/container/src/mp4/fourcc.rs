@@ -28,7 +28,7 @@ pub fn of(video: &VideoTrack, setup: &CodecSetup, head: &[u8]) -> Option<[u8; 4]
         "dv" => dv(video, head)?,
         // The decoder gets the sequence header only from the frames.
         "mpeg2" if !head.windows(4).any(|code| code == [0, 0, 1, 0xb3]) => return None,
-        "mpeg2" => xdcam(video).unwrap_or(*b"m2v1"),
+        "mpeg2" => xdcam(video).unwrap_or(*b"mp2v"),
         _ => return None,
     })
 }
@@ -36,6 +36,11 @@ pub fn of(video: &VideoTrack, setup: &CodecSetup, head: &[u8]) -> Option<[u8; 4]
 /// The compression id in the header of a DNxHD or `DNxHR` frame (SMPTE ST 2019-1).
 pub fn compression_id(frame: &[u8]) -> Option<u32> {
     Reader::new(frame.get(0x28..)?).u32()
+}
+
+/// The part of such a header that describes the format. It is the same in all frames of a track.
+pub fn dnx_header(frame: &[u8]) -> Option<&[u8]> {
+    frame.get(..0x2d)
 }
 
 /// The name of the compressor that Apple's or Avid's software writes for a code.
@@ -49,8 +54,10 @@ pub(super) const fn name(code: [u8; 4]) -> &'static str {
         b"ap4x" => "Apple ProRes 4444 XQ",
         b"AVdh" => "Avid DNxHR",
         b"AVdn" => "Avid DNxHD",
-        b"avc1" => "H.264",
-        b"hvc1" => "HEVC",
+        b"avc1" | b"avc3" => "H.264",
+        b"aivx" => "XAVC Intra",
+        [b'a', b'i', ..] => "AVC-Intra",
+        b"hvc1" | b"hev1" => "HEVC",
         b"jpeg" => "Photo - JPEG",
         [b'd', b'v', ..] => "DV",
         [b'x', b'd', ..] => "XDCAM",
@@ -64,6 +71,8 @@ fn dv(video: &VideoTrack, head: &[u8]) -> Option<[u8; 4]> {
     let (is_50_hz, is_dvcpro) = (system & 0x80 != 0, application & 7 != 0);
 
     Some(*match (video.coded.height, is_50_hz) {
+        (1080, true) if video.field_order == "progressive" => b"dvh2",
+        (1080, false) if video.field_order == "progressive" => b"dvh3",
         (1080, true) => b"dvh5",
         (1080, false) => b"dvh6",
         (720, true) => b"dvhq",
@@ -123,7 +132,7 @@ mod tests {
         check((1920, 1080), "4:2:2", 24_000, "progressive", b"xd5d");
         check((1440, 1080), "4:2:0", 25_025, "tff", b"xdv3");
         check((1280, 720), "4:2:0", 60_000, "progressive", b"xdv9");
-        check((1920, 1080), "4:2:0", 60_000, "progressive", b"m2v1");
-        check((720, 608), "4:2:2", 25_025, "tff", b"m2v1");
+        check((1920, 1080), "4:2:0", 60_000, "progressive", b"mp2v");
+        check((720, 608), "4:2:2", 25_025, "tff", b"mp2v");
     }
 }

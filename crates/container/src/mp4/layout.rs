@@ -18,6 +18,8 @@ pub struct Layout {
     pub moov: Option<Range<u64>>,
     /// Byte range of the top-level `meta` box, without its header.
     pub meta: Option<Range<u64>>,
+    /// Whether there is a top-level box with XMP metadata.
+    pub has_xmp: bool,
     /// Total size of the `mdat` content present in the file.
     pub mdat_bytes: u64,
     /// Number of movie fragments.
@@ -35,6 +37,9 @@ const MAX_BOXES: u32 = 1_000_000;
 
 /// Maximum size of a `meta` box that is read. It can include a thumbnail.
 const META_BYTES_MAX: u64 = 4 << 20;
+
+/// The id of the `uuid` box with XMP metadata (XMP Specification Part 3, 1.2.7.1).
+const XMP: [u8; 16] = 0xbe7a_cfcb_97a9_42e8_9c71_9994_91e3_afac_u128.to_be_bytes();
 
 impl Layout {
     /// Walks the top level of `file`, which has `size_bytes` bytes.
@@ -62,6 +67,10 @@ impl Layout {
                 }
                 b"meta" if layout.meta.is_none() && end <= size_bytes => {
                     layout.meta = Some(content);
+                }
+                b"uuid" => {
+                    let id = read_array_before(file, content.start, size_bytes)?;
+                    layout.has_xmp |= id == Some(XMP);
                 }
                 b"mdat" => layout.mdat_bytes += content.end - content.start,
                 b"moof" => layout.fragments += 1,

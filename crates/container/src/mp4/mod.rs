@@ -14,6 +14,7 @@ pub mod iso_pcm;
 pub mod layout;
 pub mod lead_in;
 mod legacy_audio;
+pub mod metadata;
 pub mod moov;
 pub mod mov_tracks;
 pub mod movie;

@@ -4,6 +4,7 @@
 //! supplies the samples of its tracks.
 
 use protocol::media::Resolution;
+use protocol::media::colour::ColourSource;
 use protocol::media::probe::{Alpha, AudioTrack, Colour, Probe};
 use protocol::preset::EditCodec;
 
@@ -32,7 +33,7 @@ pub struct VideoDescription<'a> {
     /// The source's probe result, which provides the rotation, pixel aspect ratio and field order.
     pub source: &'a Probe,
     pub colour: Colour,
-    /// The `avcC` record of H.264, or the `hvcC` record of H.265.
+    /// The `avcC` record of H.264, the `hvcC` record of H.265, or the first frame's header of `DNx`.
     pub record: Option<&'a [u8]>,
     /// For DNxHD and `DNxHR`, the compression id from the header of the first frame.
     pub compression: u32,
@@ -124,8 +125,13 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     let has_alpha =
         matches!(&kind, b"ap4h" | b"ap4x") && description.source.video.alpha != Alpha::None;
     entry.u16(if has_alpha { 32 } else { 24 }).u16(u16::MAX);
-    if let Some(record) = description.record {
-        let kind = if kind == *b"hvc1" { *b"hvcC" } else { *b"avcC" };
+    let is_dnx = matches!(&kind, b"AVdh" | b"AVdn");
+    if let Some(record) = description.record.filter(|_| !is_dnx) {
+        let kind = if matches!(&kind, b"hvc1" | b"hev1") {
+            *b"hvcC"
+        } else {
+            *b"avcC"
+        };
         entry.bytes(&boxed(kind, record));
     }
     let mut fields = Body::default();
@@ -144,16 +150,21 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     } = description.colour;
     if description.colour != Colour::default() {
         let mut colour = Body::default();
-        // Only the ISO form of the box has a range flag.
-        colour.bytes(if full_range { b"nclx" } else { b"nclc" });
+        // QuickTime defines only `nclc` (TN2162). The ISO form has a range flag, so it is still
+        // needed where nothing else states a full range.
+        let has_flag = full_range && !states_range(kind, description);
+        colour.bytes(if has_flag { b"nclx" } else { b"nclc" });
         for code in [primaries, transfer, matrix] {
             // 2 means unspecified. A matrix of 0 would mean RGB.
             colour.u16(if code == 0 { 2 } else { code });
         }
-        if full_range {
+        if has_flag {
             colour.u8(0x80);
         }
         entry.bytes(&colour.boxed(*b"colr"));
+    }
+    if let Some(gamma) = description.source.found.gamma {
+        entry.bytes(&boxed(*b"gama", &gamma.to_be_bytes()));
     }
     let (num, den) = description.source.video.pixel_aspect;
     let mut aspect = Body::default();
@@ -163,10 +174,18 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     if let Coding::Copied(_, hdr) = description.coding {
         entry.bytes(&hdr_boxes(hdr));
     }
-    if matches!(&kind, b"AVdh" | b"AVdn") {
+    if is_dnx {
         entry.bytes(&avid_boxes(kind, description));
     }
     entry.boxed(kind)
+}
+
+/// Whether the frames or Avid's boxes say which range the video has.
+fn states_range(kind: [u8; 4], description: &VideoDescription<'_>) -> bool {
+    let colour = description.source.video.resolved_colour;
+    let is_in_frames = colour.is_some_and(|it| it.range_source == ColourSource::Bitstream);
+    matches!(&kind, b"AVdh" | b"AVdn")
+        || (is_in_frames && matches!(description.coding, Coding::Copied(..)))
 }
 
 /// The `mdcv` and `clli` boxes (ISO/IEC 14496-12, 12.1.6 and 12.1.7).
@@ -186,32 +205,48 @@ fn hdr_boxes(hdr: StaticHdr) -> Vec<u8> {
     boxes
 }
 
-/// The same boxes as Avid's software writes: the video range and the compression id, and for DNxHD
-/// the size of its frames or fields.
+/// The same boxes as Avid's software writes: the video range, and values from the header of the
+/// first frame (SMPTE ST 2019-1, 7.2).
 fn avid_boxes(kind: [u8; 4], description: &VideoDescription<'_>) -> Vec<u8> {
     let mut levels = Body::default();
     let range = 1 + u32::from(description.colour.full_range);
     levels.bytes(b"ACLR0001").u32(range).u32(0);
     let levels = levels.boxed(*b"ACLR");
 
+    let Some(header) = description.record.and_then(fourcc::dnx_header) else {
+        return levels;
+    };
+    let bits = |at: usize, shift: u8, mask: u8| u16::from(header[at] >> shift & mask);
+    let compression_id = &header[0x28..0x2c];
+
     let mut coding = Body::default();
     if kind == *b"AVdh" {
-        coding.bytes(b"0001").u32(description.compression);
-        coding.u32(0).u32(1).u32(0).u32(0);
+        let (subsampling, depth) = (bits(0x2c, 5, 3), bits(0x21, 5, 3));
+        let (is_rgb, colour_volume) = (bits(0x2c, 0, 1), bits(0x2c, 1, 3));
+        let (has_alpha, is_premultiplied) = (bits(7, 0, 1), bits(7, 2, 1));
+        coding.bytes(b"0001").bytes(compression_id);
+        coding.u32(subsampling.into()).u32(depth.into());
+        coding.u16(is_rgb).u16(colour_volume);
+        coding.u16(has_alpha).u16(is_premultiplied);
         return [levels, coding.boxed(*b"ADHR")].concat();
     }
 
     let Resolution { width, height } = description.size;
-    let (fields, raster) = match (description.source.video.field_order.as_str(), height) {
-        ("progressive", 1080) => (1, 5),
-        ("progressive", _) => (1, 6),
+    let (fields, raster) = match (bits(5, 1, 1), height) {
+        (0, 1080) => (1, 5),
+        (0, _) => (1, 6),
         _ => (2, 4),
     };
-    coding.bytes(b"ARES0001").u32(description.compression);
+    let mut scan = Body::default();
+    scan.bytes(b"APRG0001").u32(fields).u32(0);
+
+    // The thin rasters, such as 1440x1080, state the width at which they are displayed.
+    let (num, den) = description.source.video.pixel_aspect;
+    let width = width.saturating_mul(num) / den.max(1);
+    coding.bytes(b"ARES0001").bytes(compression_id);
     coding.u32(width).u32(height / fields).u32(fields);
     coding.u32(0).u32(raster).zeros(80);
-    let progressive = boxed(*b"APRG", b"APRG0001\0\0\0\x01\0\0\0\0");
-    [levels, progressive, coding.boxed(*b"ARES")].concat()
+    [levels, scan.boxed(*b"APRG"), coding.boxed(*b"ARES")].concat()
 }
 
 fn audio_track(pcm: PcmFormat, track: &AudioTrack, number: usize) -> Vec<u8> {
@@ -322,8 +357,8 @@ fn audio_entry(pcm: PcmFormat, track: &AudioTrack) -> Vec<u8> {
     let bytes = u8::try_from(pcm.sample_bits / 8).unwrap_or(0);
     let mut entry = Body::default();
     entry.zeros(6).u16(1);
-    // Version 1 cannot store sample rates above 65535 Hz.
-    let kind = if let Ok(rate) = u16::try_from(pcm.sample_rate) {
+    // Version 1 is only for mono and stereo, at up to 65535 Hz.
+    let kind = if let (Ok(rate), ..=2) = (u16::try_from(pcm.sample_rate), pcm.channels) {
         entry.u16(1).u16(0).u32(0);
         entry.u16(pcm.channels).u16(16).u16(0).u16(0);
         entry.u16(rate).u16(0);

@@ -6,10 +6,11 @@
 use std::ops::Range;
 
 use protocol::media::FrameRate;
-use protocol::media::isobmff::{Boxes, Reader};
+use protocol::media::isobmff::{Boxes, Reader, descend};
 use protocol::media::timecode::Timecode;
 
 use super::cut::{Cut, Error, TrackCut};
+use super::metadata::{Metadata, PRIVATE_IN_TRACK, user_data};
 use super::movie::{Kind, language_code, required, truncated};
 use super::transfer;
 use crate::image_metadata::Matrix;
@@ -66,25 +67,26 @@ impl FileLayout {
     /// # Errors
     /// A track's sample description cannot be copied.
     pub fn of(cut: &Cut<'_>, brand: Brand, start: Option<Start<'_>>) -> Result<Self, Error> {
-        Self::with_extras(cut, brand, start, &[])
+        Self::with_extras(cut, brand, start, &[], None)
     }
 
-    /// Like [`Self::of`]. The main video track also declares `transfer`, the transfer function that
-    /// its stream states in an SEI message.
+    /// Like [`Self::of`], with the source's `metadata`. The main video track also declares
+    /// `transfer`, the transfer function that its stream states in an SEI message.
     ///
     /// # Errors
     /// As for [`Self::of`].
-    pub fn with_transfer(
+    pub fn of_source(
         cut: &Cut<'_>,
         brand: Brand,
         start: Option<Start<'_>>,
         transfer: Option<u8>,
+        metadata: Option<&Metadata>,
     ) -> Result<Self, Error> {
         let extras = (0..cut.tracks.len()).map(|position| Extras {
             transfer: transfer.filter(|_| position == cut.main_video),
             ..Extras::default()
         });
-        Self::with_extras(cut, brand, start, &extras.collect::<Vec<_>>())
+        Self::with_extras(cut, brand, start, &extras.collect::<Vec<_>>(), metadata)
     }
 
     /// Like [`Self::of`], with `extras` in the order of the tracks.
@@ -93,6 +95,7 @@ impl FileLayout {
         brand: Brand,
         start: Option<Start<'_>>,
         extras: &[Extras],
+        metadata: Option<&Metadata>,
     ) -> Result<Self, Error> {
         let order = interleaved(cut);
         let mut extents: Vec<(usize, Range<u64>)> = Vec::new();
@@ -112,18 +115,19 @@ impl FileLayout {
         let sample = start.map(|start| start.timecode.frame().to_be_bytes());
         let sample = sample.as_ref().map_or(&[][..], |sample| &sample[..]);
         let media = bytes.saturating_add(sample.len() as u64);
-        let header = media_header(media);
+        let header = mdat_header(media);
         let index = |base: u64, large: bool| {
             let layout = Layout {
                 cut,
                 brand,
                 start,
                 extras,
+                metadata,
                 offsets: &offsets,
                 base,
                 large,
             };
-            layout.moov()
+            layout.index()
         };
         // The size of the index depends only on whether offsets need 64 bits, not on where the
         // media starts.
@@ -210,6 +214,7 @@ struct Layout<'a> {
     brand: Brand,
     start: Option<Start<'a>>,
     extras: &'a [Extras],
+    metadata: Option<&'a Metadata>,
     /// Chunk offsets of each track, relative to the first copied byte.
     offsets: &'a [Vec<u64>],
     /// File offset at which the media starts.
@@ -219,7 +224,8 @@ struct Layout<'a> {
 }
 
 impl Layout<'_> {
-    fn moov(&self) -> Result<Vec<u8>, Error> {
+    /// Builds the `moov` box, and the metadata that follows it.
+    fn index(&self) -> Result<Vec<u8>, Error> {
         let count = u32::try_from(self.cut.tracks.len())
             .map_err(|_| Error::damaged("there are too many tracks"))?;
         let timecode = self.start.map(|_| count + 1);
@@ -233,20 +239,56 @@ impl Layout<'_> {
         if let (Some(start), Some(id)) = (self.start, timecode) {
             moov.extend(self.timecode_track(start, id));
         }
-        Ok(boxed(*b"moov", &moov))
+        let Some(metadata) = self.metadata else {
+            return Ok(boxed(*b"moov", &moov));
+        };
+        moov.extend(&metadata.in_movie);
+        Ok([&boxed(*b"moov", &moov)[..], &metadata.in_file].concat())
+    }
+
+    /// Starts a movie, track or media header: its times, the `fields` after them, and `duration`.
+    fn header(&self, flags: u32, fields: &[u32], duration: u64) -> Body {
+        // The times are never those of the job, so that the output is reproducible.
+        let created = self.metadata.map_or(0, |metadata| metadata.created);
+        let is_long = needs_64_bits(duration) || created > u32::MAX.into();
+
+        let mut body = Body::full(is_long.into(), flags);
+        body.time(created, is_long).time(created, is_long);
+        for field in fields {
+            body.u32(*field);
+        }
+        body.time(duration, is_long).take()
     }
 
     fn movie_header(&self, next_id: u32) -> Vec<u8> {
-        let mut body = Body::full(1, 0);
-        // Creation and modification times are zero, so that the output is reproducible.
-        body.u64(0)
-            .u64(0)
-            .u32(self.cut.timescale)
-            .u64(self.cut.duration);
+        let mut body = self.header(0, &[self.cut.timescale], self.cut.duration);
         // Normal rate and full volume.
         body.u32(0x1_0000).u16(0x0100).zeros(10);
         body.bytes(&UPRIGHT).zeros(24).u32(next_id);
         body.boxed(*b"mvhd")
+    }
+
+    /// Copies the source's track header with a new id and duration. Flags, volume and size are kept.
+    /// `matrix` includes the source's movie matrix, which is not copied.
+    fn track_header(&self, tkhd: &[u8], id: u32, matrix: Matrix) -> Result<Vec<u8>, Error> {
+        /// Size of the fields after the duration, which is the same in both versions.
+        const TAIL: usize = 60;
+        let too_short = || Error::damaged(truncated(*b"tkhd"));
+        let (version, flags) = Reader::new(tkhd).version_flags().ok_or_else(too_short)?;
+        let from = if version == 1 { 36 } else { 24 };
+        let tail = tkhd.get(from..from + TAIL).ok_or_else(too_short)?;
+
+        let mut body = self.header(flags, &[id, 0], self.cut.duration);
+        body.bytes(&tail[..16])
+            .bytes(&matrix.to_bytes())
+            .bytes(&tail[52..]);
+        Ok(body.boxed(*b"tkhd"))
+    }
+
+    fn media_header(&self, timescale: u32, duration: u64, language: u16) -> Vec<u8> {
+        let mut body = self.header(0, &[timescale], duration);
+        body.u16(language).u16(0);
+        body.boxed(*b"mdhd")
     }
 
     fn track(
@@ -261,7 +303,7 @@ impl Layout<'_> {
         let find = |path: &[[u8; 4]]| {
             required(trak, path).map_err(|error| Error::in_track(cut.track, error))
         };
-        let mut track = track_header(find(&[*b"tkhd"])?, id, self.cut.duration, cut.track.matrix)?;
+        let mut track = self.track_header(find(&[*b"tkhd"])?, id, cut.track.matrix)?;
         if let Some(xml) = cut
             .track
             .spherical_xml()
@@ -269,25 +311,38 @@ impl Layout<'_> {
         {
             track.extend(boxed(*b"uuid", xml));
         }
-        for kind in [*b"tapt", *b"udta"] {
-            if let Some(content) = Boxes::new(trak).find(kind)
-                && content.len() <= LABELS_MAX
-            {
-                track.extend(boxed(kind, content));
-            }
+        let small = |kind| {
+            Boxes::new(trak)
+                .find(kind)
+                .filter(|it| it.len() <= LABELS_MAX)
+        };
+        if let Some(tapt) = small(*b"tapt") {
+            track.extend(boxed(*b"tapt", tapt));
+        }
+        if let Some(udta) = small(*b"udta") {
+            let is_dropped = |kind: &_| self.metadata.is_none() && PRIVATE_IN_TRACK.contains(kind);
+            track.extend(user_data(udta, is_dropped));
         }
         if let Some(timecode) = timecode {
             let tmcd = boxed(*b"tmcd", &timecode.to_be_bytes());
             track.extend(boxed(*b"tref", &tmcd));
+        } else if cut.track.kind == Kind::Other && descend(trak, &[*b"tref", *b"cdsc"]).is_some() {
+            // Timed metadata names the track that it describes.
+            let video = count(self.cut.main_video + 1).to_be_bytes();
+            track.extend(boxed(*b"tref", &boxed(*b"cdsc", &video)));
         }
-        track.extend(edits(cut, self.cut.duration));
+        let delay = match cut.shown {
+            0 => self.cut.duration,
+            _ => cut.delay,
+        };
+        track.extend(edits(delay, cut.shown, cut.media_time));
 
         let duration = cut
             .chunks
             .iter()
             .fold(0_u64, |sum, chunk| sum.saturating_add(chunk.duration));
         let language = language_code(find(&[*b"mdia", *b"mdhd"])?).unwrap_or(UNDETERMINED);
-        let mut mdia = media_times(cut.track.timescale, duration, language);
+        let mut mdia = self.media_header(cut.track.timescale, duration, language);
         mdia.extend(boxed(*b"hdlr", find(&[*b"mdia", *b"hdlr"])?));
         let mut minf = Vec::new();
         for (kind, content) in Boxes::new(find(&[*b"mdia", *b"minf"])?) {
@@ -306,6 +361,9 @@ impl Layout<'_> {
         minf.extend(boxed(*b"stbl", &stbl));
         mdia.extend(boxed(*b"minf", &minf));
         track.extend(boxed(*b"mdia", &mdia));
+        if let Some(meta) = self.metadata.and_then(|_| Boxes::new(trak).find(*b"meta")) {
+            track.extend(boxed(*b"meta", meta));
+        }
         Ok(boxed(*b"trak", &track))
     }
 
@@ -335,22 +393,12 @@ impl Layout<'_> {
                 .collect::<Result<_, Error>>()?;
             let signed = shifts.iter().any(|(_, shift)| shift.cast_signed() < 0);
             tables.extend(runs(shifts.into_iter()).full(*b"ctts", u8::from(signed)));
+            if signed {
+                tables.extend(composition_shift(cut));
+            }
         }
         if spans().any(|span| !span.sync) {
-            let mut syncs = Vec::new();
-            let mut number = 1_u32;
-            for span in spans() {
-                if span.sync {
-                    syncs.extend(number..number.saturating_add(span.count));
-                }
-                number = number.saturating_add(span.count);
-            }
-            let mut body = Body::full(0, 0);
-            body.u32(count(syncs.len()));
-            for number in syncs {
-                body.u32(number);
-            }
-            tables.extend(body.boxed(*b"stss"));
+            tables.extend(sync_tables(cut));
         }
         tables.extend(sizes(cut, packed));
         tables.extend(chunk_runs(cut, packed, &extras.entry_of_chunk));
@@ -380,17 +428,14 @@ impl Layout<'_> {
     fn timecode_track(&self, start: Start<'_>, id: u32) -> Vec<u8> {
         let Start { timecode, rate, .. } = start;
         let counting = timecode.counting();
-        let mut header = Body::full(1, 3);
-        header.u64(0).u64(0).u32(id).u32(0).u64(self.cut.duration);
+        let mut header = self.header(3, &[id, 0], self.cut.duration);
         header.zeros(8).u16(0).u16(0).u16(0).u16(0);
         header.bytes(&UPRIGHT).u32(0).u32(0);
         let mut track = header.boxed(*b"tkhd");
-        let mut list = Body::full(1, 0);
-        list.u32(1).u64(self.cut.duration).u64(0).u32(0x1_0000);
-        track.extend(boxed(*b"edts", &list.boxed(*b"elst")));
+        track.extend(edits(0, self.cut.duration, 0));
 
         let ticks = start.frames.saturating_mul(u64::from(rate.den()));
-        let mut mdia = media_times(rate.num(), ticks, UNDETERMINED);
+        let mut mdia = self.media_header(rate.num(), ticks, UNDETERMINED);
         let component = if self.brand == Brand::Mov {
             *b"mhlr"
         } else {
@@ -481,7 +526,7 @@ fn file_type(brand: Brand) -> Vec<u8> {
 }
 
 /// The header of an `mdat` box with `bytes` in it.
-fn media_header(bytes: u64) -> Vec<u8> {
+fn mdat_header(bytes: u64) -> Vec<u8> {
     if let Ok(size) = u32::try_from(bytes.saturating_add(8)) {
         return [&size.to_be_bytes()[..], b"mdat"].concat();
     }
@@ -489,48 +534,26 @@ fn media_header(bytes: u64) -> Vec<u8> {
     [&1_u32.to_be_bytes()[..], b"mdat", &size[..]].concat()
 }
 
-/// Copies the source's track header with a new id and duration. Flags, volume and size are kept.
-/// `matrix` includes the source's movie matrix, which is not copied.
-fn track_header(tkhd: &[u8], id: u32, duration: u64, matrix: Matrix) -> Result<Vec<u8>, Error> {
-    /// Size of the fields after the duration, which is the same in both versions.
-    const TAIL: usize = 60;
-    let too_short = || Error::damaged(truncated(*b"tkhd"));
-    let (_, flags) = Reader::new(tkhd).version_flags().ok_or_else(too_short)?;
-    let version = tkhd.first().copied().unwrap_or(0);
-    let from = if version == 1 { 36 } else { 24 };
-    let tail = tkhd.get(from..from + TAIL).ok_or_else(too_short)?;
-    let mut body = Body::full(1, flags);
-    body.u64(0).u64(0).u32(id).u32(0).u64(duration);
-    body.bytes(&tail[..16])
-        .bytes(&matrix.to_bytes())
-        .bytes(&tail[52..]);
-    Ok(body.boxed(*b"tkhd"))
+/// Whether a time needs version 1 of its box. `QuickTime` defines only version 0, whose times some
+/// readers take as signed.
+const fn needs_64_bits(ticks: u64) -> bool {
+    ticks >= 1 << 31
 }
 
-fn edits(cut: &TrackCut<'_>, duration: u64) -> Vec<u8> {
-    const WAIT: u64 = u64::MAX;
+/// Builds an edit list that waits for `delay`, and then plays `shown` ticks from `media_time`.
+fn edits(delay: u64, shown: u64, media_time: u64) -> Vec<u8> {
+    const EMPTY: u64 = u64::MAX;
     const SPEED: u32 = 0x1_0000;
-    let mut entries = Vec::new();
-    let wait = if cut.shown == 0 { duration } else { cut.delay };
-    if wait > 0 {
-        entries.push((wait, WAIT));
-    }
-    if cut.shown > 0 {
-        entries.push((cut.shown, cut.media_time));
-    }
-    let mut list = Body::full(1, 0);
+    let is_long = [delay, shown, media_time].into_iter().any(needs_64_bits);
+    let mut entries = vec![(delay, EMPTY), (shown, media_time)];
+    entries.retain(|(length, _)| *length > 0);
+
+    let mut list = Body::full(is_long.into(), 0);
     list.u32(count(entries.len()));
     for (length, time) in entries {
-        list.u64(length).u64(time).u32(SPEED);
+        list.time(length, is_long).time(time, is_long).u32(SPEED);
     }
     boxed(*b"edts", &list.boxed(*b"elst"))
-}
-
-fn media_times(timescale: u32, duration: u64, language: u16) -> Vec<u8> {
-    let mut body = Body::full(1, 0);
-    body.u64(0).u64(0).u32(timescale).u64(duration);
-    body.u16(language).u16(0);
-    body.boxed(*b"mdhd")
 }
 
 pub(crate) fn handler(component: [u8; 4], kind: [u8; 4], name: &str) -> Vec<u8> {
@@ -594,6 +617,64 @@ fn descriptions(
 fn legacy_samples(cut: &TrackCut<'_>) -> Option<u32> {
     let samples = cut.track.samples.packing()?.samples;
     (samples > 1 && cut.spans().all(|span| span.duration == samples)).then_some(samples)
+}
+
+/// Builds the `cslg` box, which negative composition offsets need (14496-12, 8.6.1.4).
+fn composition_shift(cut: &TrackCut<'_>) -> Vec<u8> {
+    let (mut least, mut greatest, mut start, mut end) = (0, 0, i64::MAX, 0);
+    let mut decode_time = 0_i64;
+    for span in cut.spans() {
+        let offset = span.composition.saturating_add(cut.shift);
+        (least, greatest) = (offset.min(least), offset.max(greatest));
+        start = start.min(decode_time.saturating_add(offset));
+        decode_time =
+            decode_time.saturating_add_unsigned(u64::from(span.count) * u64::from(span.duration));
+        end = end.max(decode_time.saturating_add(offset));
+    }
+
+    let mut body = Body::full(0, 0);
+    for ticks in [-least, least, greatest, start, end] {
+        // An end of 0 means that it is unknown.
+        body.u32(i32::try_from(ticks).unwrap_or(0).cast_unsigned());
+    }
+    body.boxed(*b"cslg")
+}
+
+/// Lists the keyframes in `stss`. Those with leading frames go into `stps` instead, for MPEG-2 and
+/// if the source tells them apart. The first sample is always a sync sample.
+fn sync_tables(cut: &TrackCut<'_>) -> Vec<u8> {
+    let has_partial =
+        super::lead_in::codec(cut.track) == "mpeg2" || cut.track.samples.has_partial_syncs();
+    let (mut full, mut partial) = (Vec::new(), Vec::new());
+    let mut end = 1_u32;
+    let mut spans = cut.spans().peekable();
+    while let Some(span) = spans.next() {
+        let numbers = end..end.saturating_add(span.count);
+        end = numbers.end;
+        if !span.sync {
+            continue;
+        }
+
+        full.extend(numbers);
+        let ahead = span.composition.saturating_sub(span.duration.into());
+        if has_partial && end > 2 && spans.peek().is_some_and(|next| next.composition < ahead) {
+            partial.extend(full.pop());
+        }
+    }
+
+    let table = |kind, numbers: &[u32]| {
+        let mut body = Body::full(0, 0);
+        body.u32(count(numbers.len()));
+        for number in numbers {
+            body.u32(*number);
+        }
+        body.boxed(kind)
+    };
+    let mut tables = table(*b"stss", &full);
+    if !partial.is_empty() {
+        tables.extend(table(*b"stps", &partial));
+    }
+    tables
 }
 
 fn sizes(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
@@ -706,6 +787,11 @@ impl Body {
         self.bytes(&value.to_be_bytes())
     }
 
+    /// Writes all of `value` if `is_long`, or else its lower 32 bits.
+    fn time(&mut self, value: u64, is_long: bool) -> &mut Self {
+        self.bytes(&value.to_be_bytes()[if is_long { 0 } else { 4 }..])
+    }
+
     pub(crate) fn take(&mut self) -> Self {
         Self(std::mem::take(&mut self.0))
     }
@@ -722,6 +808,15 @@ impl Body {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_edit_list_has_64_bits_only_if_it_needs_them() {
+        let short = [0, 2, 5, u32::MAX, 0x1_0000, 20, 3, 0x1_0000].map(u32::to_be_bytes);
+        assert_eq!(&edits(5, 20, 3)[16..], short.as_flattened());
+
+        let long = [1 << 24, 1, 0, 1 << 31, 0, 3, 0x1_0000].map(u32::to_be_bytes);
+        assert_eq!(&edits(0, 1 << 31, 3)[16..], long.as_flattened());
+    }
 
     #[test]
     fn a_virtual_file_is_replaced_with_its_pieces() {

@@ -23,6 +23,9 @@ pub const OBJECT_MAX_BYTES: u64 = 1 << 30;
 /// Maximum size of a subclip file in bytes, as large as the largest original.
 pub const SUBCLIP_MAX_BYTES: u64 = 1 << 60;
 
+/// Maximum number of private ranges and of lost items. Each track can have a few.
+const METADATA_ITEMS_MAX: usize = 8192;
+
 /// Maximum side length of a sprite sheet: the limit of JPEG.
 const SIDE_MAX: u32 = 65_500;
 
@@ -112,6 +115,11 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         | Unit::Speech(_)
         | Unit::FilePiece(_)
         | Unit::FileAudio => {}
+    }
+    let is_phrase = |text: &String| text.len() <= 64 && !text.contains(char::is_control);
+    let (lost, private) = (&manifest.lost_metadata, &manifest.private);
+    if lost.len().max(private.len()) > METADATA_ITEMS_MAX || !lost.iter().all(is_phrase) {
+        return content("an invalid list of metadata");
     }
     check_words(unit, manifest)?;
     check_file_piece(unit, manifest)?;

@@ -24,6 +24,9 @@ pub(super) const LENGTH: usize = 8;
 /// Maximum length in the variant that Media Composer calls `File_32`.
 pub(super) const LONG_LENGTH: usize = 32;
 
+/// Maximum length of a reel that is made from a file name.
+const COPY_BYTES_MAX: usize = 128;
+
 /// The reel of a source that has none: the auxiliary input.
 const NO_REEL: &str = "AX";
 
@@ -121,6 +124,14 @@ impl Reel {
     }
 }
 
+/// The reel to write into a copy of the original `filename`, which has none. It is the one in an EDL,
+/// or the name without its extension where that has `AX`, which doesn't tell files apart.
+pub fn for_copy(filename: &str) -> String {
+    let stem = filename.rsplit_once('.').map_or(filename, |(stem, _)| stem);
+    let stem = &stem[..stem.floor_char_boundary(COPY_BYTES_MAX)];
+    camera_clip(filename).unwrap_or_else(|| one_line(stem))
+}
+
 /// The roll and clip number at the start of a camera's file name: `A001C004` for both
 /// `A001C004_251224_R1AB.mov` and `A001_C004_1224AB.R3D`.
 fn camera_clip(filename: &str) -> Option<String> {
@@ -188,6 +199,14 @@ mod tests {
             filename: filename.to_owned(),
             namesake: namesake.to_owned(),
         }
+    }
+
+    #[test]
+    fn a_copy_gets_the_reel_of_the_edl_or_its_name() {
+        for filename in ["A001C004_251224_R1AB.mov", "A001_C004_1224AB.mxf"] {
+            check(&none(filename, ""), &for_copy(filename), None);
+        }
+        assert_eq!(for_copy("IMG_0001.MOV"), "IMG_0001");
     }
 
     #[test]

@@ -2,13 +2,10 @@
 
 use std::os::unix::fs::FileExt;
 
-use container::mp4::cut::{Cut, Error};
-use container::mp4::write::{Brand, FileLayout, Start};
+use container::mp4::write::{Brand, FileLayout};
 use protocol::failure::Failure;
-use protocol::media::colour::ColourSource;
 use protocol::worker::SubclipTask;
 
-use super::start_timecode;
 use crate::input::check::Refusal;
 use crate::input::original::Original;
 use crate::output::Stream;
@@ -18,24 +15,6 @@ const COPY_BYTES: u64 = 256 << 10;
 
 /// Index among the files of a cut of a file that consists of pieces of the others.
 pub(super) const VIRTUAL_FILE: usize = usize::MAX;
-
-/// Computes the layout of the subclip's file.
-pub(super) fn layout(task: &SubclipTask, cut: &Cut<'_>, brand: Brand) -> Result<FileLayout, Error> {
-    let colour = task.probe.video.resolved_colour;
-    let in_sei = colour.filter(|colour| colour.transfer_source == ColourSource::Sei);
-    let transfer = in_sei.and_then(|colour| u8::try_from(colour.values.transfer).ok());
-    FileLayout::with_transfer(cut, brand, timecode_start(task), transfer)
-}
-
-/// Start timecode and reel for the timecode track.
-fn timecode_start(task: &SubclipTask) -> Option<Start<'_>> {
-    start_timecode(task).map(|timecode| Start {
-        timecode,
-        rate: task.probe.video.frame_rate,
-        frames: task.frames.len(),
-        reel: task.probe.reel.as_deref(),
-    })
-}
 
 /// The source's container format, or MOV if a synced audio recording is added as PCM.
 pub(super) fn brand(task: &SubclipTask) -> Brand {

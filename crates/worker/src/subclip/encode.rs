@@ -115,6 +115,7 @@ pub(super) fn replace_video(
         tracks: Vec::new(),
         main_video: 0,
         begins_with_key: true,
+        source: None,
     });
     // Extend the cut to cover all encoded frames. At a variable frame rate, the source's frames can
     // end slightly earlier.

@@ -8,6 +8,7 @@ mod encode;
 mod hdr;
 mod held;
 mod located;
+mod metadata;
 pub mod method;
 mod non_reference;
 mod original_quality;
@@ -165,6 +166,7 @@ fn render(
     let movie = movie.map_err(|error| Refusal::Damaged.with_detail(error.to_string()))?;
     let movie = movie.map(|movie| lead_in::hidden(movie, task.probe.found.lead_in.media_time));
     let mut writer = output.stream()?;
+    let mut described = Manifest::default();
     let (brand, audio_tracks, written) = match (
         movie.filter(|movie| is_cut_by_index(task, movie)),
         &plan.sequential,
@@ -178,8 +180,10 @@ fn render(
             let audio_movie = Movie::parse(&audio_index);
             let audio_movie = audio_movie.map_err(|error| internal(&error.to_string()))?;
             let mut finish = |cut: Cut<'_>, files: Vec<Original>, progress: Progress<'_>| {
-                let (cut, files) = audio.behind(cut, files, &audio_movie)?;
-                let layout = copy::layout(task, &cut, copy::brand(task)).map_err(cannot_cut)?;
+                let (mut cut, mut files) = audio.behind(cut, files, &audio_movie)?;
+                let brand = copy::brand(task);
+                let layout;
+                (layout, described) = metadata::layout(task, input, brand, &mut cut, &mut files)?;
                 copy::write_from_source(&layout, &files, &mut writer, progress)
             };
             let written = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
@@ -187,7 +191,8 @@ fn render(
             (copy::brand(task), tracks, written)
         }
         (None, Some(pipelines)) => {
-            let written =
+            let written;
+            (written, described) =
                 sequential::run(task, &plan, pipelines, input, output, &mut writer, progress)?;
             let recorded = task.recording.as_deref();
             let recorded = recorded.map(|recording| pcm_track_plans(&recording.probe));
@@ -205,7 +210,7 @@ fn render(
         frames: Some(task.frames),
         subclip: Some(writer.finish("clip", copy::extension(brand))?),
         method: Some(method),
-        ..Manifest::default()
+        ..described
     };
     verify::run(task, output, &manifest, audio_tracks, seam_check.as_ref())?;
     Ok(manifest)

@@ -7,11 +7,12 @@ use container::mp4::cut::{self, Cut};
 use container::mp4::movie::Movie;
 use container::mp4::write::Brand;
 use protocol::failure::Failure;
+use protocol::media::manifest::Manifest;
 use protocol::subclip::Mode;
 use protocol::worker::{SubclipOutput, SubclipTask};
 
 use super::remux::{self, Remuxed};
-use super::{Written, audio, cannot_cut, copy, cut_video, encode, pieces};
+use super::{Written, audio, cannot_cut, copy, cut_video, encode, metadata, pieces};
 use crate::fallback::Progress;
 use crate::init_gstreamer;
 use crate::input::check::Refusal;
@@ -23,7 +24,7 @@ use crate::subclip::pipeline::{Plan, SequentialRead};
 /// Folder for temporary files.
 const SCRATCH: &str = "stream";
 
-/// Writes the subclip to `writer`.
+/// Writes the subclip to `writer`. Also returns the fields of its manifest about metadata.
 pub(super) fn run(
     task: &SubclipTask,
     plan: &Plan,
@@ -32,7 +33,7 @@ pub(super) fn run(
     output: &Output,
     writer: &mut Stream,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<Written, Failure> {
+) -> Result<(Written, Manifest), Failure> {
     init_gstreamer()?;
     let scratch = output.subfolder(SCRATCH)?;
     let imported = match (task.mode, &pipelines.remux) {
@@ -44,9 +45,11 @@ pub(super) fn run(
     let audio = audio::all(task, input, &scratch)?;
     let audio_index = audio.index();
     let audio_movie = Movie::parse(&audio_index).map_err(|error| internal(&error.to_string()))?;
+    let mut described = Manifest::default();
     let mut finish = |cut: Cut<'_>, files: Vec<Original>, progress: Progress<'_>| {
-        let (cut, files) = audio.behind(without_audio(cut), files, &audio_movie)?;
-        let layout = copy::layout(task, &cut, Brand::Mov).map_err(cannot_cut)?;
+        let (mut cut, mut files) = audio.behind(without_audio(cut), files, &audio_movie)?;
+        let layout;
+        (layout, described) = metadata::layout(task, input, Brand::Mov, &mut cut, &mut files)?;
         copy::write(&layout, &files, writer, progress)
     };
     let written = if let Some(imported) = imported {
@@ -77,7 +80,7 @@ pub(super) fn run(
         Written::H264
     };
     scratch.remove()?;
-    Ok(written)
+    Ok((written, described))
 }
 
 /// Removes every track of `cut` except the video track.

@@ -141,11 +141,12 @@ fn unedited(path: &Path) -> (PathBuf, u64, u64) {
     let index = &bytes[range.clone()];
     let list = index.windows(4).position(|word| word == b"elst");
     let entry = range.start + list.expect("there is an edit") + 4 + 8;
-    bytes[entry..entry + 8].copy_from_slice(&whole.to_be_bytes());
-    bytes[entry + 8..entry + 16].copy_from_slice(&0_u64.to_be_bytes());
-    // Version 1: version, two dates and the timescale come before the duration.
-    let mvhd = range.start + 8 + 4 + 8 + 8 + 4;
-    bytes[mvhd..mvhd + 8].copy_from_slice(&whole.to_be_bytes());
+    let whole = u32::try_from(whole).expect("a short file");
+    bytes[entry..entry + 4].copy_from_slice(&whole.to_be_bytes());
+    bytes[entry + 4..entry + 8].fill(0);
+    // The version, two dates and the timescale come before the duration.
+    let mvhd = range.start + 8 + 4 + 4 + 4 + 4;
+    bytes[mvhd..mvhd + 4].copy_from_slice(&whole.to_be_bytes());
     let plain = path.with_extension("plain");
     std::fs::write(&plain, &bytes).expect("it can be written");
     (plain, from, to)

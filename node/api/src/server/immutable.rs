@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 
 use api_types::CHECKSUM_HEADER;
 use bytes::Bytes;
+use futures::TryStreamExt as _;
 use protocol::id::BlobHash;
 use protocol::media::manifest::Object;
 
@@ -110,8 +111,22 @@ pub(crate) async fn file(
     file: &Object,
     filename: &str,
 ) -> Result<Response, Error> {
+    redacted_file(api, headers, key, file, filename, Vec::new()).await
+}
+
+/// Like [`file`], for an MP4 or MOV file whose `private` ranges are [redacted](redact).
+pub(crate) async fn redacted_file(
+    api: &Api,
+    headers: &HeaderMap,
+    key: &str,
+    file: &Object,
+    filename: &str,
+    private: Vec<Range<u64>>,
+) -> Result<Response, Error> {
     let kind = Kind::of(&file.name).unwrap_or(Kind::Init).content_type();
-    let etag = format!("\"{}\"", file.blake3.short());
+    let is_whole = private.is_empty();
+    let variant = if is_whole { "" } else { "-redacted" };
+    let etag = format!("\"{}{variant}\"", file.blake3.short());
     let meta = Meta {
         size_bytes: file.size_bytes,
         content_type: kind,
@@ -122,7 +137,13 @@ pub(crate) async fn file(
     let mut response = match answer(headers, &meta) {
         Answer::Ready(response) => return Ok(response),
         Answer::Body(mut response, range) => {
-            *response.body_mut() = Body::from_stream(api.edge.stream(key, range).await?);
+            let mut end = range.start;
+            let blocks = api.edge.stream(key, range).await?.map_ok(move |block| {
+                let start = end;
+                end += block.len() as u64;
+                redact(block, start, &private)
+            });
+            *response.body_mut() = Body::from_stream(blocks);
             response
         }
     };
@@ -131,8 +152,32 @@ pub(crate) async fn file(
     response
         .headers_mut()
         .insert(header::CONTENT_DISPOSITION, disposition);
-    set_checksum(&mut response, file.blake3);
+    if is_whole {
+        set_checksum(&mut response, file.blake3);
+    }
     Ok(response)
+}
+
+/// Overwrites each `private` range of a file with `free` and zeros, in its `block` at `start`. That
+/// turns a box into padding, and moves nothing.
+fn redact(block: Bytes, start: u64, private: &[Range<u64>]) -> Bytes {
+    let end = start + block.len() as u64;
+    let overlaps = |range: &&Range<u64>| range.start < end && start < range.end;
+    if !private.iter().any(|range| overlaps(&range)) {
+        return block;
+    }
+
+    let mut bytes = Vec::from(block);
+    let index = |at: u64| usize::try_from(at.clamp(start, end) - start).expect("it is in a block");
+    for range in private.iter().filter(overlaps) {
+        let filler = b"free".iter().chain(std::iter::repeat(&0));
+        let filler = filler.skip(start.saturating_sub(range.start).min(4) as usize);
+        let part = bytes.get_mut(index(range.start)..index(range.end));
+        for (byte, value) in part.into_iter().flatten().zip(filler) {
+            *byte = *value;
+        }
+    }
+    bytes.into()
 }
 
 /// Names the hash of the whole file, also in the response for a range of it.
@@ -169,6 +214,17 @@ fn validators(headers: &mut HeaderMap, meta: &Meta<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_is_redacted_alike_wherever_its_blocks_end() {
+        let (file, private) = (b"size<GPS 48.8>video<2>", [4..14, 19..22]);
+
+        for split in 0..=file.len() {
+            let blocks = [(0, &file[..split]), (split as u64, &file[split..])];
+            let blocks = blocks.map(|(at, it)| redact(Bytes::from_static(it), at, &private));
+            assert_eq!(blocks.concat(), b"sizefree\0\0\0\0\0\0videofre");
+        }
+    }
 
     /// The status, `ETag`, `Vary` and `Accept-Ranges` of an object of `content_type`.
     fn response_headers(

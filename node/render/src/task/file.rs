@@ -10,12 +10,13 @@
 use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
+use media::interchange::reel;
 use protocol::failure::Failure;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
 use protocol::preset::{Lut, Preset};
-use protocol::subclip::Mode;
+use protocol::subclip::{Clock, Mode};
 use protocol::worker::{FileStep, ProxyTask, Recording, SubclipOutput, SubclipTask, Task};
 
 use super::{Resources, missing, no_encoder};
@@ -28,7 +29,14 @@ pub(super) fn subclip(
     generation: &Generation,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = probe_of(video)?;
+    let keeps_metadata = generation.counts_as_original && catalog.level().copies_metadata();
+    let mut probe = probe_of(video)?.clone();
+    // The reel is in the timecode track, which stores the nominal frame rate in one byte.
+    let rate = Clock::of(&probe).map(|clock| clock.start().counting().per_second());
+    if keeps_metadata && probe.reel.is_none() && rate.is_some_and(|rate| rate <= 255) {
+        probe.reel = Some(reel::for_copy(&video.filename)).filter(|reel| !reel.is_empty());
+    }
+
     let frames = generation.pieces.first();
     let frames = *frames.ok_or_else(|| missing("its range"))?;
     let preset = catalog.preset_of_generation(generation.id);
@@ -37,7 +45,8 @@ pub(super) fn subclip(
     let is_join = catalog.pieces_of(generation.id).is_some();
 
     let (output, mode) = if let Some(preset) = preset {
-        let task = with_preset(catalog, video, preset, is_join, resources)?;
+        let mut task = with_preset(catalog, video, preset, is_join, resources)?;
+        task.probe.reel.clone_from(&probe.reel);
         (SubclipOutput::Preset(Box::new(task)), Mode::Encode)
     } else if is_join {
         (SubclipOutput::Joined, Mode::Encode)
@@ -56,7 +65,7 @@ pub(super) fn subclip(
     // A timeline conforms to a pulled file only if that has the original's audio tracks.
     let has_synced_audio = !is_pull || preset.is_some_and(|preset| preset.synced_audio);
     Ok(Task::Subclip(SubclipTask {
-        probe: probe.clone(),
+        probe,
         recording: recording(catalog, video).filter(|_| has_synced_audio),
         size_bytes: match video.sequence() {
             Some(_) => video.media_bytes(),
@@ -67,6 +76,7 @@ pub(super) fn subclip(
         output,
         encoder,
         threads: resources.budget.threads,
+        keeps_metadata,
     }))
 }
 

@@ -1,7 +1,8 @@
 //! Tests pulled files, the quality of subclips, and the master presets.
 
 use catalog::command::{
-    AssignJob, ChangeSubclip, Command, CreateSubclip, JobResult, SetSubclipQuality, UnitTotals,
+    AssignJob, ChangeSubclip, Command, CreateSubclip, JobResult, RenameVideo, SetSubclipQuality,
+    UnitTotals,
 };
 use catalog::editing::proxy::ProxyCommand;
 use catalog::editing::pull::{KEPT, PullCommand, RequestPull, Status};
@@ -83,6 +84,28 @@ fn pulls_of_one_range_share_a_file_unless_their_presets_differ() {
 
     let refusal = Reason::PresetNotForRanges("review".to_owned());
     assert_eq!(studio.request(Some("review")), Err(refusal.into()));
+}
+
+#[test]
+fn a_file_without_metadata_or_with_an_old_reel_is_not_found_again() {
+    let mut studio = Studio::at_level(FormatLevel::new(6));
+    studio.request(None).unwrap();
+    let fingerprint = |studio: &Studio| {
+        let catalog = &studio.world.catalog;
+        catalog.pull_fingerprint(catalog.video(video_id(1)).unwrap(), None)
+    };
+    let of_clients = fingerprint(&studio);
+
+    let raise = commands::raise_level(FormatLevel::new(7));
+    studio.apply(raise).unwrap();
+    assert_eq!(studio.copy(), None);
+    assert_eq!(studio.request(None), Ok(Reply::Done));
+
+    let (video, filename) = (video_id(1), "b.mov".to_owned());
+    let rename = Command::RenameVideo(RenameVideo { video, filename });
+    studio.apply(rename).unwrap();
+    assert_eq!(studio.copy(), None);
+    assert_eq!(fingerprint(&studio), of_clients);
 }
 
 #[test]

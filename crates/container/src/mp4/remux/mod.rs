@@ -103,6 +103,7 @@ impl Remux<'_> {
             tracks: Vec::new(),
             main_video: 0,
             begins_with_key: true,
+            source: None,
         };
         let (mut data, mut extras) = (Vec::new(), Vec::new());
         if let Some(track) = video_tracks.first() {
@@ -129,7 +130,7 @@ impl Remux<'_> {
             });
             cut.tracks.push(builder.cut);
         }
-        let layout = FileLayout::with_extras(&cut, Brand::Mp4, self.timecode, &extras)?;
+        let layout = FileLayout::with_extras(&cut, Brand::Mp4, self.timecode, &extras, None)?;
         let mut file = File::default();
         file.push_generated(layout.head);
         for (chunk, _) in layout.extents {

@@ -1,0 +1,194 @@
+//! Copies keep their source's metadata and data tracks, and mark them so that guests get neither.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use container::mp4::movie::{Kind, Movie};
+use protocol::media::isobmff::Boxes;
+use protocol::subclip::Mode;
+use protocol::worker::SubclipOutput;
+
+use super::export::{Decoded, Export, task};
+use super::{range, table};
+use crate::probe::probe;
+use crate::{first_or_all, platform};
+
+const CAMERA: &str = "-metadata creation_time=2026-12-20T09:30:00Z -timecode 10:00:00:00";
+const KEYS: &str = "-movflags use_metadata_tags -metadata com.apple.quicktime.make=Example -metadata com.apple.quicktime.model=Cine1 -metadata com.arri.camera.ColorGammaSxS=LOG-C -metadata com.apple.quicktime.location.ISO6709=+48.8577+002.2950/";
+const USER_DATA: &str = "-metadata make=Example -metadata location=+48.8577+002.2950/";
+const H264: &str = "-c:v libx264 -preset ultrafast -g 10";
+
+/// Runs ffmpeg in `folder`, and returns its standard output.
+fn ffmpeg(folder: &Path, arguments: &str) -> Vec<u8> {
+    let mut command = Command::new("ffmpeg");
+    command
+        .current_dir(folder)
+        .args(["-v", "error", "-nostdin"]);
+    let output = command.args(arguments.split(' ')).output().expect("ffmpeg");
+    assert!(output.status.success(), "{output:?}");
+    output.stdout
+}
+
+fn position(bytes: &[u8], text: &[u8]) -> Option<usize> {
+    bytes.windows(text.len()).position(|window| window == text)
+}
+
+/// Two seconds of video, with a `gpmd` track that has the sample `GPS-n` for every ten frames.
+fn camera_file(folder: &Path, name: &str, options: &str) -> PathBuf {
+    gst::init().expect("GStreamer is installed");
+    let time = |n: u32| format!("00:00:0{},{:03}", n * 400 / 1000, n * 400 % 1000);
+    let cue = |n: u32| format!("{}\n{} --> {}\nGPS-{n}\n\n", n + 1, time(n), time(n + 1));
+    let cues = (0..5).map(cue).collect::<Vec<_>>().concat();
+    fs::write(folder.join("data.srt"), cues).expect("writable");
+    let inputs = "-f lavfi -i testsrc2=s=128x72:r=25:d=2 -i data.srt";
+    let arguments = format!("{inputs} {options} {CAMERA} -c:s mov_text -tag:s tx3g {name}");
+    ffmpeg(folder, &arguments);
+
+    let path = folder.join(name);
+    let mut bytes = fs::read(&path).expect("a file");
+    for (text, data) in [(b"tx3g", b"gpmd"), (b"sbtl", b"meta")] {
+        let at = position(&bytes, text).expect("a text track");
+        bytes[at..at + 4].copy_from_slice(data);
+    }
+    fs::write(&path, bytes).expect("writable");
+    path
+}
+
+fn ffmpeg_of(path: &Path, arguments: &str) -> Vec<u8> {
+    let name = path.file_name().expect("a name").to_string_lossy();
+    let folder = path.parent().expect("a folder");
+    ffmpeg(folder, &format!("-i {name} {arguments}"))
+}
+
+/// The numbers of the `GPS-n` samples that ffmpeg reads from the data track of `path`.
+fn data_samples(path: &Path) -> String {
+    let data = ffmpeg_of(path, "-map 0:d:0 -c copy -f data -");
+    let digits = data.into_iter().filter(u8::is_ascii_digit);
+    digits.map(char::from).collect()
+}
+
+/// The frame at which the second sample of the data track starts, even without the edit list.
+fn frame_of_second_sample(file: &[u8]) -> u64 {
+    let moov = Boxes::new(file).find(*b"moov").expect("an index");
+    let movie = Movie::parse(moov).expect("a valid index");
+    let track = movie.of_kind(Kind::Other).next().expect("a data track");
+    assert_eq!(track.edits[0].media_time, Some(0));
+
+    let sample = track.samples.iter().nth(1).expect("two samples");
+    sample.time.unsigned_abs() * 25 / u64::from(track.timescale)
+}
+
+/// Checks that `path` has no location and no data track.
+fn check_is_anonymous(path: &Path) {
+    let bytes = fs::read(path).expect("a file");
+    for text in ["48.8577", "loci", "GPS-", "gpmd", "Example"] {
+        assert_eq!(position(&bytes, text.as_bytes()), None, "{text}");
+    }
+    assert_eq!(probe(path).expect("playable").found.recording.place, None);
+}
+
+#[test]
+fn a_copy_has_the_metadata_and_data_of_its_range_and_guests_get_neither() {
+    let sources = [
+        ("keys.mov", format!("{H264} {KEYS}")),
+        ("user-data.mp4", format!("{H264} {USER_DATA}")),
+        ("user-data.mov", format!("-c:v prores {USER_DATA}")),
+    ];
+    let outputs = [
+        (SubclipOutput::Pull, Mode::Instant),
+        (SubclipOutput::ByMode, Mode::Instant),
+        (SubclipOutput::ByMode, Mode::Smart),
+    ];
+    let folder = tempfile::tempdir().expect("a temporary folder");
+
+    for (name, options) in first_or_all(2, sources) {
+        let path = camera_file(folder.path(), name, &options);
+        let source = probe(&path).expect(name);
+        assert!(source.found.recording.place.is_some(), "{name}");
+
+        for (output, mode) in outputs.clone() {
+            let label = format!("{name} {output:?} {mode}");
+            let export = Export::render(&path, task(&source, range(15, 28), output, mode));
+            let Export { manifest, path, .. } = &export.expect(&label);
+
+            let found = probe(path).expect(&label);
+            assert_eq!(found.found.recording, source.found.recording, "{label}");
+            assert_eq!(data_samples(path), "12", "{label}");
+            assert_eq!(manifest.lost_metadata, [""; 0], "{label}");
+
+            let frames = Decoded::of(path, 0, false).frames;
+            let mut bytes = fs::read(path).expect("a file");
+            let start = manifest.frames.expect("a range").start;
+            assert_eq!(frame_of_second_sample(&bytes), 20 - start, "{label}");
+            for private in &manifest.private {
+                let filler = b"free".iter().copied().chain(std::iter::repeat(0));
+                for (at, byte) in private.clone().zip(filler) {
+                    bytes[usize::try_from(at).expect("a small file")] = byte;
+                }
+            }
+            fs::write(path, bytes).expect("writable");
+            check_is_anonymous(path);
+            assert_eq!(Decoded::of(path, 0, false).frames, frames, "{label}");
+        }
+
+        let encoded = task(&source, range(15, 28), SubclipOutput::ByMode, Mode::Encode);
+        check_is_anonymous(&Export::render(&path, encoded).expect(name).path);
+    }
+}
+
+#[test]
+fn what_a_pull_cannot_keep_is_listed() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let chapters = ";FFMETADATA1\n[CHAPTER]\nTIMEBASE=1/1\nSTART=0\nEND=2\ntitle=Intro\n";
+    fs::write(folder.path().join("chapters"), chapters).expect("writable");
+    let fragments = format!("{H264} {USER_DATA} -movflags frag_keyframe+empty_moov");
+
+    for (name, options, lost) in [
+        ("fragments.mp4", fragments, "the gpmd track"),
+        (
+            "chapters.mp4",
+            format!("-i chapters {H264}"),
+            "the chapters and markers",
+        ),
+    ] {
+        let path = camera_file(folder.path(), name, &options);
+        let source = probe(&path).expect(name);
+        let pull = task(&source, range(10, 20), SubclipOutput::Pull, Mode::Instant);
+
+        let export = Export::render(&path, pull).expect(name);
+
+        assert_eq!(export.manifest.lost_metadata, [lost], "{name}");
+        let found = probe(&export.path).expect(name);
+        assert_eq!(found.found.recording, source.found.recording, "{name}");
+    }
+}
+
+#[test]
+fn a_pull_from_mxf_names_its_writer_and_has_avids_atoms_of_its_frames() {
+    let words = |kind: &[u8], words: &[u32]| {
+        let words = words.iter().flat_map(|word| word.to_be_bytes());
+        kind.iter().copied().chain(words).collect::<Vec<_>>()
+    };
+    let cases = [
+        // 4:2:2 with 10 bits, and two fields.
+        ("dnxhr.mxf", words(b"ADHR0001", &[1271, 0, 2, 0, 0])),
+        ("dnxhd-fields.mxf", words(b"APRG0001", &[2, 0])),
+    ];
+
+    for (name, atom) in cases {
+        let path = table::file(name);
+        if platform::refuses(&path) {
+            continue;
+        }
+        let source = probe(&path).expect(name);
+        let pull = task(&source, range(1, 2), SubclipOutput::Pull, Mode::Instant);
+
+        let export = Export::render(&path, pull).expect(name);
+
+        let bytes = fs::read(&export.path).expect("a file");
+        assert!(position(&bytes, &atom).is_some(), "{name}");
+        let tags = ffmpeg_of(&export.path, "-map_metadata 0 -f ffmetadata -");
+        assert!(position(&tags, b"product_version=").is_some(), "{name}");
+    }
+}
