@@ -94,12 +94,16 @@ fn walk(
     context.is_disabled |= is_disabled(item);
 
     let available = &media(item)["available_range"];
-    let own = range(&item["source_range"], available).or_else(|| range(available, available));
+    let written = range(&item["source_range"], available);
+    let own = written.or_else(|| range(available, available));
     let length = own.map(|(start, end)| end - start);
     let end = length.unwrap_or_else(|| signed(u64::MAX));
-    let Some(visible) = window.of_item((0, end), (-head, end + tail)) else {
+    let Some(mut visible) = window.of_item((0, end), (-head, end + tail)) else {
         return Ok(length);
     };
+    if written != own && item["source_range"].get("start_time").is_some() {
+        visible = visible.unknown();
+    }
     let visible = retimed(item, visible, length, context).shifted(own.map_or(0, |own| own.0));
 
     match kind(item) {

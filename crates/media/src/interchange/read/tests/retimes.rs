@@ -113,6 +113,13 @@ fn an_unknown_time_effect_takes_the_whole_video() {
 }
 
 #[test]
+fn an_unreadable_otio_range_takes_the_whole_video() {
+    let mut clip = otio_clip(100, 50, 0.5);
+    clip["source_range"]["start_time"]["rate"] = json!(null);
+    check_widened(&clip.to_string(), &[(0, 1000)]);
+}
+
+#[test]
 fn other_effects_change_nothing() {
     let effects = json!([
         { "OTIO_SCHEMA": "Effect.1", "effect_name": "Resolve Effect" },
