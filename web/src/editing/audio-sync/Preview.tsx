@@ -9,7 +9,6 @@ import { firstSound } from "../../playback/audio/segments";
 import { timecodeAt } from "../../playback/timecode";
 import { sourceOf, type StreamSource } from "../../playback/streaming/source";
 import { useHls } from "../../playback/streaming/useHls";
-import { useSeek } from "../../playback/player/useSeek";
 import { play } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import { AUDIO_SYNC as S } from "./strings";
@@ -41,7 +40,6 @@ interface PlayingProps extends PreviewProps {
 
 function Playing({ video, source, frames, rate, recording, soundUrl, startNs }: PlayingProps) {
   const element = useRef<HTMLVideoElement>(null);
-  const accept = useRef(() => true);
   const [sound, setSound] = useState<Sound>("recording");
   // Before the stream is attached, which starts where this says.
   useLayoutEffect(() => {
@@ -50,8 +48,7 @@ function Playing({ video, source, frames, rate, recording, soundUrl, startNs }: 
     void play(element.current);
   }, [startNs]);
   const stream = useHls(element, source, true);
-  const { frame, paused, show } = useVideoState(element, rate, frames, accept);
-  const { seek } = useSeek(element, rate, frames, show, source);
+  const [{ frame, paused }, { seek }] = useVideoState(element, rate, frames, source);
   const isSilent = useRecording(
     element,
     soundUrl,

@@ -167,7 +167,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
           <select
             className="speed"
             aria-label={W.speed}
-            value="1"
+            value={String(video.current?.defaultPlaybackRate ?? 1)}
             onChange={({ currentTarget }) => {
               const element = video.current;
               if (element) element.playbackRate = element.defaultPlaybackRate = Number(currentTarget.value);

@@ -5,7 +5,6 @@ import { firstInteraction } from "../../lib/input/firstInteraction";
 import { useKeys } from "../../playback/player/hooks";
 import type { Action } from "../../playback/shortcuts/keys";
 import { framesPerSecond } from "../../playback/timecode";
-import { useSeek } from "../../playback/player/useSeek";
 import { useShuttle } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import type { Cell } from "../cell";
@@ -91,21 +90,16 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
     };
   }, [isPlayable, isCut, first, rate.num, rate.den, attempt]);
 
-  const accept = useRef<(frame: number) => boolean>(() => true);
-  // The stream of a subclip starts at its own frames, wherever the sequence does.
-  const firstNumber = isCut ? undefined : numbering?.first;
-  const state = useVideoState(video, rate, frames, accept, firstNumber);
-  const { seek: seekStream, ...seeker } = useSeek(video, rate, frames, state.show, {
+  const [state, { seek: seekStream, ...seeker }] = useVideoState(video, rate, frames, {
     isOnDemand,
-    first: firstNumber,
+    // The stream of a subclip starts at its own frames, wherever the sequence does.
+    first: isCut ? undefined : numbering?.first,
   });
-  useLayoutEffect(() => {
-    accept.current = seeker.accept;
-  }, [seeker.accept]);
-  const frame = Math.max(first, Math.min(end - 1, state.frame + offset));
+  const position = state.frame + offset;
+  const frame = Math.max(first, Math.min(end - 1, position));
   const { paused } = state;
 
-  const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }));
+  const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }), seeker.release);
   const fullscreen = useMarkedFullscreen(root, film);
   /** The target of a seek from before the stream had loaded. */
   const earlyTarget = useRef<number | null>(null);
@@ -162,15 +156,14 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
     return target === null ? null : target + offset;
   };
 
-  // The stream of a part has whole segments.
-  useEffect(() => {
-    if (isCut && !paused && frame >= end - 1) video.current?.pause();
-  }, [isCut, paused, frame, end]);
-  // Until the video is seekable, a subclip plays from the stream of the whole video.
-  const isBefore = !isCut && first > 0 && state.frame < first;
-  useEffect(() => {
-    if (isBefore && video.current?.readyState) seek(first);
-  }, [isBefore, seek, first]);
+  // A subclip's stream has whole segments. Playback can pass either point before it pauses, so a seek returns to it.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only a new position or a start can leave the subclip.
+  useLayoutEffect(() => {
+    const isAtEnd = position >= end - 1;
+    if (!isCut || !video.current?.readyState || (position >= first && !isAtEnd)) return;
+    if (isAtEnd || shuttle.speed < 0) pause();
+    seek(frame);
+  }, [position, paused]);
 
   const act = (action: Action) => {
     const element = video.current;
@@ -210,7 +203,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
         element.volume = Math.max(0, Math.min(1, element.volume + action.by / 100));
         return;
       default:
-        return onAction(action, at);
+        return onAction(action, frame);
     }
   };
   useKeys(act, (isStopKey) => shuttle.handle({ kind: isStopKey ? "unstop" : "release" }));

@@ -31,7 +31,6 @@ import { useAddress } from "../video-page/useAddress";
 import type { Editor } from "../video-page/useEditor";
 import type { StreamSource } from "../streaming/source";
 import { useHls } from "../streaming/useHls";
-import { useSeek } from "./useSeek";
 import { play, useShuttle } from "./useShuttle";
 import { useTracks } from "../audio/useTracks";
 import { useVideoState } from "./useVideoState";
@@ -67,16 +66,11 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   // The stream would start at position 0 while the frame of a comment is unknown.
   const isStartKnown = place?.kind !== "comment" || editor.isLoaded;
   const stream = useHls(video, isStartKnown ? source.stream : null, place !== null);
-  const accept = useRef<(frame: number) => boolean>(() => true);
-  const state = useVideoState(video, rate, frames, accept, origin);
-  const { seek: seekWithin, ...seeker } = useSeek(video, rate, frames, state.show, {
+  const [state, { seek: seekWithin, ...seeker }] = useVideoState(video, rate, frames, {
     isOnDemand,
     first: origin,
     onUnbuffered: (frame) => prioritiseFrame(id, frame),
   });
-  useLayoutEffect(() => {
-    accept.current = seeker.accept;
-  }, [seeker.accept]);
   const jump = useCallback(
     (frame: number) => {
       // Beyond the rendered part, ask for that piece next, and seek as far as possible.
@@ -105,7 +99,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   const [tracksOpen, setTracksOpen] = useState(false);
   const [speed, setSpeed] = useState(1);
   const [rangeMode, setRangeMode] = useState<"once" | "loop" | null>(null);
-  const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }));
+  const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }), seeker.release);
   const fullscreen = useFullscreen(root);
   const idle = useIdle(root, fullscreen.on && !paused);
   const { marks, setMarks } = editor;
@@ -232,11 +226,11 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         // A new out point must not stop the playback that looks for it.
         if (rangeMode === "once") setRangeMode(null);
         // The poster is a later frame. A seek replaces it with the marked one.
-        if (!state.started) jump(here);
-        if (action.what === "clip") return setMarks(marksAround(editor.clips, here, frames));
-        return setMarks(action.what === "in" ? withIn(marks, here) : withOut(marks, here));
+        if (!state.started) jump(frame);
+        if (action.what === "clip") return setMarks(marksAround(editor.clips, frame, frames));
+        return setMarks(action.what === "in" ? withIn(marks, frame) : withOut(marks, frame));
       case "trim":
-        return editor.can.edit ? editor.trim(action.what, here) : undefined;
+        return editor.can.edit ? editor.trim(action.what, frame) : undefined;
       case "unmark":
         return setMarks(action.what === "both" ? UNMARKED : { ...marks, [action.what]: null });
       case "goto": {
@@ -269,12 +263,8 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       case "zoom":
         return timeline.current?.zoom(action.by);
       case "link": {
-        const around = markedAround(marks, here);
-        return void copyLink(
-          id,
-          around ? { kind: "range", ...around } : { kind: "frame", frame: here },
-          first,
-        );
+        const around = markedAround(marks, frame);
+        return void copyLink(id, around ? { kind: "range", ...around } : { kind: "frame", frame }, first);
       }
       case "export":
         return editor.exportButton.current?.click();

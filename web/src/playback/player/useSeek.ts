@@ -14,6 +14,8 @@ export interface Seeker {
   seek: (frame: number) => void;
   /** The target of the last seek, from which relative steps count; `null` after playback has started. */
   target: () => number | null;
+  /** Gives up the target, because something else moves the paused video. */
+  release: () => void;
   /** Whether to show the number of this frame. False for wrong frames, which are corrected. */
   accept: (frame: number) => boolean;
 }
@@ -109,9 +111,9 @@ export function useSeek(
       const element = video.current;
       const to = target.current;
       if (scrubTimer.current !== undefined) return false;
+      clearTimeout(timer.current);
       if (!element?.paused || to === null || to === frame || retries.current >= RETRIES_MAX) return true;
       retries.current += 1;
-      clearTimeout(timer.current);
       timer.current = setTimeout(() => {
         if (element.paused && !element.seeking && target.current === to && queued.current === null) go(to);
       }, RETRY_DELAY_MS * retries.current);
@@ -120,31 +122,29 @@ export function useSeek(
     [video, go],
   );
 
+  const release = useCallback(() => {
+    target.current = null;
+  }, []);
+
   useEffect(() => {
     const element = video.current;
     if (!element) return;
     const onSeeked = () => {
       const to = queued.current;
-      if (to === null) return;
-      // The finished seek has just shown its own frame number.
-      show(to);
-      if (scrubTimer.current !== undefined) return;
+      if (to === null || scrubTimer.current !== undefined) return;
       queued.current = null;
       go(to);
     };
-    const onPlay = () => {
-      target.current = null;
-    };
     element.addEventListener("seeked", onSeeked);
-    element.addEventListener("play", onPlay);
+    element.addEventListener("play", release);
     return () => {
       clearTimeout(timer.current);
       element.removeEventListener("seeked", onSeeked);
-      element.removeEventListener("play", onPlay);
+      element.removeEventListener("play", release);
     };
-  }, [video, show, go]);
+  }, [video, go, release]);
 
-  return { seek, accept, target: useCallback(() => target.current ?? queued.current, []) };
+  return { seek, accept, release, target: useCallback(() => target.current ?? queued.current, []) };
 }
 
 export function bufferedRanges({ buffered }: HTMLVideoElement): [number, number][] {

@@ -11,8 +11,12 @@ export async function play(element: HTMLVideoElement) {
 /** With K held, a shorter press of J or L moves by exactly one frame, a longer one plays in slow motion. */
 export const TAP_MS = 220;
 
-/** `onStep` moves by one frame. */
-export function useShuttle(video: RefObject<HTMLVideoElement | null>, onStep: (direction: 1 | -1) => void) {
+/** `onStep` moves by one frame. `onReverse` is called before each seek of reverse playback. */
+export function useShuttle(
+  video: RefObject<HTMLVideoElement | null>,
+  onStep: (direction: 1 | -1) => void,
+  onReverse: () => void,
+) {
   const [state, setState] = useState(STILL);
   const latest = useRef(STILL);
   const { speed } = state;
@@ -65,6 +69,7 @@ export function useShuttle(video: RefObject<HTMLVideoElement | null>, onStep: (d
     let last = performance.now();
     let request = requestAnimationFrame(function stepBack(time) {
       if (!element.seeking) {
+        onReverse();
         element.currentTime = Math.max(0, element.currentTime + ((time - last) * speed) / 1000);
         last = time;
         if (element.currentTime === 0) return stop();
@@ -72,7 +77,7 @@ export function useShuttle(video: RefObject<HTMLVideoElement | null>, onStep: (d
       request = requestAnimationFrame(stepBack);
     });
     return () => cancelAnimationFrame(request);
-  }, [video, speed, stop]);
+  }, [video, speed, stop, onReverse]);
 
   useEffect(() => {
     const element = video.current;

@@ -1,9 +1,13 @@
 // The state of the video element, with times in frames.
+//
+// The position is the frame that the browser has presented. The media clock can be a frame ahead of it or behind it,
+// also after a pause, so it is read only while the browser has reported no frame.
 
 import { useEffect, useState, type RefObject } from "react";
 import type { FrameRate } from "../../api/types";
 import { frameAt, microseconds } from "../timecode";
 import { useShift } from "../sequence/useShift";
+import { useSeek, type Seeker, type SeekOptions } from "./useSeek";
 
 export interface VideoState {
   frame: number;
@@ -14,20 +18,18 @@ export interface VideoState {
   waiting: boolean;
   muted: boolean;
   volume: number;
-  show: (frame: number) => void;
 }
 
-/** `accept` can reject a visible frame, which is then not reported. */
 export function useVideoState(
   video: RefObject<HTMLVideoElement | null>,
   rate: FrameRate,
   frames: number,
-  accept: RefObject<(frame: number) => boolean>,
-  /** The first frame number of a sequence. */
-  first?: number,
-): VideoState {
+  options: SeekOptions,
+): [VideoState, Seeker] {
   const [frame, setFrame] = useState(0);
-  useShift(first, (by) => setFrame(Math.max(0, Math.min(frames - 1, frame + by))));
+  const seeker = useSeek(video, rate, frames, setFrame, options);
+  const { accept, seek, target } = seeker;
+  useShift(options.first, (by) => setFrame(Math.max(0, Math.min(frames - 1, frame + by))));
   const [buffered, setBuffered] = useState<readonly (readonly [number, number])[]>([]);
   const [playable, setPlayable] = useState(frames);
   const [flags, setFlags] = useState({
@@ -66,29 +68,42 @@ export function useVideoState(
         Number.isFinite(element.duration) && element.duration > 0 ? toFrame(element.duration) + 1 : frames;
       setPlayable(Math.min(frames, Math.max(1, end)));
     };
-    const readTime = () => {
+
+    const hasFrameCallback = "requestVideoFrameCallback" in element;
+    const usesClock = () => !hasFrameCallback || document.hidden;
+    /** The last frame that was presented since the latest seek began. */
+    let presented: number | null = null;
+    let callback = 0;
+    const readFrame = () => {
       // While one stream takes the place of another, the element is at its start.
       if (element.seeking || element.readyState === HTMLMediaElement.HAVE_NOTHING) return;
-      setFrame(element.ended ? frames - 1 : toFrame(element.currentTime));
+      if (element.ended) setFrame(frames - 1);
+      else if (usesClock() || presented === null) setFrame(toFrame(element.currentTime));
+      else if (accept(presented)) setFrame(presented);
     };
-    // Reports the frame that is really visible. Browsers without this API use the media clock.
-    let callback = 0;
-    const onFrame = (_now: number, metadata: VideoFrameCallbackMetadata) => {
-      const shown = toFrame(metadata.mediaTime);
-      if (!element.seeking && accept.current(shown)) setFrame(shown);
+    const onFrame = (_now: number, { mediaTime }: VideoFrameCallbackMetadata) => {
+      presented = toFrame(mediaTime);
+      readFrame();
       callback = element.requestVideoFrameCallback(onFrame);
     };
-    const hasFrameCallback = "requestVideoFrameCallback" in element;
     if (hasFrameCallback) callback = element.requestVideoFrameCallback(onFrame);
+
     const readAll = () => {
       readFlags();
       readRanges();
-      readTime();
+      // A frame that was presented during a seek isn't reported again. During playback, the next one follows.
+      if (element.paused || usesClock()) readFrame();
+    };
+    // Firefox can pause on an earlier frame than it has reported. A seek to that one also sets the clock to it.
+    const onPause = () => {
+      const isResting = element.paused && !element.seeking && !element.ended && target() === null;
+      if (isResting && presented !== null && !usesClock()) seek(presented);
+      readAll();
     };
     const events: [string, () => void][] = [
       ["play", readFlags],
       ["playing", readFlags],
-      ["pause", readAll],
+      ["pause", onPause],
       ["ended", readAll],
       ["waiting", readFlags],
       ["seeking", readFlags],
@@ -97,14 +112,16 @@ export function useVideoState(
       ["volumechange", readFlags],
       ["durationchange", readRanges],
       ["progress", readRanges],
-      ["timeupdate", hasFrameCallback ? readRanges : readAll],
+      ["timeupdate", () => (usesClock() ? readAll() : readRanges())],
+      ["seeking", () => (presented = null)],
+      ["emptied", () => (presented = null)],
     ];
     for (const [name, listener] of events) element.addEventListener(name, listener);
     return () => {
       if (hasFrameCallback) element.cancelVideoFrameCallback(callback);
       for (const [name, listener] of events) element.removeEventListener(name, listener);
     };
-  }, [video, rate, frames, accept]);
+  }, [video, rate, frames, accept, seek, target]);
 
-  return { frame, buffered, playable, ...flags, show: setFrame };
+  return [{ frame, buffered, playable, ...flags }, seeker];
 }

@@ -1,10 +1,9 @@
 // A second video element that stays in step with that of the player, and on the same frame while it rests.
 
-import { useEffect, useLayoutEffect, useRef, type RefObject } from "react";
+import { useEffect, useRef, type RefObject } from "react";
 import type { Video } from "../../api/types";
 import { sourceOf } from "../../playback/streaming/source";
 import { useHls } from "../../playback/streaming/useHls";
-import { useSeek } from "../../playback/player/useSeek";
 import { play } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import { frameBeside, speedToFollow, type Side } from "./alignment";
@@ -20,17 +19,10 @@ export function useFollower(main: Main, video: Video, own: Side, offset: number)
   const element = useRef<HTMLVideoElement>(null);
   const source = sourceOf(video);
   const stream = useHls(element, source, true);
-  const first = source?.numbering?.first;
-  const accept = useRef<(frame: number) => boolean>(() => true);
-  const { frame, show } = useVideoState(element, own.rate, own.frames, accept, first);
-  const seeker = useSeek(element, own.rate, own.frames, show, {
+  const [{ frame }, { seek }] = useVideoState(element, own.rate, own.frames, {
     isOnDemand: source?.isOnDemand ?? false,
-    first,
+    first: source?.numbering?.first,
   });
-  useLayoutEffect(() => {
-    accept.current = seeker.accept;
-  }, [seeker.accept]);
-  const { seek } = seeker;
   const target = frameBeside(main.frame, main, own, offset);
 
   useEffect(() => {
