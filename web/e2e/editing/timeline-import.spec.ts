@@ -52,7 +52,8 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   videos,
 }) => {
   await openLibrary(page);
-  await dropFiles(page, [["cut_v4.edl", edl(30)]]);
+  // The last event repeats the first, and is listed only once.
+  await dropFiles(page, [["cut_v4.edl", `${edl(30)}031${edl(1).split("\n001")[1]}`]]);
   await expect(heading(page, /^cut_v4\.edl/)).toBeVisible();
   await expectText(summary(page), "6 of 30 events need review.");
 
@@ -128,9 +129,10 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   const { name, text } = await download(page, () => press(page, "Enter"));
   await request;
   expect(name).toMatch(/\.otio$/);
-  expect(JSON.parse(text).name).toBe("Reel 3");
+  const { name: title, tracks } = JSON.parse(text);
+  expect([title, tracks.children[0].children.length]).toEqual(["Reel 3", 3]);
   expect(text).toContain("/Volumes/SAN/A003_C012");
-  await expectText(page, "Timeline exported with 2 events.");
+  await expectText(page, "Timeline exported with 3 events.");
 
   await bar.getByRole("link", { name: "Go to the first subclip" }).click();
   await expect(page).toHaveURL(`/videos/${videos.main.id}?clip=${first.id}`);

@@ -2,6 +2,7 @@
 
 use protocol::id::{ProjectId, SubclipId, VideoId};
 use protocol::marker::Colour;
+use protocol::media::FrameRate;
 use protocol::subclip::Mode;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,9 @@ pub struct Import {
     pub format: String,
     /// The title stored in the timeline file.
     pub title: Option<String>,
+    /// The timeline's own frame rate; `null` if the file doesn't have one.
+    #[serde(default)]
+    pub frame_rate: Option<FrameRate>,
     /// The events in timeline order. The video and audio of one cut are merged into one event.
     pub lines: Vec<ImportLine>,
     /// Full sentences about other content of the timeline, such as titles without media.
@@ -78,12 +82,10 @@ pub struct ImportCandidate {
     pub in_frame: u64,
     /// First frame after the range.
     pub out_frame: u64,
-    /// Number of frames that a transition adds before the cut itself. To export a list of cuts, add
-    /// it to `in_frame`.
+    /// Number of frames that a transition adds before the cut itself.
     #[serde(default)]
     pub transition_in_frames: u64,
-    /// Number of frames that a transition adds after the cut itself. To export a list of cuts,
-    /// subtract it from `out_frame`, and skip the event if no frames remain.
+    /// Number of frames that a transition adds after the cut itself.
     #[serde(default)]
     pub transition_out_frames: u64,
     /// Number of frames that the timeline shows, transitions included, but that the video doesn't
@@ -154,6 +156,10 @@ pub struct ImportCuts {
     /// Title of the timeline, used only when exporting these events as a new timeline file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
+    /// Frame rate of the new timeline, to which videos at other rates are conformed. The default is
+    /// the rate of the videos that fill most of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub frame_rate: Option<FrameRate>,
 }
 
 /// A range of a video that becomes a subclip.
@@ -174,6 +180,9 @@ pub struct ImportCut {
     /// Create only the markers and no subclip. Use this for an event that matched as `marker`.
     #[serde(default)]
     pub markers_only: bool,
+    /// How long a new timeline holds a still, in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_ms: Option<u64>,
 }
 
 /// The result of importing the confirmed events.

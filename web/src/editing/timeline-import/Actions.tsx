@@ -10,7 +10,7 @@ import { navigate } from "../../lib/router";
 import { useChange } from "../../api/useChange";
 import { STRINGOUTS } from "../stringouts/strings";
 import type { OpenList } from "./lists";
-import { makeChosen, makeStringout, type Making } from "./make";
+import { makeChosen, makeStringout, readTimeline, type Making, type Timeline } from "./make";
 import { PullButton } from "../pulls/PullButton";
 import { Result } from "./Result";
 import { SaveDialog } from "./SaveDialog";
@@ -22,7 +22,7 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
   const [settings, setSettings] = useSettings();
   /** What was typed, which may not be a number yet. */
   const [typed, setTyped] = useState(String(settings.handles));
-  const [isSaving, setSaving] = useState(false);
+  const [exported, setExported] = useState<Timeline | null>(null);
   const [isRendering, setRendering] = useState(false);
   const { making } = list;
   // An event doesn't name its project, so an editor of any project gets the buttons.
@@ -58,7 +58,12 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
           {I.frames}
         </label>
         <span className="cut-space" />
-        <button className="button" type="button" disabled={isOff} onClick={() => setSaving(true)}>
+        <button
+          className="button"
+          type="button"
+          disabled={isOff}
+          onClick={() => void run(async () => setExported(await readTimeline(list)))}
+        >
           {I.save}
         </button>
         {canCreate && (
@@ -91,13 +96,13 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
           />
         </Suspense>
       )}
-      {isSaving && (
+      {exported && (
         <SaveDialog
           list={list}
-          chosen={chosen}
+          timeline={exported}
           settings={settings}
           onSettings={setSettings}
-          onClose={() => setSaving(false)}
+          onClose={() => setExported(null)}
         />
       )}
     </section>

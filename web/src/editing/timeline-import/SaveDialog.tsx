@@ -12,7 +12,7 @@ import { FORMATS } from "../timeline-export/strings";
 import { Dialog } from "../../ui/dialogs/Dialog";
 import { Select } from "../../ui/Select";
 import type { OpenList } from "./lists";
-import { saveList } from "./make";
+import { saveTimeline, type Timeline } from "./make";
 import type { Settings } from "./settings";
 
 /** Lists of markers have no cuts. */
@@ -20,13 +20,13 @@ const LISTS = EXPORT_FORMATS.filter((format) => !format.endsWith("-markers"));
 
 interface SaveDialogProps {
   list: OpenList;
-  chosen: number;
+  timeline: Timeline;
   settings: Settings;
   onSettings: (part: Partial<Settings>) => void;
   onClose: () => void;
 }
 
-export function SaveDialog({ list, chosen, settings, onSettings, onClose }: SaveDialogProps) {
+export function SaveDialog({ list, timeline, settings, onSettings, onClose }: SaveDialogProps) {
   const fields = useId();
   const own = LISTS.find((format) => format === list.read?.format);
   const [format, setFormat] = useState<ExportFormat>(own ?? "edl");
@@ -41,8 +41,8 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
     const wish: ListWish = { format, media, media_folder: folder.trim() };
     if (format === "ale") wish.ale_video_format = aleFormat;
     try {
-      const remarks = await saveList(list, handles, wish);
-      notify(`${I.saved(chosen)} ${remarks}`.trim());
+      const remarks = await saveTimeline(timeline, handles, wish);
+      notify(`${I.saved(timeline.cuts.length)} ${remarks}`.trim());
       onClose();
     } catch (error) {
       setProblem(messageOf(error));
@@ -52,7 +52,7 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
   return (
     <Dialog title={I.saveTitle} onClose={onClose}>
       <p className="hint">
-        {I.saveHint(chosen)} {I.cutsOnly}
+        {I.saveHint(timeline.cuts.length)} {I.cutsOnly}
       </p>
       <form className="cut-save" onSubmit={(event) => void save(event)}>
         <label htmlFor={`${fields}format`}>

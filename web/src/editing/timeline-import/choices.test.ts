@@ -7,7 +7,6 @@ import {
   countsOf,
   cutsOf,
   shownIn,
-  straightCutsOf,
   withAll,
   withCandidate,
   withIncluded,
@@ -136,16 +135,6 @@ test("a line with markers alone makes no subclip", () => {
   expect(cutsOf(LINES, NONE).map(({ cut }) => cut.markers_only)).toEqual([false, true]);
 });
 
-test("a timeline of cuts leaves out the frames of transitions, which subclips keep", () => {
-  const lines = [
-    line("sure", { ...candidate("a"), transition_in_frames: 2, transition_out_frames: 10 }),
-    line("sure", { ...candidate("b"), transition_out_frames: 25 }),
-  ];
-  const ranges = (cuts: typeof cutsOf) => cuts(lines, NONE).map(({ cut }) => [cut.in_frame, cut.out_frame]);
-  expect(ranges(straightCutsOf)).toEqual([[12, 25]]);
-  expect(ranges(cutsOf)[0]).toEqual([10, 35]);
-});
-
 test("deselecting an event keeps its repeat that has a transition", () => {
   const lines = [line("sure", { ...candidate("a"), out_frame: 45 }), line("sure", candidate("a"))];
   const choices = choicesForRepeats(withIncluded(NONE, 1, false), lines, [...lines, ...lines]);
@@ -153,7 +142,10 @@ test("deselecting an event keeps its repeat that has a transition", () => {
 });
 
 const pulled = (choices: Choices, unreadable_events = 0) =>
-  pullEventsOf({ format: "edl", title: null, lines: LINES, remarks: [], unreadable_events }, choices);
+  pullEventsOf(
+    { format: "edl", title: null, frame_rate: null, lines: LINES, remarks: [], unreadable_events },
+    choices,
+  );
 
 test("a pull sends unmatched and unreviewed events without a video, and no markers", () => {
   expect(pulled(NONE).map(({ video_id }) => video_id)).toEqual(["a", undefined, undefined, undefined]);
@@ -182,7 +174,14 @@ test("an event without a video is sent with its reason and range", () => {
     end: "01:00:04:10",
     reason: "The video is too short.",
   };
-  const list = { format: "edl", title: null, lines: [short], remarks: [], unreadable_events: 0 };
+  const list = {
+    format: "edl",
+    title: null,
+    frame_rate: null,
+    lines: [short],
+    remarks: [],
+    unreadable_events: 0,
+  };
   expect(pullEventsOf(list, NONE)).toStrictEqual([
     {
       event: "001",

@@ -164,21 +164,11 @@ export function cutsOf(lines: readonly CutLine[], choices: Choices): ChosenCut[]
   return lines.flatMap((line, index) => {
     const chosen = chosenOf(line, choices.get(index));
     if (!chosen) return [];
-    const { video_id, in_frame, out_frame } = chosen;
+    const { video_id, in_frame, out_frame, hold_ms } = chosen;
     const markers = markersOn(chosen, line);
     const markers_only = line.match === "marker";
-    return { index, cut: { video_id, in_frame, out_frame, name: line.name, markers, markers_only } };
-  });
-}
-
-/** Like `cutsOf`, without the frames that only transitions show. A timeline of cuts would be longer with them. */
-export function straightCutsOf(lines: readonly CutLine[], choices: Choices): ChosenCut[] {
-  return cutsOf(lines, choices).flatMap(({ index, cut }) => {
-    const line = lines[index];
-    const chosen = line && chosenOf(line, choices.get(index));
-    const in_frame = cut.in_frame + (chosen?.transition_in_frames ?? 0);
-    const out_frame = cut.out_frame - (chosen?.transition_out_frames ?? 0);
-    return in_frame < out_frame || cut.markers_only ? { index, cut: { ...cut, in_frame, out_frame } } : [];
+    const cut = { video_id, in_frame, out_frame, name: line.name, markers, markers_only };
+    return { index, cut: hold_ms ? { ...cut, hold_ms } : cut };
   });
 }
 

@@ -36,7 +36,14 @@ const sent: ConfirmedCuts[] = [];
 let failsAt = Infinity;
 vi.mock("./api", () => ({
   readCutList: (): Promise<CutList> =>
-    Promise.resolve({ format: "edl", title: null, lines: LINES, remarks: [], unreadable_events: 0 }),
+    Promise.resolve({
+      format: "edl",
+      title: null,
+      frame_rate: null,
+      lines: LINES,
+      remarks: [],
+      unreadable_events: 0,
+    }),
   makeClips: async (cuts: ConfirmedCuts) => {
     sent.push(cuts);
     if (sent.length >= failsAt) throw new Error("The cluster has no leader.");

@@ -1,16 +1,17 @@
 // Makes subclips of the chosen lines of a cut list, and writes them as a new list.
 
 import { makeClips, readCutList, writeCutList, type ListWish } from "./api";
-import type { MadeClip } from "../../api/types";
-import type { Stringout } from "../../api/types";
+import type { ConfirmedCuts, MadeClip, Stringout } from "../../api/types";
 import { paramsOf, type FormatKey } from "../formats/choice";
 import { createStringout } from "../stringouts/api";
 import { download } from "../../lib/download";
-import { choicesForRepeats, chosenOf, cutsOf, straightCutsOf, type ChosenCut } from "./choices";
+import { choicesForRepeats, cutsOf, type ChosenCut } from "./choices";
 import { changeList, type OpenList } from "./lists";
 
 /** Cuts in one request: few enough for an answer within seconds, so that the page can show progress. */
 const CUTS_PER_REQUEST = 200;
+
+export type Timeline = ConfirmedCuts & { title: string };
 
 export interface Making {
   handles: number;
@@ -67,30 +68,28 @@ export function withMade(
   return next;
 }
 
-/** Creates a string-out of the selected events, in the timeline's order and without handles or transitions. */
-export async function makeStringout({ read, choices, file, content, video }: OpenList): Promise<Stringout> {
+/** The selected events as the timeline plays them: with repeats and held stills, and without transitions. */
+export async function readTimeline({ read, choices, file, content, video }: OpenList): Promise<Timeline> {
   // The page lists an event once, even if the timeline repeats it.
-  const { lines } = await readCutList(content ?? file, video, "repeats");
-  const chosen = choicesForRepeats(choices, read?.lines ?? [], lines);
-  const holds = lines.map((line, index) => chosenOf(line, chosen.get(index))?.hold_ms);
-  const items = straightCutsOf(lines, chosen)
-    .filter(({ cut }) => !cut.markers_only)
-    .map(({ index, cut: { video_id, in_frame, out_frame, name } }) => ({
-      video: video_id,
-      in_frame,
-      out_frame,
-      name,
-      ...(holds[index] ? { hold_ms: holds[index] } : {}),
-    }));
-  return createStringout({ name: read?.title || file.name.replace(/\.[^.]+$/, ""), items });
+  const { lines, title, frame_rate } = await readCutList(content ?? file, video, "repeats");
+  const cuts = cutsOf(lines, choicesForRepeats(choices, read?.lines ?? [], lines));
+  return {
+    title: title || file.name.replace(/\.[^.]+$/, ""),
+    cuts: cuts.map(({ cut }) => cut).filter((cut) => !cut.markers_only),
+    ...(frame_rate && { frame_rate }),
+  };
 }
 
-/** Saves a new list, and returns what its format could not hold. */
-export async function saveList(list: OpenList, handles: number, wish: ListWish): Promise<string> {
-  const cuts = straightCutsOf(list.read?.lines ?? [], list.choices).map(({ cut }) => cut);
-  const stem = list.file.name.replace(/\.[^.]+$/, "");
-  const title = list.read?.title || stem;
-  const { name, blob, remarks } = await writeCutList({ cuts, handles, title }, wish);
-  download(blob, name ?? `${stem}.${wish.format}`);
+/** Creates a string-out of the selected events, without handles. */
+export async function makeStringout(list: OpenList): Promise<Stringout> {
+  const { title, cuts } = await readTimeline(list);
+  const items = cuts.map(({ video_id, markers, markers_only, ...item }) => ({ video: video_id, ...item }));
+  return createStringout({ name: title, items });
+}
+
+/** Saves a new timeline, and returns what its format could not hold. */
+export async function saveTimeline(timeline: Timeline, handles: number, wish: ListWish): Promise<string> {
+  const { name, blob, remarks } = await writeCutList({ ...timeline, handles }, wish);
+  download(blob, name ?? `${timeline.title}.${wish.format}`);
   return remarks;
 }

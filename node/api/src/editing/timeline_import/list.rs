@@ -52,9 +52,12 @@ pub(crate) struct ExportQuery {
 
 /// Export confirmed events as a new timeline
 ///
-/// The timeline contains exactly these events, in this order. It has only cuts, and doesn't keep
-/// transitions, speed changes, the track layout or the record start. The `Reelmesh-Remarks` header
-/// says so, and lists anything that the format cannot represent, as percent-encoded text.
+/// The timeline contains exactly these events, in this order. To convert a timeline, send the events
+/// and the `frame_rate` of `POST /api/v1/imports?repeats=true&stills_and_audio=true`.
+///
+/// It has only cuts, and doesn't keep transitions, speed changes, the track layout or the record
+/// start. The `Reelmesh-Remarks` header says so, and lists anything that the format cannot
+/// represent, as percent-encoded text.
 #[utoipa::path(post, path = "/api/v1/imports/list", tag = "clips", params(ExportQuery),
     request_body = ImportCuts,
     responses(
@@ -88,7 +91,11 @@ pub(crate) async fn write(
         })?);
     }
 
+    let layout = sequence::conformed(&exported, &cuts)?;
+
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
-    Ok(request.write(&api, &access, title, exported, None).await?)
+    Ok(request
+        .write(&api, &access, title, exported, layout)
+        .await?)
 }

@@ -15,7 +15,7 @@ use api_types::editing::timeline_import::{
 use catalog::Catalog;
 use catalog::editing::stringout::timeline::DEFAULT_FORMAT;
 use media::interchange::read::{
-    Candidate, ClipMarker, Cut, Doubt, List, Match, Offer, Reason, stem,
+    Candidate, ClipMarker, Cut, Doubt, Kind, List, Match, Offer, Reason, stem,
 };
 use protocol::media::{FrameRange, FrameRate};
 use protocol::stringout::ItemKind;
@@ -55,7 +55,7 @@ impl MatchedTimeline {
         })
     }
 
-    /// A held still can't become a subclip, or an event of an exported list.
+    /// A held still can't become a subclip.
     pub(super) fn keep_only_markers_of_stills(&mut self) {
         for (cut, found) in self.list.cuts.iter_mut().zip(&self.matches) {
             if let Some(offer) = found.offers.first() {
@@ -126,12 +126,18 @@ impl MatchedTimeline {
             videos,
             warnings,
         } = self;
-        // A string-out gets the rate of its first video.
-        let rate = matches
+        let rates: Vec<FrameRate> = matches
             .iter()
             .filter_map(|found| Some(videos.library.candidate(found.offers.first()?.index)))
-            .find(|file| file.origin.kind == ItemKind::Video)
-            .map_or(DEFAULT_FORMAT.rate, |video| video.clock.rate());
+            .filter(|file| file.origin.kind == ItemKind::Video)
+            .map(|video| video.clock.rate())
+            .collect();
+        let frame_rate = match list.kind {
+            Kind::Edl => list.rate.map(|nominal| exact_rate(nominal, &rates)),
+            _ => list.rate,
+        };
+        let rate = frame_rate.or_else(|| rates.first().copied());
+        let rate = rate.unwrap_or(DEFAULT_FORMAT.rate);
 
         let lines = list.cuts.iter().zip(matches).zip(1..);
         let lines =
@@ -139,6 +145,7 @@ impl MatchedTimeline {
         Import {
             format: list.kind.as_str().to_owned(),
             title: list.title.clone(),
+            frame_rate,
             lines: lines.collect(),
             warnings: list.warnings().into_iter().chain(warnings).collect(),
             unreadable_events: list.left_out.unreadable as u64,
@@ -158,8 +165,20 @@ impl MatchedTimeline {
             name: given_name(cut, Some(video)).and_then(|name| checked_name(name).ok()),
             markers: markers(cut, video, offer.frames).collect(),
             markers_only: cut.is_marker,
+            hold_ms: None,
         })
     }
+}
+
+/// The timecode of an EDL doesn't tell 24 fps from 23.976, so the rates of its `videos` decide.
+fn exact_rate(nominal: FrameRate, videos: &[FrameRate]) -> FrameRate {
+    let counts_alike = |rate: &&FrameRate| rate.frames_in_ms(1000) == u64::from(nominal.num());
+    let reference = videos.iter().find(counts_alike).or_else(|| videos.first());
+    let is_ntsc = reference.is_some_and(|rate| rate.den() == 1001);
+
+    FrameRate::new(nominal.num() * 1000, 1001)
+        .filter(|_| is_ntsc && !nominal.num().is_multiple_of(25))
+        .unwrap_or(nominal)
 }
 
 /// The number of an event in its timeline, or else its position there, counted from 1.

@@ -34,7 +34,8 @@ pub(crate) struct ImportQuery {
     /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
-    /// Also list events that repeat the frames of an earlier event, as a string-out needs them.
+    /// Also list events that repeat the frames of an earlier event, and leave out transitions.
+    /// A new timeline or a string-out needs this.
     #[serde(default)]
     repeats: bool,
     /// Also match held stills, whose durations are in `hold_ms`. With `repeats`, the audio files

@@ -5,6 +5,9 @@ use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport, SubclipSta
 use api_types::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedSubclips};
 use api_types::library::video::Video;
 use api_types::review::Comment;
+use protocol::media::FrameRate;
+use serde_json::json;
+use testkit::probe::ProbeBuilder;
 
 use crate::tests::*;
 
@@ -249,6 +252,61 @@ async fn confirmed_cuts_become_a_new_list_in_their_order() {
     let path = "/api/v1/imports/list?format=edl";
     let nothing = node.json(Method::POST, path, r#"{"cuts":[]}"#).await;
     nothing.check_problem(409, "nothing_to_export");
+}
+
+#[tokio::test]
+async fn a_converted_timeline_keeps_its_rate_and_every_event() {
+    let node = Node::new().await;
+    let video = |num, den| ProbeBuilder::new(1280, 720, 500).frame_rate(num, den);
+    let files = [
+        ("fast.mov", video(50, 1)),
+        ("pal.mov", video(25, 1)),
+        ("ntsc.mov", video(24_000, 1001)),
+        ("title.png", ProbeBuilder::new(64, 64, 1).container("png")),
+    ];
+    let mut ids = Vec::new();
+    for ((name, probe), number) in files.into_iter().zip(1..) {
+        let added = fixture::probed_as(&node.catalog, number, name, name.as_bytes(), probe.build());
+        ids.push(added.await.0);
+    }
+    // The first event has another rate than the timeline, and the second one is repeated.
+    let events = [(0, 0, 60), (1, 0, 95), (2, 0, 40), (3, 0, 1), (1, 0, 95)];
+    let cuts = events.map(|(file, start, end)| {
+        let hold_ms = (file == 3).then_some(2000);
+        json!({ "video_id": ids[file], "in_frame": start, "out_frame": end, "hold_ms": hold_ms })
+    });
+
+    for (requested, expected) in [(None, "25"), (Some("23.976"), "23.976"), (Some("50"), "50")] {
+        let frame_rate = requested.and_then(FrameRate::parse);
+        let body = json!({ "cuts": cuts, "frame_rate": frame_rate }).to_string();
+        for format in ["edl", "fcp7xml", "fcpxml", "fcpxml-resolve", "otio"] {
+            let path = format!("/api/v1/imports/list?format={format}");
+            let file = node.json(Method::POST, &path, &body).await;
+            let text = std::str::from_utf8(&file.body).unwrap();
+            let import = node
+                .import("?repeats=true&stills_and_audio=true", text)
+                .await;
+
+            assert_eq!(import.frame_rate, FrameRate::parse(expected), "{text}");
+            assert_eq!(import.lines.len(), events.len(), "{text}");
+            for (line, (file, start, end)) in import.lines.iter().zip(events) {
+                let found = &line.candidates[0];
+                assert_eq!(
+                    (line.matched, found.video_id),
+                    (ImportMatch::Sure, ids[file])
+                );
+                assert_eq!(found.hold_ms.map(|ms| ms / 10), (file == 3).then_some(200));
+                // A conformed event lasts a whole number of the timeline's frames.
+                let error = found.in_frame.abs_diff(start) + found.out_frame.abs_diff(end);
+                assert!(error <= 1, "{found:?} in {text}");
+            }
+        }
+    }
+
+    let body = json!({ "cuts": cuts, "frame_rate": { "num": 1000, "den": 1 } }).to_string();
+    let path = "/api/v1/imports/list?format=otio";
+    let refused = node.json(Method::POST, path, &body).await;
+    refused.check_problem(422, "no_timecode");
 }
 
 #[tokio::test]

@@ -85,6 +85,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if let Some(video) = &args.video {
         query.push(("video", client.video(video).await?.id.to_string()));
     }
+    if args.format.is_some() {
+        query.extend(["repeats", "stills_and_audio"].map(|name| (name, "true".to_owned())));
+    }
     let import: Import = client.post_file("/imports", &query, list).await?;
     if !shared.json && !args.output.as_deref().is_some_and(output::is_stdout) {
         // Piped output stays as released.
@@ -96,19 +99,15 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let places = Box::pin(Places::fetch(&client, videos)).await;
         show(&args, &import, &places);
     }
-    let cuts = import
-        .lines
-        .iter()
-        .filter_map(|line| confirmed(&args, line))
-        .collect();
     let request = ImportCuts {
-        cuts,
+        cuts: import.lines.iter().filter_map(sure).collect(),
         handles: args.handles,
         files: args.files.is_some(),
         mode: args.quality.mode(),
         original_quality: args.quality.is_original(),
         preset: args.quality.preset(),
         title: import.title.clone(),
+        frame_rate: import.frame_rate,
     };
     let mut made = None;
     let mut files = Vec::new();
@@ -164,23 +163,6 @@ pub(super) fn event_number(line: &ImportLine) -> u32 {
         .unwrap_or(line.line)
 }
 
-fn confirmed(args: &Args, line: &ImportLine) -> Option<ImportCut> {
-    if args.format.is_some() {
-        without_transitions(line)
-    } else {
-        sure(line)
-    }
-}
-
-/// Confirms an event for a new timeline; `None` also if it is only visible during a transition.
-fn without_transitions(line: &ImportLine) -> Option<ImportCut> {
-    let mut cut = sure(line)?;
-    let video = line.candidates.first()?;
-    cut.in_frame = cut.in_frame.saturating_add(video.transition_in_frames);
-    cut.out_frame = cut.out_frame.saturating_sub(video.transition_out_frames);
-    (cut.in_frame < cut.out_frame).then_some(cut)
-}
-
 /// Confirms an event for import. Returns `None` unless its match is unambiguous.
 fn sure(line: &ImportLine) -> Option<ImportCut> {
     let markers_only = match line.matched {
@@ -196,6 +178,7 @@ fn sure(line: &ImportLine) -> Option<ImportCut> {
         name: line.name.clone(),
         markers: line.markers.clone(),
         markers_only,
+        hold_ms: video.hold_ms,
     })
 }
 
@@ -409,8 +392,7 @@ fn print_summary(
         print_notice(&table::printable(&format!("Warning: {warning}")));
     }
 
-    let cuts = import.lines.iter().filter_map(|line| confirmed(args, line));
-    let cuts = cuts.count() as u64;
+    let cuts = import.lines.iter().filter_map(sure).count() as u64;
     let done = match (made, &args.output) {
         (_, Some(output)) => format!(
             "Wrote {} to {}",
@@ -512,19 +494,11 @@ mod tests {
     }
 
     #[test]
-    fn a_new_timeline_has_no_transitions() {
-        let mut line = line(ImportMatch::Sure, None);
-        let cut = without_transitions(&line).unwrap();
-        assert_eq!((cut.in_frame, cut.out_frame), (6, 7));
-        line.candidates[0].transition_out_frames = 3;
-        assert!(without_transitions(&line).is_none());
-    }
-
-    #[test]
     fn unmatched_and_failed_events_are_missing() {
         let import = Import {
             format: "edl".to_owned(),
             title: None,
+            frame_rate: None,
             lines: vec![
                 line(ImportMatch::Doubtful, Some("2 videos fit.")),
                 line(ImportMatch::Sure, None),
