@@ -136,7 +136,15 @@ fn describe(bytes: &[u8]) {
     for codec in ["dnxhd", "dv", "h264", "hevc", "mpeg2", "prores"] {
         codec.clone_into(&mut video.codec);
         std::hint::black_box(fourcc::of(&video, &setup, bytes));
-        std::hint::black_box(annex_b::record(&video, bytes));
+        let mut sets = annex_b::ParameterSets::new(&video.codec);
+        for unit in annex_b::nal_units(bytes) {
+            sets.add(&bytes[unit]);
+        }
+        std::hint::black_box((
+            sets.record(&video),
+            annex_b::intra_code(&video, bytes),
+            annex_b::missing_header(bytes),
+        ));
     }
     assert!(annex_b::nal_units(bytes).all(|unit| !unit.is_empty() && unit.end <= bytes.len()));
 }
@@ -427,6 +435,7 @@ fn parse_seekable(file: &[u8]) -> [usize; 4] {
         rate,
         video_number: 1,
         video_codec: "mpeg2",
+        is_intra: false,
         audio: vec![mxf::PcmTrack {
             number: 2,
             rate: 2,
@@ -438,8 +447,12 @@ fn parse_seekable(file: &[u8]) -> [usize; 4] {
     let index = SeekIndex::decode(file).ok().inspect(|index| {
         std::hint::black_box(index.around(FrameRange { start: 1, end: 2 }, 2));
     });
-    let with_audio =
-        |window: super::seek::Window| window.points(rate).ok().filter(|_| window.audio[0].is_ok());
+    let with_audio = |window: super::seek::Window| {
+        window
+            .points(rate, 0)
+            .ok()
+            .filter(|_| window.audio[0].is_ok())
+    };
     [
         stream.and_then(with_audio),
         walked.and_then(|(window, _)| with_audio(window)),

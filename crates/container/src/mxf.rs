@@ -17,7 +17,7 @@ pub struct HeaderMetadata {
     pub reel: Option<String>,
     /// Whether the file is OP-Atom (ST 390), with a single video or audio track, as Avid writes it.
     pub is_atom: bool,
-    /// Set if the file plays all of its essence once, from the start.
+    /// Set if the file plays one range of its essence.
     pub essence: Option<Essence>,
     pub data_tracks: Vec<DataTrack>,
 }
@@ -54,6 +54,12 @@ impl DataTrack {
 pub struct Essence {
     /// Duration of the video in frames.
     pub frames: u64,
+    /// The number of frames before the first one that plays, in presentation order. They can be
+    /// needed to decode it.
+    pub pre_charge: u64,
+    /// Whether further stored frames are meant to be hidden. The duration in an open header can be
+    /// out of date instead.
+    pub can_roll_out: bool,
     /// The number in the keys of each track's elements, by its id in the material package.
     pub track_numbers: BTreeMap<u32, u32>,
 }
@@ -86,6 +92,9 @@ pub(super) const SOURCE_CLIP: u8 = 0x11;
 pub(super) const TIMECODE: u8 = 0x14;
 pub(super) const MATERIAL_PACKAGE: u8 = 0x36;
 pub(super) const SOURCE_PACKAGE: u8 = 0x37;
+
+/// The first byte of the number of a data track.
+const DATA_ITEM: u8 = 0x17;
 
 type Uid = [u8; 16];
 
@@ -129,8 +138,11 @@ impl<'a> Set<'a> {
 pub fn facts(head: &[u8], on_skip: OnSkip<'_>) -> Option<HeaderMetadata> {
     let mut facts = HeaderMetadata::default();
     let mut sets: BTreeMap<Uid, Set<'_>> = BTreeMap::new();
+    let mut is_closed = false;
     for (key, value) in header_packets(head)? {
         if key.starts_with(&PARTITION) {
+            // The kind of the partition is followed by its status.
+            is_closed |= matches!(key[13..15], [2, 2 | 4]);
             // The operational pattern is the second-to-last field.
             let pattern = value.get(64..80).unwrap_or_default();
             facts.is_atom |= pattern.get(12) == Some(&0x10);
@@ -148,27 +160,34 @@ pub fn facts(head: &[u8], on_skip: OnSkip<'_>) -> Option<HeaderMetadata> {
     }
     let packages = |kind| sets.values().filter(move |set| set.kind == kind);
     let material = packages(MATERIAL_PACKAGE).next();
-    let physical = packages(SOURCE_PACKAGE).find_map(|package| recorded_from(package, &sets));
-    if let Some((package, offset)) = physical {
-        facts.reel = package.properties.get(&0x4402).and_then(|name| text(name));
-        facts.timecode = start_of(package, &sets).map(|start| Start {
-            frame: start.frame.saturating_add(offset),
-            ..start
-        });
-    }
-    facts.timecode = facts
-        .timecode
-        .or_else(|| start_of(material?, &sets))
-        .or_else(|| packages(SOURCE_PACKAGE).find_map(|package| start_of(package, &sets)));
     let essence = material
         .ok_or_else(|| damaged!("the first {} bytes have no material package", head.len()))
-        .and_then(|material| essence(material, &sets));
+        .and_then(|material| essence(material, &sets, is_closed));
     match essence {
         Ok(essence) => facts.essence = essence,
         // The material package of an OP-Atom file also plays the tracks in other files.
         Err(_) if facts.is_atom => {}
         Err(error) => on_skip(error),
     }
+
+    // Only the material package counts from the first frame that plays.
+    let essence = facts.essence.as_ref().filter(|_| !facts.is_atom);
+    let pre_charge = essence.map_or(0, |essence| essence.pre_charge);
+    let start_in = |package: &Set<'_>, offset: u64| {
+        start_of(package, &sets).map(|start| Start {
+            frame: start
+                .frame
+                .saturating_add(offset)
+                .saturating_add(pre_charge),
+            ..start
+        })
+    };
+    let physical = packages(SOURCE_PACKAGE).find_map(|package| recorded_from(package, &sets));
+    facts.reel = physical.and_then(|(package, _)| text(package.property(0x4402)?));
+    facts.timecode = physical
+        .and_then(|(package, offset)| start_in(package, offset))
+        .or_else(|| start_of(material?, &sets))
+        .or_else(|| packages(SOURCE_PACKAGE).find_map(|package| start_in(package, 0)));
     facts.data_tracks = material
         .map(|material| data_tracks(material, &sets))
         .unwrap_or_default();
@@ -194,17 +213,19 @@ pub(super) fn properties(head: &[u8], filter: impl Fn(u16) -> bool) -> Vec<(u16,
 }
 
 /// Follows the tracks of the material package to those of the file package; `None` if there is no
-/// video. It fails if they play several clips or packages, or skip frames at the start, such as the
-/// pre-charge of a GOP.
-fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Result<Option<Essence>, Error> {
-    let is_zero = |set: &Set<'_>, tag| set.bytes::<8>(tag).is_none_or(|bytes| bytes == [0; 8]);
+/// video. It fails if they play several clips or packages, or start at different times.
+fn essence(
+    material: &Set<'_>,
+    sets: &BTreeMap<Uid, Set<'_>>,
+    is_closed: bool,
+) -> Result<Option<Essence>, Error> {
     let tracks = |package: &Set<'_>| {
         package
             .references(0x4403)
             .into_iter()
             .filter_map(|it| sets.get(&it))
     };
-    let (mut frames, mut file_package) = (None, None);
+    let (mut video, mut file_package, mut start_ms) = (None, None, None);
     let mut track_numbers = BTreeMap::new();
     for (position, track) in (1..).zip(tracks(material)) {
         let locate =
@@ -235,35 +256,55 @@ fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Result<Option<E
                 "several components or source packages are not supported"
             )));
         }
-        if !(is_zero(track, 0x4b02) && is_zero(source, 0x4b02) && is_zero(clip, 0x1201)) {
-            return Err(locate(unsupported!(
-                "an origin or start position other than 0 is not supported"
-            )));
-        }
 
         let number = source
             .bytes::<4>(0x4804)
             .ok_or_else(|| missing("track number"))?;
+        let (skipped, ms) = skipped(clip, source)
+            .filter(|_| position_in(track, 0x4b02) == 0)
+            .ok_or_else(|| locate(unsupported!("its origin is not supported")))?;
+        if number[0] != DATA_ITEM && start_ms.get_or_insert(ms).abs_diff(ms) > 1 {
+            return Err(locate(unsupported!(
+                "it starts at another time than the other tracks"
+            )));
+        }
+
         if VIDEO.contains(&number[0]) {
             let duration = clip.bytes(0x0202).map(u64::from_be_bytes);
-            frames = Some(duration.ok_or_else(|| missing("duration")));
+            video = Some((duration.ok_or_else(|| missing("duration"))?, skipped));
         }
         let id = track.bytes(0x4801).ok_or_else(|| missing("track id"))?;
         track_numbers.insert(u32::from_be_bytes(id), u32::from_be_bytes(number));
     }
-    Ok(frames.transpose()?.map(|frames| Essence {
+    Ok(video.map(|(frames, pre_charge)| Essence {
         frames,
+        pre_charge,
+        can_roll_out: frames > 0 && (is_closed || pre_charge > 0),
         track_numbers,
     }))
 }
 
+fn position_in(set: &Set<'_>, tag: u16) -> i64 {
+    set.bytes(tag).map_or(0, i64::from_be_bytes)
+}
+
+/// The number of edit units of the `source` track before `clip`, and their duration in milliseconds.
+/// They are the track's origin and the clip's start position.
+fn skipped(clip: &Set<'_>, source: &Set<'_>) -> Option<(u64, u64)> {
+    let units = position_in(source, 0x4b02).checked_add(position_in(clip, 0x1201))?;
+    let units = u64::try_from(units).ok()?;
+    if units == 0 {
+        return Some((0, 0));
+    }
+
+    let mut rate = Reader::new(source.property(0x4b01)?);
+    let (num, den) = (u64::from(rate.u32()?), u64::from(rate.u32()?));
+    Some((units, units.checked_mul(1000 * den)?.checked_div(num)?))
+}
+
 /// The data tracks that the material package plays.
 fn data_tracks(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Vec<DataTrack> {
-    const DATA_ITEM: u8 = 0x17;
     const CLIPS_MAX: usize = 256;
-    let position = |set: &Set<'_>, tag: u16| {
-        u64::try_from(set.bytes(tag).map_or(0, i64::from_be_bytes)).unwrap_or(0)
-    };
 
     let clips = components(material, sets).filter(|part| part.kind == SOURCE_CLIP);
     let tracks = clips.take(CLIPS_MAX).filter_map(|clip| {
@@ -280,7 +321,7 @@ fn data_tracks(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Vec<DataTra
         Some(DataTrack {
             number: u32::from_be_bytes(number),
             rate: FrameRate::new(rate.u32()?, rate.u32()?)?,
-            skipped: position(track, 0x4b02) + position(clip, 0x1201),
+            skipped: skipped(clip, track).map_or(0, |(units, _)| units),
         })
     });
     let mut tracks: Vec<DataTrack> = tracks.collect();
@@ -338,7 +379,7 @@ fn recorded_from<'a>(
             let target = clip.bytes::<32>(0x1101)?;
             let mut packages = sets.values().filter(|set| set.kind == SOURCE_PACKAGE);
             let origin = packages.find(|set| set.bytes(0x4401) == Some(target))?;
-            let offset = clip.bytes(0x1201).map_or(0, i64::from_be_bytes);
+            let offset = position_in(clip, 0x1201);
             Some((origin, u64::try_from(offset).unwrap_or(0)))
         })
 }

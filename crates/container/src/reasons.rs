@@ -134,6 +134,7 @@ fn mxf_tracks() -> mxf::Tracks<'static> {
         rate: FrameRate::new(1, 1).unwrap(),
         video_number: 1,
         video_codec: "mpeg2",
+        is_intra: false,
         audio: Vec::new(),
     }
 }

@@ -73,6 +73,7 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
             Some(error) => TRIMMED.of_parser(number, error),
             None => TRIMMED.in_file(number, "its material package plays no video"),
         })?;
+        TRIMMED.require(essence.pre_charge == 0, number, "it hides its first frames")?;
         let format = (
             mxf::properties(&head, |tag| FORMAT_TAGS.contains(&tag)),
             essence.track_numbers,

@@ -4,7 +4,8 @@
 //! timestamps. Without them, qtdemux 1.22 omits tracks shorter than a fifth of the video, and loses
 //! frames when it applies edit lists. The patches hide the other tracks and all edit lists, and
 //! mark durations as unknown. They also pad the time table of PCM tracks, and hide their channel
-//! layout. They are applied while the file is read, so the file itself does not change.
+//! layout, and replace the codes of video codecs that qtdemux doesn't know. They are applied while
+//! the file is read, so the file itself does not change.
 
 use std::borrow::Cow;
 
@@ -99,8 +100,42 @@ pub fn patches(moov: &[u8], moov_offset: u64, track_ids: Option<&[u32]>) -> Vec<
         let layouts = hide_chan_boxes(padded.as_deref().unwrap_or(minf), offset);
         patches.extend(padded.map(|bytes| Patch { offset, bytes }));
         patches.extend(layouts);
+        patches.extend(replace_codes(minf, offset));
     }
     patches
+}
+
+/// The code by which qtdemux knows the codec of a video sample entry with `code` and `boxes`. The
+/// other codes are those that FFmpeg reads.
+pub(super) fn usual_code(code: [u8; 4], mut boxes: Boxes<'_>) -> [u8; 4] {
+    let has_record = boxes.any(|(kind, _)| matches!(&kind, b"avcC" | b"hvcC"));
+    *match &code {
+        b"aivx" | b"AVin" | b"avlg" | b"xalg" | b"rv64" if !has_record => b"ai12",
+        b"aivx" | b"AVin" | b"avlg" | b"xalg" | b"rv64" | b"avc2" => b"avc1",
+        b"avc4" => b"avc3",
+        // With a record, it stands for Dolby Vision.
+        b"dvh1" if !has_record => b"dvh5",
+        b"dvh2" | b"dvh3" | b"dvh4" | b"dvhp" | b"dvhq" | b"AVd1" => b"dvh5",
+        b"dvl " | b"dvlp" | b"AVdv" => b"dvcp",
+        b"m1v " | b"m1v1" | b"mp1v" => b"mpeg",
+        b"AVRn" => b"jpeg",
+        b"MNG " => b"png ",
+        b"svq1" => b"SVQ1",
+        other => other,
+    }
+}
+
+/// Gives each sample entry of a track its [`usual_code`].
+fn replace_codes(minf: &[u8], minf_offset: u64) -> impl Iterator<Item = Patch> {
+    /// Size of the fields before the boxes of a video sample entry (14496-12, 12.1.3).
+    const FIXED: usize = 78;
+    entries(minf).filter_map(move |(code, entry)| {
+        let usual = usual_code(code, Boxes::new(entry.get(FIXED..)?));
+        (usual != code).then(|| Patch {
+            offset: minf_offset + offset_in(minf, entry) - 4,
+            bytes: usual.to_vec(),
+        })
+    })
 }
 
 /// Only those [`patches`] that keep the channels of PCM tracks in the order of the file.
@@ -130,10 +165,13 @@ fn channels(entry: &[u8]) -> Option<u32> {
     }
 }
 
-fn pcm_entries(minf: &[u8]) -> impl Iterator<Item = &[u8]> {
+fn entries(minf: &[u8]) -> Boxes<'_> {
     let entries = descend(minf, &[*b"stbl", *b"stsd"]).and_then(|stsd| stsd.get(8..));
-
     Boxes::new(entries.unwrap_or_default())
+}
+
+fn pcm_entries(minf: &[u8]) -> impl Iterator<Item = &[u8]> {
+    entries(minf)
         .filter(|(kind, _)| PCM_ENTRIES.contains(&kind))
         .map(|(_, entry)| entry)
 }

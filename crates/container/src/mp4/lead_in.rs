@@ -1,5 +1,6 @@
 //! Pure: hides the undecodable frames at the start of an MP4 or MOV track with an edit.
 
+use super::demux_patch::usual_code;
 use super::movie::{Edit, Movie, Track};
 use super::samples::Sample;
 use crate::first_gop::FrameType;
@@ -33,17 +34,24 @@ pub fn frame_type(video: &Track<'_>, sample: &[u8]) -> FrameType {
         let byte = video.box_of_entry(record)?.get(position)?;
         Some(usize::from(byte & 3) + 1)
     };
-    let (codec, length_bytes) = match &video.codec {
-        b"avc1" | b"avc3" => ("h264", length_bytes(*b"avcC", 4)),
-        b"hvc1" | b"hev1" | b"dvh1" | b"dvhe" => ("hevc", length_bytes(*b"hvcC", 21)),
-        b"av01" => ("av1", None),
-        b"vp08" => ("vp8", None),
-        b"vp09" => ("vp9", None),
-        b"mp4v" => ("mpeg4", None),
-        b"m2v1" | [b'h', b'd', b'v', _] | [b'x', b'd', _, _] => ("mpeg2", None),
-        _ => ("", None),
-    };
-    FrameType::of(codec, sample, length_bytes, true)
+    let length_bytes = length_bytes(*b"avcC", 4).or_else(|| length_bytes(*b"hvcC", 21));
+    FrameType::of(codec(video), sample, length_bytes, true)
+}
+
+/// The name of the codec of `video`; empty unless [`FrameType::of`] reads its headers.
+pub fn codec(video: &Track<'_>) -> &'static str {
+    let entry = video.entry_boxes().next();
+    match &entry.map_or(video.codec, |boxes| usual_code(video.codec, boxes)) {
+        b"avc1" | b"avc3" | b"dva1" | b"dvav" | [b'a', b'i', b'1' | b'5', _] => "h264",
+        b"hvc1" | b"hev1" | b"dvh1" | b"dvhe" => "hevc",
+        b"av01" => "av1",
+        b"vp08" => "vp8",
+        b"vp09" => "vp9",
+        b"mp4v" => "mpeg4",
+        b"mpeg" => "mpeg1",
+        b"m2v1" | b"mp2v" | [b'h', b'd', b'v', _] | [b'x', b'd', _, _] => "mpeg2",
+        _ => "",
+    }
 }
 
 /// Changes the edit list of the video track so that it starts at `media_time`, if that is given.

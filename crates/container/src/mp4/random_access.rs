@@ -86,6 +86,16 @@ impl FrameIndex {
         }
     }
 
+    /// Hides all frames except those with these `ranks`, as far as they exist.
+    #[must_use]
+    pub fn showing(self, ranks: Range<u64>) -> Self {
+        let count = self.samples.len();
+        let limited = |rank| usize::try_from(rank).map_or(count, |rank| rank.min(count));
+        let run = limited(ranks.start)..limited(ranks.end.max(ranks.start));
+        let runs = Runs::new(vec![run]);
+        Self { runs, ..self }
+    }
+
     /// Replaces the times of the frames with those of a constant rate, at which each lasts `ticks`.
     #[must_use]
     pub fn with_frame_duration(mut self, ticks: u32) -> Self {

@@ -16,6 +16,10 @@ pub struct Table<'a> {
     offsets: Option<&'a [u8]>,
     /// The `stss` entries; `None` means that every sample is a sync sample.
     syncs: Option<&'a [u8]>,
+    /// The `stps` entries, with which `QuickTime` lists the keyframes of open GOPs.
+    partial_syncs: &'a [u8],
+    /// The runs of the `rap ` sample group, which does the same in MP4 (14496-12, 10.4).
+    access_points: &'a [u8],
     sizes: Sizes<'a>,
     chunk_runs: &'a [u8],
     chunks: &'a [u8],
@@ -47,7 +51,7 @@ pub struct Sample {
     pub duration: u32,
     pub offset: u64,
     pub size: u32,
-    /// Whether this is a sync sample, at which decoding can start.
+    /// Whether this is a keyframe, at which decoding can start. It can start an open GOP.
     pub sync: bool,
 }
 
@@ -138,10 +142,15 @@ impl<'a> Table<'a> {
             entries(content, width)
         };
         let large = entries(*b"co64", 8);
+        let partial_syncs = entries(*b"stps", 4).unwrap_or_default();
+        // FFmpeg omits `stss` if all GOPs are open.
+        let only_first = (!partial_syncs.is_empty()).then_some(&[0, 0, 0, 1][..]);
         Self {
             times: entries(*b"stts", 8).unwrap_or_default(),
             offsets: entries(*b"ctts", 8),
-            syncs: entries(*b"stss", 4),
+            syncs: entries(*b"stss", 4).or(only_first),
+            partial_syncs,
+            access_points: access_points(stbl).unwrap_or_default(),
             sizes: Boxes::new(stbl)
                 .find(*b"stsz")
                 .and_then(Sizes::parse)
@@ -164,6 +173,7 @@ impl<'a> Table<'a> {
             (*b"stts", 8),
             (*b"ctts", 8),
             (*b"stss", 4),
+            (*b"stps", 4),
             (*b"stsc", 12),
             (*b"stco", 4),
             (*b"co64", 8),
@@ -245,6 +255,11 @@ impl<'a> Table<'a> {
         self.syncs.is_none()
     }
 
+    /// Whether the keyframes of open GOPs are listed apart from the sync samples.
+    pub const fn has_partial_syncs(&self) -> bool {
+        !self.partial_syncs.is_empty() || !self.access_points.is_empty()
+    }
+
     /// Offset of the first chunk.
     pub fn first_offset(&self) -> Option<u64> {
         self.chunk_offset(0)
@@ -288,7 +303,7 @@ impl<'a> Table<'a> {
             time: 0,
             durations: Steps::new(self.times),
             shifts: self.offsets.map(Steps::new),
-            next_sync: 0,
+            access_points: Steps::new(self.access_points),
         }
     }
 
@@ -346,6 +361,17 @@ fn entries(content: &[u8], width: usize) -> Option<&[u8]> {
     let rest = reader.rest();
     let fitting = count.min(rest.len() / width);
     rest.get(..fitting * width)
+}
+
+/// The (sample count, group) entries of the `sbgp` box for random access points (14496-12, 8.9.2).
+fn access_points(stbl: &[u8]) -> Option<&[u8]> {
+    let is_rap = |content: &[u8]| content.get(4..8) == Some(b"rap ");
+    let sbgp = Boxes::new(stbl)
+        .find_map(|(kind, content)| (&kind == b"sbgp" && is_rap(content)).then_some(content))?;
+
+    // Version 1 has a parameter after the grouping type. `entries` skips the last word.
+    let skipped = if sbgp.first() == Some(&1) { 8 } else { 4 };
+    entries(sbgp.get(skipped..)?, 8)
 }
 
 /// The `index`th 32 bit word.
@@ -424,8 +450,7 @@ struct Samples<'a> {
     time: i64,
     durations: Steps<'a>,
     shifts: Option<Steps<'a>>,
-    /// Position in the sync table.
-    next_sync: usize,
+    access_points: Steps<'a>,
 }
 
 impl Iterator for Samples<'_> {
@@ -447,22 +472,25 @@ impl Iterator for Samples<'_> {
             Some(shifts) => shifts.next().unwrap_or(0).cast_signed(),
             None => 0,
         };
-        let sync = match self.table.syncs {
-            None => true,
-            Some(syncs) => {
-                let here = word(syncs, self.next_sync)
-                    .is_some_and(|number| u64::from(number) == self.index as u64 + 1);
-                self.next_sync += usize::from(here);
-                here
+        // Each of the three tables advances, even if another one lists this sample.
+        let number = self.index as u64 + 1;
+        let is_listed = |numbers: &mut &[u8]| {
+            let is_next = word(numbers, 0).is_some_and(|next| u64::from(next) == number);
+            if is_next {
+                *numbers = &numbers[4..];
             }
+            is_next
         };
+        let is_full = self.table.syncs.as_mut().is_none_or(is_listed);
+        let is_partial = is_listed(&mut self.table.partial_syncs);
+        let is_access_point = self.access_points.next().is_some_and(|group| group != 0);
         let sample = Sample {
             decode_time: self.time,
             time: self.time.saturating_add(i64::from(shift)),
             duration,
             offset: self.offset,
             size,
-            sync,
+            sync: is_full || is_partial || is_access_point,
         };
         self.index += 1;
         self.left_in_chunk -= 1;
@@ -640,5 +668,43 @@ impl Indices {
             }
         }
         low
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fuzz::{boxed, words};
+
+    #[test]
+    fn keyframes_are_those_of_all_three_tables() {
+        let check = |tables: &[&[u8]], expected: &[u32]| {
+            let common = [
+                boxed(*b"stts", &[&words(&[0, 1, 9, 1])]),
+                boxed(*b"stsz", &[&words(&[0, 1, 9])]),
+                boxed(*b"stsc", &[&words(&[0, 1, 1, 9, 1])]),
+                boxed(*b"stco", &[&words(&[0, 1, 0])]),
+            ];
+            let stbl = [common.concat(), tables.concat()].concat();
+            let samples = (1..).zip(Table::parse(&stbl).iter());
+            let keyframes = samples.filter_map(|(number, sample)| sample.sync.then_some(number));
+            assert_eq!(keyframes.collect::<Vec<u32>>(), expected);
+        };
+        let group = |version: u32, kind: &[u8], runs: &[u32]| {
+            boxed(*b"sbgp", &[&words(&[version << 24]), kind, &words(runs)])
+        };
+        let stss = boxed(*b"stss", &[&words(&[0, 2, 1, 4])]);
+        let stps = boxed(*b"stps", &[&words(&[0, 2, 4, 7])]);
+        let rap = group(0, b"rap ", &[3, 5, 0, 1, 1, 3, 0]);
+        let roll = group(0, b"roll", &[1, 9, 1]);
+
+        check(&[&stss, &stps], &[1, 4, 7]);
+        check(&[&stps], &[1, 4, 7]);
+        check(&[&stss, &roll, &rap], &[1, 4, 6]);
+        check(
+            &[&stss, &group(1, b"rap ", &[7, 2, 7, 0, 1, 2])],
+            &[1, 4, 8],
+        );
+        check(&[&rap], &[1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
 }

@@ -24,8 +24,10 @@ use super::mp4::samples::{MAX_FRAMES, Sample};
 use crate::error::{Error, damaged, too_large, unsupported};
 use crate::image_metadata::FieldCounts;
 
-/// The version of the encoding of a [`SeekIndex`].
+/// The versions of the encoding of a [`SeekIndex`]. Only an index with hidden frames has the second,
+/// which a worker that would number them wrongly can't decode.
 const VERSION: u64 = 1;
+const VERSION_WITH_HIDDEN: u64 = 2;
 /// Maximum number of seek points: one every two seconds for an hour.
 const POINTS_MAX: u64 = 2000;
 /// Minimum distance between seek points.
@@ -43,6 +45,10 @@ pub struct SeekIndex {
     pub skew_ns: u64,
     /// In ascending order, starting with frame 0.
     pub points: Vec<Point>,
+    /// The numbers of hidden frames before and after those that an MXF file plays. The frames of the
+    /// `points` include them.
+    pub pre_charge: u64,
+    pub roll_out: u64,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -141,15 +147,15 @@ impl Window {
     }
 
     /// The seek points of a whole file, with the offsets of their samples. It fails unless
-    /// all frames can be decoded, starting with the first.
-    pub fn points(&self, rate: FrameRate) -> Result<Vec<Point>, Error> {
+    /// it starts with a keyframe, and all frames after the `pre_charge` can be decoded.
+    pub fn points(&self, rate: FrameRate, pre_charge: u64) -> Result<Vec<Point>, Error> {
         let times = self.times()?;
         let first = self
             .samples
             .first()
             .ok_or_else(|| unsupported!("the video has no decodable frame"))?;
-        let has_leading_frames = Some(&first.time) != times.first();
-        if has_leading_frames && self.entries.first() != Some(&Entry::Closed) {
+        let leading = times.partition_point(|time| *time < first.time) as u64;
+        if leading > pre_charge && self.entries.first() != Some(&Entry::Closed) {
             return Err(unsupported!("the video starts with an open GOP"));
         }
         let spacing = spacing(times.len() as u64, rate);
@@ -193,16 +199,20 @@ fn spacing(frames: u64, rate: FrameRate) -> u64 {
 }
 
 impl SeekIndex {
+    /// Whether the file stores frames that it doesn't play. mxfdemux can't read it correctly.
+    pub const fn hides_frames(&self) -> bool {
+        self.pre_charge > 0 || self.roll_out > 0
+    }
+
     /// The seek points before and after the source frames `frames`, without the second at the end
     /// of the file. The first is moved back past up to `open_gops` points that start an open GOP.
     pub fn around(&self, frames: FrameRange, open_gops: usize) -> (Point, Option<Point>) {
-        let before = self.points.partition_point(|it| it.frame <= frames.start);
+        let [start, end] = [frames.start, frames.end].map(|it| it.saturating_add(self.pre_charge));
+        let before = self.points.partition_point(|it| it.frame <= start);
         let mut earlier = self.points[..before].iter().rev().take(open_gops + 1);
         let furthest = earlier.clone().next_back();
         let first = earlier.find(|it| it.is_closed).or(furthest);
-        let end = self.points[before..]
-            .iter()
-            .find(|it| it.frame >= frames.end);
+        let end = self.points[before..].iter().find(|it| it.frame >= end);
         (first.copied().unwrap_or_default(), end.copied())
     }
 
@@ -213,7 +223,15 @@ impl SeekIndex {
     pub fn encode(&self) -> Result<Vec<u8>, Error> {
         let mut bytes = Vec::new();
         let tracks = self.audio.len() as u64;
-        for number in [VERSION, self.packet_bytes.into(), self.skew_ns, tracks] {
+        let version: &[u64] = if self.hides_frames() {
+            &[VERSION_WITH_HIDDEN, self.pre_charge, self.roll_out]
+        } else {
+            &[VERSION]
+        };
+        for number in version {
+            put(&mut bytes, *number);
+        }
+        for number in [self.packet_bytes.into(), self.skew_ns, tracks] {
             put(&mut bytes, number);
         }
         for track in std::iter::once(&self.video).chain(&self.audio) {
@@ -248,14 +266,20 @@ impl SeekIndex {
     pub fn decode(bytes: &[u8]) -> Result<Self, Error> {
         check_size(bytes)?;
         let mut reader = Reader::new(bytes);
-        if let Some(version) = get(&mut reader).filter(|version| *version != VERSION) {
-            return Err(unsupported!("the seek index has version {version}"));
-        }
-        Self::read(reader).ok_or_else(|| damaged!("the seek index is truncated or invalid"))
+        let index = match get(&mut reader) {
+            None => None,
+            Some(version @ (VERSION | VERSION_WITH_HIDDEN)) => Self::read(reader, version),
+            Some(version) => return Err(unsupported!("the seek index has version {version}")),
+        };
+        index.ok_or_else(|| damaged!("the seek index is truncated or invalid"))
     }
 
     /// Reads the fields after the version.
-    fn read(mut reader: Reader<'_>) -> Option<Self> {
+    fn read(mut reader: Reader<'_>, version: u64) -> Option<Self> {
+        let (pre_charge, roll_out) = match version {
+            VERSION => (0, 0),
+            _ => (get(&mut reader)?, get(&mut reader)?),
+        };
         let packet_bytes = u8::try_from(get(&mut reader)?).ok()?;
         let (skew_ns, tracks) = (get(&mut reader)?, get(&mut reader)?);
         let mut track = || {
@@ -282,7 +306,7 @@ impl SeekIndex {
             points.push(point);
         }
         let is_valid = points.first()?.frame == 0
-            && point.frame < MAX_FRAMES as u64
+            && point.frame.max(pre_charge).max(roll_out) < MAX_FRAMES as u64
             && matches!(packet_bytes, 0 | 188 | 192);
         is_valid.then_some(Self {
             packet_bytes,
@@ -290,6 +314,8 @@ impl SeekIndex {
             audio,
             skew_ns,
             points,
+            pre_charge,
+            roll_out,
         })
     }
 }
@@ -359,6 +385,7 @@ mod tests {
             audio: vec![track; 2],
             skew_ns: 700_000_000,
             points: points.map(point).to_vec(),
+            ..SeekIndex::default()
         }
     }
 
@@ -371,8 +398,21 @@ mod tests {
         assert_eq!(SeekIndex::decode(&bytes).unwrap(), index());
         assert_eq!(reason(&bytes[..bytes.len() - 1]), invalid);
         assert_eq!(reason(&[]), invalid);
-        bytes[0] += 1;
-        assert_eq!(reason(&bytes), "the seek index has version 2");
+        bytes[0] = 3;
+        assert_eq!(reason(&bytes), "the seek index has version 3");
+    }
+
+    #[test]
+    fn hidden_frames_are_stored_and_shift_the_window() {
+        let index = SeekIndex {
+            pre_charge: 7,
+            roll_out: 2,
+            ..index()
+        };
+        let (first, end) = index.around(FrameRange { start: 3, end: 14 }, 0);
+
+        assert_eq!((first.frame, end.map(|point| point.frame)), (10, Some(30)));
+        assert_eq!(SeekIndex::decode(&index.encode().unwrap()).unwrap(), index);
     }
 
     #[test]

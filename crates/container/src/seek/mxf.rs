@@ -11,7 +11,7 @@ use protocol::media::klv::LABEL;
 
 use super::{AudioPackets, Window, bytes};
 use crate::error::{Error, OnSkip, damaged, unsupported};
-use crate::frame_header::{self, FrameHeader, Parser};
+use crate::frame_header::{self, Entry, FrameHeader, Order, Parser};
 use crate::mp4::audio_packets::Packet;
 use crate::mxf_op_atom::{ESSENCE, packet};
 
@@ -26,6 +26,9 @@ pub struct Tracks<'a> {
     pub rate: FrameRate,
     pub video_number: u32,
     pub video_codec: &'a str,
+    /// Whether the video is H.264 with only keyframes. They can rely on the parameter sets of the
+    /// first one.
+    pub is_intra: bool,
     pub audio: Vec<PcmTrack>,
 }
 
@@ -50,11 +53,18 @@ pub(super) fn track_number(key: &[u8; 16]) -> Option<u32> {
 pub(super) fn frame_header(
     file: &mut (impl Read + Seek),
     value: &Range<u64>,
+    tracks: &Tracks<'_>,
     parser: &mut Parser,
 ) -> io::Result<Option<FrameHeader>> {
     for length in HEAD_BYTES {
         let head = bytes(file, value.start..value.end.min(value.start + length))?;
-        if let Some(header) = parser.parse(&head) {
+        if let Some(mut header) = parser.parse(&head) {
+            if tracks.is_intra {
+                header.order = Order::Immediate;
+                if header.entry == Entry::No {
+                    header.entry = Entry::Closed;
+                }
+            }
             return Ok(Some(header).filter(|header| !header.is_second_field));
         }
     }
@@ -157,7 +167,7 @@ fn runs(
             if value.is_empty() {
                 return Err(unsupported!("the video element at byte {start} is empty"));
             }
-            if let Some(header) = frame_header(file, &value, &mut parser)? {
+            if let Some(header) = frame_header(file, &value, tracks, &mut parser)? {
                 run.frames.push((start, value, header));
                 continue;
             }

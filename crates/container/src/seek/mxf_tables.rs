@@ -75,12 +75,15 @@ pub fn points(
             }
         };
         let mut parser = Parser::new(tracks.video_codec, None);
-        let header = mxf::frame_header(file, &value, &mut parser)?;
+        let header = mxf::frame_header(file, &value, tracks, &mut parser)?;
         let header = header.ok_or_else(|| locate(mxf::no_frame_header(at)))?;
         if header.entry == Entry::No {
             return Err(locate(damaged!("its frame is not a keyframe")));
         }
-        if *first_format.get_or_insert(header.format) != header.format {
+        if header
+            .format
+            .is_some_and(|format| *first_format.get_or_insert(format) != format)
+        {
             return Err(locate(unsupported!("the video format changes")));
         }
         points.push(Point {

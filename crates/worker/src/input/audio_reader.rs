@@ -226,8 +226,9 @@ impl<'a> AudioReader<'a> {
                     .zip(audio.ok())?;
                 let caps = window::caps(&track.caps).ok()?;
                 let pcm = window::pcm_track(track.id, &caps).filter(|_| is_mxf);
-                let media_start_ns =
-                    start_ns(seekable.index.video.first_pts) - start_ns(track.first_pts);
+                let media_start_ns = start_ns(seekable.index.video.first_pts)
+                    - start_ns(track.first_pts)
+                    + seekable.pre_charge_ns();
                 Some(IndexedTrack {
                     packets: Packets::new(audio.packets, audio.rate, pcm.map(|it| it.sample_bytes)),
                     caps,

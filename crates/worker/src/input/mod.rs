@@ -212,9 +212,9 @@ impl<'a> Input<'a> {
     }
 
     /// Whether a whole MXF file or transport stream is read by our own parser, which continues
-    /// after damage, instead of its demuxer.
+    /// after damage and decodes hidden frames, instead of its demuxer.
     fn avoids_demuxer(self) -> bool {
-        self.probe.render_path().repeats_lost_frames()
+        self.probe.render_path().repeats_lost_frames() || window::hides_frames(self.probe)
     }
 
     /// Replaces the parser and the decoder in `description` on the recovery path.

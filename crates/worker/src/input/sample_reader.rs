@@ -13,9 +13,9 @@ use container::first_gop::{FrameType, is_lost};
 use container::frame_header::Parser;
 use container::matroska;
 use container::mp4::movie::Track;
-use container::mp4::palette;
 use container::mp4::random_access::{FrameIndex, RankedSample};
 use container::mp4::samples::{Presentation, Runs};
+use container::mp4::{annex_b, palette};
 use container::seek::ts;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
@@ -25,6 +25,7 @@ use protocol::media::{FrameRange, FrameRate};
 use super::demuxed_video::coded_pad;
 use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
+use super::stored_frames::h264_header;
 use super::{Index, Input, video_caps};
 use crate::codec::VideoCodec;
 use crate::parser_log::{self, OrFallBack as _, VIDEO_FROM_START};
@@ -58,6 +59,10 @@ pub(crate) struct SampleFeed {
     pub(super) path: RenderPath,
     /// The packet size and the PID, if the samples are in a transport stream.
     packets: Option<(u8, u32)>,
+    /// The offset of the first frame of the file, if the sample tables start later.
+    pub(super) stream_start: Option<u64>,
+    /// The H.264 parameter sets of that frame, if the first sample has none.
+    header: Vec<u8>,
 }
 
 /// Adds the content of a `glbl` box to `caps`. It is the configuration record of FFV1 in MOV, which
@@ -162,6 +167,8 @@ impl SampleFeed {
             starts_closed: false,
             path: RenderPath::default(),
             packets: None,
+            stream_start: None,
+            header: Vec::new(),
         })
     }
 
@@ -192,6 +199,7 @@ impl SampleFeed {
         let frames = frames.unwrap_or(all);
         self.requested = frames.start..frames.end;
         self.find_start(access, frames)?;
+        self.header = self.missing_header(access)?;
         let ranges = self.samples.iter().map(RankedSample::range);
         let announced = self.file.announce_exactly(ranges);
         announced.map_err(|error| unreadable(&error))?;
@@ -237,6 +245,26 @@ impl SampleFeed {
             }
         }
         Ok(())
+    }
+
+    /// The parameter sets of the file's first frame, if H.264 with start codes has none where
+    /// decoding starts.
+    fn missing_header(&self, access: &FrameIndex) -> Result<Vec<u8>, Failure> {
+        let has_start_codes = self.codec() == "h264" && nal_length_bytes(&self.caps).is_none();
+        let first = self
+            .samples
+            .first()
+            .filter(|_| has_start_codes && self.packets.is_none());
+        let start = self
+            .stream_start
+            .or_else(|| Some(access.samples().first()?.offset));
+
+        match first.zip(start) {
+            Some((first, start)) if annex_b::header(&self.read_bytes(first)?).is_none() => {
+                h264_header(&self.file, start).map_err(|error| unreadable(&error))
+            }
+            _ => Ok(Vec::new()),
+        }
     }
 
     fn codec(&self) -> &'static str {
@@ -370,6 +398,12 @@ impl SampleFeed {
         let mut data = self.read_bytes(coded_frame)?;
         if is_lost(self.codec(), &data) {
             return Ok(None);
+        }
+        if coded_frame.sync
+            && !self.header.is_empty()
+            && let Some(replaced) = annex_b::missing_header(&data)
+        {
+            data = [&self.header[..], &data[replaced..]].concat();
         }
         let frame = self.index.runs.frame_of(coded_frame.rank);
         let is_needed =

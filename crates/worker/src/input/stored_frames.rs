@@ -3,12 +3,13 @@
 use std::io;
 
 use container::image_metadata::CodecSetup;
+use container::mp4::annex_b;
 use container::mp4::random_access::FrameIndex;
 use container::mp4::samples::Sample;
 use container::mxf::HEAD_BYTES;
 use container::seek::ts;
 use protocol::failure::Failure;
-use protocol::media::FrameRange;
+use protocol::media::{FrameRange, klv};
 
 use super::Input;
 use super::original::Original;
@@ -22,6 +23,8 @@ pub(crate) struct StoredFrames {
     /// The number in the video of the first frame of `index`.
     pub(crate) first_frame: u64,
     pub(crate) setup: CodecSetup,
+    /// The offset of the first frame of the file.
+    pub(crate) data_start: u64,
     /// The packet size and the PID, if the frames are in a transport stream.
     packets: Option<(u8, u32)>,
 }
@@ -38,7 +41,7 @@ impl StoredFrames {
         if let Some(seekable) = Seekable::of(input)? {
             let (first, window) = seekable.window(frames, 1, &[])?;
             let all = &seekable.index;
-            (index, first_frame) = (FrameIndex::of_all(window.samples), first.frame);
+            (first_frame, index) = seekable.frames_of(first, window);
             packets = (all.packet_bytes > 0).then_some((all.packet_bytes, all.video.id));
             data_start = all.points.first().map(|point| point.offset);
         } else {
@@ -50,8 +53,9 @@ impl StoredFrames {
             data_start = index.samples().first().map(|sample| sample.offset);
         }
 
+        let data_start = data_start.unwrap_or(0);
         let head = || {
-            let length = data_start.unwrap_or(0).min(HEAD_BYTES);
+            let length = data_start.min(HEAD_BYTES);
             let mut head = vec![0; usize::try_from(length).unwrap_or(0)];
             let read = file.read_exact_at(&mut head, 0);
             read.map(|()| head).map_err(|error| unreadable(&error))
@@ -66,6 +70,7 @@ impl StoredFrames {
             index: index.with_frame_duration(input.probe.video.frame_rate.den()),
             first_frame,
             setup: setup.unwrap_or_default(),
+            data_start,
             packets,
         })
     }
@@ -94,4 +99,19 @@ impl StoredFrames {
             None => Ok(data),
         }
     }
+}
+
+/// The [`annex_b::header`] of the H.264 frame at `offset`, or in the MXF element there. It is empty if
+/// the frame has none.
+pub(crate) fn h264_header(file: &Original, offset: u64) -> io::Result<Vec<u8>> {
+    const SEARCHED_BYTES: u64 = 64 << 10;
+    let length = file.size_bytes().saturating_sub(offset).min(SEARCHED_BYTES);
+    let mut head = vec![0; usize::try_from(length).unwrap_or(0)];
+    file.read_exact_at(&mut head, offset)?;
+
+    let frame = match klv::header(&head) {
+        Ok((key, _, value)) if key.starts_with(&klv::LABEL) => value,
+        _ => &head,
+    };
+    Ok(annex_b::header(frame).unwrap_or_default().to_vec())
 }

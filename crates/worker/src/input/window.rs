@@ -10,6 +10,7 @@ use container::seek::{Point, SeekIndex, Track, Window, ts};
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::fallback::index_mismatch;
+use protocol::media::probe::Probe;
 
 use super::Input;
 use super::original::Original;
@@ -49,19 +50,22 @@ impl<'a> Seekable<'a> {
             video.frame_rate,
             caps(&self.index.video.caps)?,
         )?;
-        feed.first_frame(first.frame, starts);
+        let (first_frame, index) = self.frames_of(first, window);
+        feed.first_frame(first_frame, starts);
+        feed.stream_start = self.index.points.first().map(|point| point.offset);
         if self.index.packet_bytes > 0 {
             feed.in_packets(self.index.packet_bytes, self.index.video.id);
         }
         let frames = FrameRange {
-            start: frames.start - first.frame,
-            end: frames.end.saturating_sub(first.frame),
+            start: frames.start - first_frame,
+            end: frames.end.saturating_sub(first_frame),
         };
-        feed.locate(&FrameIndex::of_all(window.samples), Some(frames))
+        feed.locate(&index, Some(frames))
     }
 
-    /// Parses the part with the source frames `frames` and the audio tracks at `positions`. Also
-    /// returns its first point, which is moved back past up to `open_gops` open GOPs.
+    /// Parses the part with the source frames `frames` and the audio tracks at `positions`, whose
+    /// samples count from frame 0. Also returns its first point, which is moved back past up to
+    /// `open_gops` open GOPs.
     pub(crate) fn window(
         &self,
         frames: FrameRange,
@@ -69,7 +73,33 @@ impl<'a> Seekable<'a> {
         positions: &[u16],
     ) -> Result<(Point, Window), Failure> {
         let (first, end) = self.index.around(frames, open_gops);
-        Ok((first, self.read(first, end, positions)?))
+        let mut window = self.read(first, end, positions)?;
+
+        for audio in window.audio.iter_mut().flatten() {
+            let scaled = i128::from(self.pre_charge_ns()) * i128::from(audio.rate);
+            let hidden = i64::try_from((scaled + 500_000_000) / 1_000_000_000).unwrap_or(0);
+            for packet in &mut audio.packets {
+                packet.start -= hidden;
+            }
+        }
+        Ok((first, window))
+    }
+
+    /// The frames of a `window` that starts at `first`, and the number in the video of the first one
+    /// that isn't hidden.
+    pub(super) fn frames_of(&self, first: Point, window: Window) -> (u64, FrameIndex) {
+        let start = self.index.pre_charge;
+        let end = start + self.input.probe.source_frames();
+        let shown = start.saturating_sub(first.frame)..end.saturating_sub(first.frame);
+
+        let index = FrameIndex::of_all(window.samples).showing(shown);
+        (first.frame.saturating_sub(start), index)
+    }
+
+    /// The duration of the video and audio that are stored before frame 0.
+    pub(super) fn pre_charge_ns(&self) -> i64 {
+        let rate = self.input.probe.video.frame_rate;
+        rate.frame_to_ns(self.index.pre_charge).cast_signed()
     }
 
     pub(crate) fn audio_track(&self, position: u16) -> Option<&Track> {
@@ -148,7 +178,8 @@ impl<'a> Seekable<'a> {
             ..end
                 .map_or(u64::MAX, |end| end.offset)
                 .min(file.size_bytes());
-        let frames = end.map_or_else(|| probe.source_frames(), |end| end.frame);
+        let stored = self.index.pre_charge + probe.source_frames() + self.index.roll_out;
+        let frames = end.map_or(stored, |end| end.frame);
         let window = self.parse(&mut file, range, first.frame..frames, positions);
         let irregular = |reason: &dyn Display| {
             index_mismatch(format!(
@@ -199,14 +230,23 @@ impl<'a> Seekable<'a> {
             return ts::window(file, range, &streams);
         }
         let audio = audio.filter_map(|(track, _)| indexed_pcm_track(track));
+        // The keyframes don't include the hidden frames, among which a short video can have others.
+        let is_all_keyframes = probe.found.keyframes.count == probe.source_frames()
+            && (probe.source_frames() > 1 || !index.hides_frames());
         let tracks = mxf::Tracks {
             rate: probe.video.frame_rate,
             video_number: index.video.id,
             video_codec: &probe.video.codec,
+            is_intra: probe.video.codec == "h264" && is_all_keyframes,
             audio: audio.collect(),
         };
         Ok(mxf::window(file, range, frames, &tracks, &mut parser_log::skipped)?.0)
     }
+}
+
+/// Whether the source is an MXF file with pre-charge or roll-out, which only our own parser reads.
+pub(crate) fn hides_frames(probe: &Probe) -> bool {
+    SeekIndex::decode(&probe.found.seeking.index).is_ok_and(|index| index.hides_frames())
 }
 
 pub(super) fn caps(text: &str) -> Result<gst::Caps, Failure> {

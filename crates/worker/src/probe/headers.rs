@@ -7,6 +7,7 @@ use std::path::Path;
 use container::Error;
 use container::dv::Dv;
 use container::matroska;
+use container::mp4::annex_b;
 use container::mp4::random_access::FrameIndex;
 use container::mxf;
 use container::mxf_op_atom::Atom;
@@ -114,7 +115,11 @@ impl Headers {
 
     pub(super) fn scan(&mut self, path: &Path) -> Result<Scan, Failure> {
         if let Some(atom) = &self.atom {
-            let (scan, duration_ns) = (Scan::of_video(atom.caps), atom.timing().1.duration_ns);
+            let (mut scan, duration_ns) = (Scan::of_video(atom.caps), atom.timing().1.duration_ns);
+            let is_h264 = scan.streams[0]
+                .codec
+                .is_some_and(|codec| codec.name == "h264");
+            scan.streams[0].starts_bare = is_h264 && starts_bare(path, atom).map_err(unreadable)?;
             return Ok(scan.with_audio(self.dv_audio_tracks, Dv::AUDIO_CAPS, duration_ns));
         }
         if self.container.name == "ts" || self.mxf.essence.is_some() {
@@ -171,8 +176,11 @@ impl Headers {
         }
         let video = scan.of_kind(Kind::Video).next();
         self.located = located.filter(|located| {
-            let is_counted =
-                |video: &Stream| !scan.is_at_end || video.shown == located.frames.runs().frames();
+            let is_counted = |video: &Stream| {
+                !scan.is_at_end
+                    || located.index.hides_frames()
+                    || video.shown == located.frames.runs().frames()
+            };
             let agrees = scan.error.is_none()
                 && video.is_some_and(|video| located.agrees_with(video) && is_counted(video));
             if !agrees {
@@ -189,10 +197,13 @@ impl Headers {
         index.is_some_and(|index| index.access.is_some())
     }
 
-    /// Locates the samples of the video.
+    /// Locates the samples of the video, or only the first if an MXF file hides frames.
     pub(super) fn access(&mut self) -> Option<FrameIndex> {
         let access = self.index.as_mut().and_then(|index| index.access.take());
-        access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
+        let located = self.located.as_ref().filter(|it| it.index.hides_frames());
+        access
+            .or_else(|| Some(self.atom.as_ref()?.frames.clone()))
+            .or_else(|| Some(FrameIndex::of_all(vec![located?.first?])))
     }
 
     /// The frames of an MXF file or transport stream, if they have a constant rate.
@@ -232,6 +243,18 @@ impl Headers {
 #[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
 fn unreadable(error: io::Error) -> Failure {
     Refusal::Unreadable.with_detail(error.to_string())
+}
+
+/// Calls [`annex_b::is_bare_keyframe`] for the first frame of `atom`.
+fn starts_bare(path: &Path, atom: &Atom) -> io::Result<bool> {
+    const HEAD_BYTES: u32 = 64 << 10;
+    let Some(first) = atom.frames.samples().first() else {
+        return Ok(false);
+    };
+
+    let mut head = vec![0; first.size.min(HEAD_BYTES) as usize];
+    Original::open(path)?.read_exact_at(&mut head, first.offset)?;
+    Ok(annex_b::is_bare_keyframe(&head))
 }
 
 /// Whether a stream of an Ogg file begins after the data of another (RFC 3533).

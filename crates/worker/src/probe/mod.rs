@@ -161,7 +161,7 @@ fn probe_video(
         video,
         audio: with_durations(
             audio::tracks(scan, index.as_ref(), &mut notices),
-            located.filter(|_| !scan.is_at_end),
+            located.filter(|it| !scan.is_at_end || it.index.hides_frames()),
         ),
         subtitles: Vec::new(),
         timecode,
@@ -179,6 +179,7 @@ fn probe_video(
             keyframes: Keyframes::of(keys, frames),
             source_frames,
             profile: profile.map(str::to_owned),
+            gamma: index.as_ref().and_then(|index| index.image.gamma),
             recording: recording::recording(index.as_ref(), stream, scan),
             ..Default::default()
         },
@@ -289,7 +290,7 @@ fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
 
 /// Describes how workers seek in `video`. `has_index` is set for an MP4 or MOV file with an index.
 fn seeking(video: &VideoTrack, has_index: bool, located: Option<&Located>) -> Seeking {
-    let located = located.filter(|_| video.random_access);
+    let located = located.filter(|it| video.random_access || it.index.hides_frames());
     let is_level_2 = located.is_none()
         && RANDOM_ACCESS_CODECS.contains(&video.codec.as_str())
         && video.field_order == "progressive"
@@ -405,6 +406,10 @@ fn select_video<'a>(
         }
         return Err(Refusal::NoVideoTrack.with_detail(detail));
     };
+    if stream.lacks_parameter_sets() {
+        let name = "AVC-Intra or H.264 without parameter sets (SPS and PPS)".to_owned();
+        return Err(Refusal::UnsupportedCodec { name }.with_detail(detail));
+    }
     if let Some(codec) = stream.codec {
         crate::installed::require(&codec.elements(1))?;
         return Ok((stream, codec));

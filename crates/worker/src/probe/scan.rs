@@ -10,6 +10,7 @@ use container::coded_frames::{self, Counter};
 use container::first_gop::{FrameType, Role, has_slices};
 use container::frame_header::Parser;
 use container::image_metadata::{FieldCounts, FieldImages};
+use container::mp4::annex_b::is_bare_keyframe;
 use container::mp4::demux_patch::Patch;
 use container::mp4::samples::MAX_FRAMES;
 use container::timing::Timing;
@@ -100,6 +101,8 @@ pub(super) struct Stream {
     pub(super) cut_off: Option<u32>,
     /// Whether an MXF track has empty essence elements.
     pub(super) has_empty_frames: bool,
+    /// Whether it is H.264 that starts with a keyframe without parameter sets.
+    pub(super) starts_bare: bool,
     pub(super) field_counts: FieldCounts,
     pub(super) dv_audio: DvAudio,
     /// For DV, whether there are frames in 4:3, and in 16:9.
@@ -455,6 +458,11 @@ fn watch_start(pad: &gst::Pad, shared: &Shared, index: usize) {
         if stream.is_field_coded.is_none() {
             let has_fields = info.buffer().and_then(|it| stream.holds_two_fields(it));
             stream.is_field_coded = Some(has_fields == Some(true));
+
+            let frame = info.buffer().and_then(|it| it.map_readable().ok());
+            stream.starts_bare = stream.codec.is_some_and(|codec| codec.name == "h264")
+                && nal_length_bytes(&stream.caps).is_none()
+                && frame.is_some_and(|frame| is_bare_keyframe(&frame));
         }
 
         if stream.start.push_demuxed(time) {
@@ -612,6 +620,7 @@ impl Stream {
             start: StreamStart::new(codec.map_or("", |codec| codec.name)),
             cut_off: None,
             has_empty_frames: false,
+            starts_bare: false,
             field_counts: FieldCounts::default(),
             dv_audio: DvAudio::default(),
             dv_shapes: [false; 2],
@@ -623,6 +632,11 @@ impl Stream {
             counter,
             outside: 0,
         }
+    }
+
+    /// Whether it is H.264 in which no frame has parameter sets.
+    pub(super) const fn lacks_parameter_sets(&self) -> bool {
+        self.starts_bare && self.parsed_buffers == 0
     }
 
     /// Whether it is the linear PCM of a DVD or of AVCHD, whose parser also decodes it.

@@ -11,6 +11,7 @@ use container::Error;
 use container::frame_header::INTRA_CODECS;
 use container::image_metadata::FieldCounts;
 use container::mp4::random_access::FrameIndex;
+use container::mp4::samples::Sample;
 use container::mxf::Essence;
 use container::seek::{AudioPackets, Point, SeekIndex, Track, Window, mxf, mxf_tables, ts};
 use container::timing::Timing;
@@ -37,6 +38,8 @@ pub(super) const DISAGREEMENT: &str = "the demuxer and the parser find different
 pub(super) struct Located {
     pub(super) index: SeekIndex,
     pub(super) frames: FrameIndex,
+    /// The first stored frame of an MXF file. Unlike `frames`, it always has its offset.
+    pub(super) first: Option<Sample>,
     pub(super) timing: Timing,
     /// The start of each frame of a transport stream in decoding order, in nanoseconds.
     pub(super) starts_ns: Vec<u64>,
@@ -79,9 +82,6 @@ impl Located {
         let codec = video
             .codec
             .ok_or_else(|| unsupported("the video codec is unknown"))?;
-        if video.outside != 0 {
-            return Err(unsupported("the file hides some of its frames"));
-        }
 
         let mut file = Original::open(path)?;
         let located = match (codec.name, essence) {
@@ -99,14 +99,22 @@ impl Located {
                 )));
             }
         };
+        if video.outside != 0 && !located.index.hides_frames() {
+            return Err(unsupported("the file hides some of its frames"));
+        }
         if !located.agrees_with(video) {
             return Err(unsupported(DISAGREEMENT));
         }
         Ok(located)
     }
 
-    /// Whether the frames that the demuxer has found are the first of ours.
+    /// Whether the frames that the demuxer has found are the first of ours. mxfdemux is no
+    /// reference if frames are hidden, because it leaves them out although others need them.
     pub(super) fn agrees_with(&self, video: &Stream) -> bool {
+        if self.index.hides_frames() {
+            return true;
+        }
+
         let since_first =
             |starts: &[u64], at: usize| starts[at].cast_signed() - starts[0].cast_signed();
         let (ours, theirs) = (&self.starts_ns, &video.starts);
@@ -183,7 +191,7 @@ fn of_ts(
     let timing = timestamps::of_starts(video, times.len() as u64, &starts_ns, container);
     let timing = timing.map_err(|_| unsupported("the timestamps give no usable frame rate"))?;
 
-    let mut points = window.points(timing.frame_rate)?;
+    let mut points = window.points(timing.frame_rate, 0)?;
     for point in points.iter_mut().filter(|_| timing.variable) {
         point.time_ns = ns(*at_frame(&times, point.frame)?);
     }
@@ -196,7 +204,9 @@ fn of_ts(
             audio: tracks.or_fall_back(AUDIO_FROM_START).unwrap_or_default(),
             skew_ns: window.skew_ns,
             points,
+            ..SeekIndex::default()
         },
+        first: None,
         audio_ns: window.audio_ns,
         field_counts: window.field_counts,
         frames: FrameIndex::of_all(window.samples),
@@ -256,6 +266,7 @@ fn of_mxf(
         rate,
         video_number,
         video_codec,
+        is_intra: video_codec == "h264" && has_intra_profile(video),
         audio: pcm.or_fall_back(AUDIO_FROM_START).unwrap_or_default(),
     };
     let frames = essence.frames;
@@ -265,19 +276,21 @@ fn of_mxf(
         return Err(unsupported("the frame rate is above the maximum"));
     }
 
+    let stored = essence.pre_charge.saturating_add(frames);
     let mut found = None;
     if frames > WALKED_FRAMES_MAX {
-        found = by_tables(file, frames, &tracks)
+        found = by_tables(file, stored, essence, &tracks)
             .or_fall_back_if_readable("Checking every packet instead of using the index tables")?;
     }
     let MxfFrames {
         points,
         index,
+        first,
         field_counts,
         is_audio_regular,
     } = match found {
         Some(found) => found,
-        None => by_walking(file, frames, &tracks)?,
+        None => by_walking(file, stored, essence, &tracks)?,
     };
     let pcm = audio.iter().zip(&tracks.audio).filter(|_| is_audio_regular);
     Ok(Located {
@@ -289,14 +302,23 @@ fn of_mxf(
                 .collect(),
             skew_ns: 0,
             points,
+            pre_charge: essence.pre_charge,
+            roll_out: (index.samples().len() as u64).saturating_sub(stored),
         },
-        frames: index,
+        frames: index.showing(essence.pre_charge..stored),
+        first,
         timing,
         starts_ns: Vec::new(),
         // All tracks of an OP1a file have the same duration.
         audio_ns: vec![timing.duration_ns; audio.len()],
         field_counts,
     })
+}
+
+fn has_intra_profile(video: &Stream) -> bool {
+    let parsed = video.parsed.as_ref().and_then(|caps| caps.structure(0));
+    let profile = parsed.and_then(|caps| caps.get::<&str>("profile").ok());
+    profile.is_some_and(|profile| profile.ends_with("-intra"))
 }
 
 /// Whether every audio track of `window` is continuous, unless the window has lost frames. Logs the
@@ -327,14 +349,17 @@ fn is_audio_regular(window: &Window) -> bool {
 struct MxfFrames {
     points: Vec<Point>,
     index: FrameIndex,
+    first: Option<Sample>,
     field_counts: FieldCounts,
     is_audio_regular: bool,
 }
 
-/// Reads the index tables, and verifies them with the first and the last window.
+/// Reads the index tables, and verifies them with the first and the last window. The file stores
+/// at least `frames` frames.
 fn by_tables(
     file: &mut Original,
     frames: u64,
+    essence: &Essence,
     tracks: &mxf::Tracks<'_>,
 ) -> Result<MxfFrames, Error> {
     let size_bytes = file.size_bytes();
@@ -343,13 +368,23 @@ fn by_tables(
         return Err(unsupported("they list fewer than three seek points"));
     };
 
-    let (head, _) = window(file, 0..second.offset, 0..second.frame, tracks)?;
-    let (tail, _) = window(file, last.offset..size_bytes, last.frame..frames, tracks)?;
-    head.points(tracks.rate)?;
+    let (head, _) = window(file, 0..second.offset, 0..second.frame, false, tracks)?;
+    let rest = last.offset..size_bytes;
+    let (tail, _) = window(file, rest, last.frame..frames, essence.can_roll_out, tracks)?;
+    head.points(tracks.rate, essence.pre_charge)?;
+
+    // The order of the last frames depends on the roll-out.
+    let stored = last.frame + tail.samples.len() as u64;
+    let (points, index) = if stored > frames {
+        mxf_tables::points(file, size_bytes, stored, tracks)?
+    } else {
+        (points, index)
+    };
 
     Ok(MxfFrames {
         points,
         index,
+        first: head.samples.first().copied(),
         field_counts: head.field_counts.plus(tail.field_counts),
         is_audio_regular: is_audio_regular(&head) && is_audio_regular(&tail),
     })
@@ -359,36 +394,40 @@ fn by_tables(
 fn by_walking(
     file: &mut Original,
     frames: u64,
+    essence: &Essence,
     tracks: &mxf::Tracks<'_>,
 ) -> Result<MxfFrames, Error> {
     let size_bytes = file.size_bytes();
-    let (window, offsets) = window(file, 0..size_bytes, 0..frames, tracks)?;
+    let (window, offsets) = window(file, 0..size_bytes, 0..frames, essence.can_roll_out, tracks)?;
 
-    let mut points = window.points(tracks.rate)?;
+    let mut points = window.points(tracks.rate, essence.pre_charge)?;
     for point in &mut points {
         point.offset = *at_frame(&offsets, point.frame)?;
     }
 
     Ok(MxfFrames {
         points,
+        first: window.samples.first().copied(),
         field_counts: window.field_counts,
         is_audio_regular: is_audio_regular(&window),
         index: FrameIndex::of_all(window.samples),
     })
 }
 
-/// Calls [`mxf::window`], and checks that `bytes` have exactly the frames `frames`.
+/// Calls [`mxf::window`], and checks that `bytes` have the frames `frames`, and further ones only
+/// if they `can_roll_out`.
 fn window(
     file: &mut Original,
     bytes: Range<u64>,
     frames: Range<u64>,
+    can_roll_out: bool,
     tracks: &mxf::Tracks<'_>,
 ) -> Result<(Window, Vec<u64>), Error> {
     let (start, expected) = (bytes.start, frames.end - frames.start);
     let (window, offsets) = mxf::window(file, bytes, frames, tracks, &mut parser_log::skipped)?;
 
-    let found = window.samples.len();
-    if found as u64 != expected {
+    let found = window.samples.len() as u64;
+    if found < expected || found > expected && !can_roll_out {
         return Err(Error::Damaged(format!(
             "the essence from byte {start} has {found} frames instead of {expected}"
         )));

@@ -17,6 +17,7 @@ use protocol::subclip::{Method, Mode, check_smart_render, is_newly_copied};
 use super::{hdr, timecode_at};
 use crate::elements::is_audio_decodable;
 use crate::input::camera_raw;
+use crate::input::window::hides_frames;
 use crate::ladder::decoding::has_references;
 use crate::ladder::pipeline::is_progressive;
 
@@ -40,7 +41,7 @@ pub fn by_mode(probe: &Probe, frames: FrameRange, mode: Mode) -> Method {
     match mode {
         Mode::Instant => Method::Copy,
         // Scripts rely on the format of `smart` subclips, so it doesn't copy located frames.
-        Mode::Smart if is_newly_copied(probe) => Method::H264,
+        Mode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
         Mode::Smart if starts_closed_gop(probe, frames.start) => Method::Copy,
         Mode::Smart if can_smart_render(probe, frames) => Method::Smart,
         Mode::Smart | Mode::Encode => Method::H264,
@@ -115,6 +116,7 @@ pub(super) fn can_locate(probe: &Probe) -> bool {
 pub(super) fn can_remux(probe: &Probe) -> bool {
     let video = &probe.video;
     matches!(&*video.codec, "h264" | "h265" | "hevc")
+        && !hides_frames(probe)
         && is_progressive(video)
         && !video.variable_frame_rate
 }
@@ -142,6 +144,7 @@ pub(super) fn can_smart_render(probe: &Probe, frames: FrameRange) -> bool {
         && can_copy(probe, frames)
         && check_smart_render(&probe.video).is_ok()
         && !has_only_open_gops(probe)
+        && !hides_frames(probe)
 }
 
 fn is_intra(probe: &Probe) -> bool {

@@ -20,7 +20,7 @@ use protocol::worker::SubclipTask;
 
 use super::located::Located;
 use super::remux::{self, Remuxed};
-use super::{audio, cannot_cut, copy, copy_check, method, pipeline, pull, smart, verify};
+use super::{audio, cannot_cut, copy, copy_check, metadata, method, pipeline, pull, smart, verify};
 use crate::audio::file_tracks::ExportAudio;
 use crate::fallback::Progress;
 use crate::init_gstreamer;
@@ -306,8 +306,9 @@ impl Copier<'_> {
         let audio_index = audio.index();
         let audio_movie =
             Movie::parse(&audio_index).map_err(|error| internal(&error.to_string()))?;
-        let (cut, files) = audio.behind(cut, files, &audio_movie)?;
-        let mut file = copy::layout(task, &cut, brand).map_err(cannot_cut)?;
+        let (mut cut, mut files) = audio.behind(cut, files, &audio_movie)?;
+        let (mut file, described) =
+            metadata::layout(task, self.input.path, brand, &mut cut, &mut files)?;
         file.resolve(copy::VIRTUAL_FILE, pieces);
 
         let extents = file.extents.iter().filter(|(file, _)| *file == SOURCE_FILE);
@@ -335,7 +336,7 @@ impl Copier<'_> {
             subclip: Some(writer.finish("clip", copy::extension(brand))?),
             method: Some(Method::Copy),
             layout,
-            ..Manifest::default()
+            ..described
         };
         let audio_tracks = cut.tracks.iter().filter(|it| it.track.kind == Kind::Audio);
         verify::run(task, output, &manifest, audio_tracks.count(), None)?;

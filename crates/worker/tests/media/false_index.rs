@@ -4,6 +4,8 @@
 
 use std::ops::Range;
 
+use protocol::media::klv;
+
 /// An error in an index. A file is left unchanged if it doesn't have the table concerned.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Defect {
@@ -176,4 +178,34 @@ fn elements(bytes: &[u8]) -> Vec<(u64, usize, Range<usize>)> {
 
 fn unsigned(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |sum, it| sum << 8 | u64::from(*it))
+}
+
+/// Turns the first and last frames of an MXF file into pre-charge and roll-out. The others keep their
+/// timecodes.
+pub(crate) fn hide_mxf_frames(bytes: &[u8], pre_charge: u8, roll_out: u8) -> Vec<u8> {
+    let (pre_charge, roll_out) = (i64::from(pre_charge), i64::from(roll_out));
+    let mut changed = bytes.to_vec();
+    // Each package precedes its tracks. The first is the material package, the second the file's.
+    let mut package = 0;
+    for (key, mut set) in klv::packets(bytes).filter(|(key, _)| key[4..6] == [0x02, 0x53]) {
+        package = match key[14] {
+            0x36 => 1,
+            0x37 => package + 1,
+            _ => package,
+        };
+
+        while let [a, b, c, d, rest @ ..] = set {
+            let value;
+            (value, set) = rest.split_at(u16::from_be_bytes([*c, *d]).into());
+            let step = match (package, u16::from_be_bytes([*a, *b])) {
+                (1, 0x0202) => -pre_charge - roll_out,
+                (1, 0x1501) | (2, 0x4b02) => pre_charge,
+                _ => continue,
+            };
+            let number = i64::from_be_bytes(value.try_into().expect("a position")) + step;
+            let at = value.as_ptr().addr() - bytes.as_ptr().addr();
+            changed[at..at + 8].copy_from_slice(&number.to_be_bytes());
+        }
+    }
+    changed
 }

@@ -7,6 +7,7 @@ use std::process::Command;
 use protocol::failure::Failure;
 use protocol::id::BlobHash;
 use protocol::media::FrameRange;
+use protocol::media::isobmff::descend;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::media::pull::Part;
@@ -30,6 +31,13 @@ pub(super) fn task(probe: &Probe, frames: FrameRange, output: SubclipOutput, mod
 }
 
 impl Export {
+    /// The content of a box in the sample table of the first track.
+    pub(super) fn content(&self, kind: [u8; 4]) -> Option<Vec<u8>> {
+        let bytes = fs::read(&self.path).expect("a file");
+        let path = [*b"moov", *b"trak", *b"mdia", *b"minf", *b"stbl", kind];
+        descend(&bytes, &path).map(<[u8]>::to_vec)
+    }
+
     pub(super) fn render(source: &Path, task: Task) -> Result<Self, Failure> {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let request = samples::request(source, "A001C001.mxf", folder.path(), task);

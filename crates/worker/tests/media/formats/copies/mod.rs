@@ -1,6 +1,8 @@
 //! Pulls and other copies have the frames, audio and metadata of their originals, bit for bit.
 
 mod export;
+mod gops;
+mod metadata;
 mod table;
 
 use std::fs;
@@ -33,6 +35,8 @@ struct Source {
     path: PathBuf,
     probe: Probe,
     decoded: Decoded,
+    /// Whether the file stores frames that it doesn't play.
+    hides_frames: bool,
 }
 
 impl Source {
@@ -47,6 +51,7 @@ impl Source {
             decoded: Decoded::of(&path, probe.audio.len(), false),
             path,
             probe,
+            hides_frames: false,
         }
     }
 
@@ -109,7 +114,10 @@ impl Source {
                 shown.start <= frames.start && frames.end <= shown.end,
                 "{label}"
             );
-            assert_eq!(unedited, expected, "{label}");
+            assert!(
+                self.hides_frames || unedited == expected,
+                "{label}: {unedited:?}"
+            );
         } else {
             assert_eq!((shown, &export.manifest.layout), (frames, &None), "{label}");
             let is_exact = unedited.starts_with(&expected);
@@ -169,14 +177,8 @@ fn check(video: &TestVideo) {
     ];
     for frames in first_or_all(1, ranges) {
         let pulled = source.check_copy(frames, &SubclipOutput::Pull);
-        let bytes = fs::read(&pulled.path).expect("it is there");
-        let entry = bytes
-            .windows(4)
-            .position(|kind| kind == b"stsd")
-            .expect("an index")
-            + 16;
         assert_eq!(
-            &bytes[entry..entry + 4],
+            &pulled.content(*b"stsd").expect("an index")[12..16],
             video.expect.as_bytes(),
             "{}",
             video.name

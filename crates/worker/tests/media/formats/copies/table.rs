@@ -13,6 +13,7 @@ const DNXHR: &str = "-c:v dnxhd -profile:v dnxhr_hqx -pix_fmt yuv422p10le";
 const DNXHD: &str = "-c:v dnxhd -b:v 120M -pix_fmt yuv422p";
 const AVC_INTRA: &str =
     "-c:v libx264 -preset ultrafast -x264-params avcintra-class=100 -pix_fmt yuv422p10le";
+const H264_INTRA: &str = "-c:v libx264 -preset ultrafast -g 1 -aud 1 -pix_fmt yuv422p10le";
 const IMX: &str = "-c:v mpeg2video -pix_fmt yuv422p -g 1 -b:v 30M -minrate 30M -maxrate 30M -bufsize 1200000 -rc_init_occupancy 1200000 -intra_vlc 1 -non_linear_quant 1 -qmax 28 -f mxf_d10";
 
 const SMALL: &str = "256x144:r=25:d=2.4";
@@ -42,8 +43,12 @@ pub(super) fn sources() -> Vec<TestVideo> {
         ("dnxhr.mxf", SMALL, format!("{DNXHR} {STEREO}"), "AVdh"),
         ("dnxhr-atom.mxf", SMALL, format!("{DNXHR} {atom}"), "AVdh"),
         ("dnxhd-fields.mxf", HD, format!("{DNXHD} {FIELDS} {MONO_24}"), "AVdn"),
-        ("avc-intra.mxf", HD, format!("{AVC_INTRA} {MONO_24}"), "avc1"),
-        ("avc-intra-atom.mxf", HD, format!("{AVC_INTRA} {atom}"), "avc1"),
+        ("avc-intra.mxf", HD, format!("{AVC_INTRA} {MONO_24}"), "ai12"),
+        ("avc-intra-atom.mxf", HD, format!("{AVC_INTRA} {atom}"), "ai12"),
+        ("avc-intra-fields.mxf", HD, format!("{AVC_INTRA} {FIELDS}"), "ai15"),
+        ("avc-intra-2k.mxf", "2048x1080:r=25:d=0.24", H264_INTRA.to_owned(), "aivx"),
+        ("avc-intra-small.mxf", SMALL, format!("{H264_INTRA} {STEREO}"), "avc1"),
+        ("avc-intra-small-atom.mxf", SMALL, format!("{H264_INTRA} {atom}"), "avc1"),
         ("h264-422.mxf", SMALL, format!("{X264} -pix_fmt yuv422p10le {MONO_24}"), "avc1"),
         ("h264-open.mxf", SMALL, format!("{X264}:open-gop=1 {STEREO}"), "avc1"),
         ("h264-open.mkv", SMALL, format!("{X264}:open-gop=1"), "avc1"),
@@ -58,12 +63,15 @@ pub(super) fn sources() -> Vec<TestVideo> {
         ("hevc.ts", SMALL, format!("{X265} -pix_fmt yuv420p10le {HLG} -map 1:a -c:a aac"), "hvc1"),
         ("hevc-leading.mp4", SMALL, format!("{X265}:open-gop=0:radl=2 -tag:v hvc1"), "hvc1"),
         ("hevc.mkv", SMALL, X265.to_owned(), "hvc1"),
-        ("mpeg2.mxf", NTSC, format!("{MPEG2} -pix_fmt yuv422p {FIELDS} {MONO_24}"), "m2v1"),
-        ("mpeg2-atom.mxf", SMALL, format!("{MPEG2} {atom}"), "m2v1"),
-        ("mpeg2.mkv", SMALL, format!("{MPEG2} {FIELDS} {STEREO}"), "m2v1"),
-        ("mpeg2.ts", SMALL, format!("{MPEG2} {FIELDS} -map 1:a -c:a mp2"), "m2v1"),
+        ("mpeg2.mxf", NTSC, format!("{MPEG2} -pix_fmt yuv422p {FIELDS} {MONO_24}"), "mp2v"),
+        // Its frames are located by the index tables.
+        ("mpeg2-long.mxf", "64x64:r=25:d=122", format!("{MPEG2} {STEREO}"), "mp2v"),
+        ("mpeg2-atom.mxf", SMALL, format!("{MPEG2} {atom}"), "mp2v"),
+        ("mpeg2.mov", SMALL, format!("{MPEG2} -pix_fmt yuv422p {STEREO}"), "m2v1"),
+        ("mpeg2.mkv", SMALL, format!("{MPEG2} {FIELDS} {STEREO}"), "mp2v"),
+        ("mpeg2.ts", SMALL, format!("{MPEG2} {FIELDS} -map 1:a -c:a mp2"), "mp2v"),
         ("xdcam.mxf", "1920x1080:r=25:d=1.2", format!("{MPEG2} -pix_fmt yuv422p {FIELDS} {eight}"), "xd5c"),
-        ("imx.mxf", "720x608:r=25:d=0.4", format!("{IMX} {FIELDS} {STEREO}"), "m2v1"),
+        ("imx.mxf", "720x608:r=25:d=0.4", format!("{IMX} {FIELDS} {STEREO}"), "mp2v"),
         ("dv.mxf", PAL, format!("-c:v dvvideo -pix_fmt yuv420p {STEREO}"), "dvcp"),
         ("dv50.dv", PAL, format!("-c:v dvvideo -pix_fmt yuv422p {STEREO}"), "dv5p"),
         ("dvcpro-hd-atom.mxf", "1440x1080:r=25:d=0.24", format!("-c:v dvvideo -pix_fmt yuv422p {atom}"), "dvh5"),

@@ -7,6 +7,7 @@ mod fields;
 mod frame_rates;
 mod mid_gop;
 pub(super) mod outputs;
+mod pre_charge;
 mod programme;
 mod truncated;
 
