@@ -150,8 +150,34 @@ pub(super) fn read(
         // A library lists all of its media next to the project; skip those unused clips.
         (!has_project || !is_whole || cut.is_marker).then_some(cut)
     });
+    let of_events: Vec<Cut> = of_events.collect();
+    restore_out_points(&mut reader.list, &of_events);
     reader.list.cuts.extend(of_events);
     Ok(reader.list)
+}
+
+/// A clip at another frame rate is rounded to whole frames of the timeline. It gets the exact out
+/// point of its counterpart in the event browser, so that the two are merged.
+fn restore_out_points(timeline: &mut List, of_events: &[Cut]) {
+    let Some(rate) = timeline.rate else {
+        return;
+    };
+    let half_frame = u64::from(FLICKS / 2) * u64::from(rate.den()) / u64::from(rate.num());
+    let exact: BTreeSet<_> = of_events
+        .iter()
+        .filter_map(|cut| Some((cut.files.first(), cut.range.ticks()?)))
+        .collect();
+
+    for cut in &mut timeline.cuts {
+        if let Range::Frames { frames, .. } = &mut cut.range {
+            let key = |end| (cut.files.first(), (frames.start, end));
+            let from = key(frames.end.saturating_sub(half_frame));
+            let to = key(frames.end.saturating_add(half_frame));
+            if let Some((_, (_, end))) = exact.range(from..=to).next() {
+                frames.end = *end;
+            }
+        }
+    }
 }
 
 struct Reader<'a, 'input> {

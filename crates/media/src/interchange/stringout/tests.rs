@@ -81,6 +81,10 @@ fn every_timeline_is_imported_again_with_its_repeated_item() {
         let mut list = lists.unwrap().remove(0);
         list.cuts.retain(|cut| !cut.is_marker);
         assert_eq!(list.cuts.len(), 4, "{format:?}");
+        let merged = read::parse(export(format).text).unwrap().cuts;
+        let subclips = merged.iter().filter(|cut| !cut.is_marker);
+        assert_eq!(subclips.count(), 3, "{format:?}");
+
         let items = ITEMS.into_iter().filter(|item| item.0.is_some());
         // This format counts source frames at the timeline's rate.
         let tolerance = u64::from(format == Format::Fcp7xml);
