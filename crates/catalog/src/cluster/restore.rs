@@ -1,6 +1,6 @@
 //! Pure: adapts a catalogue restored from a backup to a new cluster.
 
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, GenerationId};
 use protocol::time::Timestamp;
 
 use super::pool::PoolRecord;
@@ -64,15 +64,23 @@ impl Catalog {
     }
 
     /// Commands that abort all work that the old nodes had in progress. They also retire the
-    /// on-demand renders and string-out pieces, whose files may have been evicted since the backup.
+    /// on-demand renders, whose files may have been evicted since the backup. Published
+    /// string-out pieces stay, because a restore checks that the origin has them.
     fn abort_commands(&self) -> Vec<Command> {
+        let is_published_piece = |id: &GenerationId| {
+            self.generation(*id)
+                .is_some_and(|it| it.stage == Stage::Published)
+        };
         let renders = self
             .index
             .generations
             .on_demand
             .values()
             .copied()
-            .chain(self.recipe_generations())
+            .chain(
+                self.recipe_generations()
+                    .filter(|id| !is_published_piece(id)),
+            )
             .map(|generation| Command::Delivery(DeliveryCommand::LoseGeneration { generation }));
         let uploads = self
             .uploads()

@@ -294,6 +294,14 @@ fn only_changed_pieces_and_the_audio_are_rendered_again() {
 }
 
 #[test]
+fn a_restore_keeps_the_rendered_pieces() {
+    let mut world = selects();
+    render(&mut world);
+    world.catalog = world.catalog.clone().for_new_cluster();
+    assert!(world.catalog.rendered(&timeline(&world)).is_some());
+}
+
+#[test]
 fn audio_positions_do_not_drift_at_ntsc_rates() {
     let mut world = selects();
     let ntsc = Edit::Set {

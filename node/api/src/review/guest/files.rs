@@ -128,7 +128,7 @@ pub(super) async fn subclip(
     });
     let found = found.ok_or_else(|| Error::subclip_not_found(id))?;
 
-    let response = subclip::send(&api, &found, &headers).await?;
+    let response = subclip::send(&api, &found, subclip::Recipient::Guest, &headers).await?;
     if api.catalog.read(|it| it.counts_as_original(&found)) {
         let (video, status) = (found.video, response.status());
         guest.record_download(&api, video, &headers, status).await?;
@@ -146,25 +146,22 @@ pub(super) async fn download_shared_mp4(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let id = guest.named("video")?;
-    if let Some(shown) = guest.timeline(&api).filter(|it| guest.can_download(it.id)) {
-        let rendered = timeline::rendered(&api, &shown).ok_or_else(Error::object_not_found)?;
-        return mp4::of_timeline(&api, &shown, rendered, &headers).await;
-    }
-    if !guest.review_link.options.offers_mp4 || !guest.sees_whole(&api, id) {
-        return Err(Error::video_not_found(id));
-    }
-    let graded = api
-        .catalog
-        .read(|catalog| catalog.timeline(catalog.mp4_timeline(id)?));
-    let Some(graded) = graded else {
+    let shown = match guest.timeline(&api).filter(|it| guest.can_download(it.id)) {
+        Some(shown) => Some(shown),
+        None if guest.review_link.options.offers_mp4 && guest.sees_whole(&api, id) => api
+            .catalog
+            .read(|catalog| catalog.timeline(catalog.mp4_timeline(id)?)),
+        None => return Err(Error::video_not_found(id)),
+    };
+    let Some(shown) = shown else {
         return mp4::of_video(&api, id, None, &headers).await;
     };
 
-    let rendered = timeline::rendered(&api, &graded).ok_or_else(|| {
-        let detail = "The MP4 file hasn't been rendered with the video's LUT and grade yet. Try again later.";
+    let rendered = timeline::rendered(&api, &shown).ok_or_else(|| {
+        let detail = "The MP4 file hasn't been rendered yet. Try again later.";
         Error::conflict("mp4_unavailable", detail)
     })?;
-    mp4::of_timeline(&api, &graded, rendered, &headers).await
+    mp4::of_timeline(&api, &shown, rendered, &headers).await
 }
 
 impl Guest {
