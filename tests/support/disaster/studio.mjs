@@ -121,7 +121,7 @@ export class Studio {
   /** @param {string[]} words */
   async cli(...words) {
     const { code, stdout, stderr } = await this.attempt(words);
-    // With one node or one archive, `upload --wait-safe` fails although the files have every copy that they can get.
+    // With one node, `upload --wait-safe` fails although the files have every copy that they can get.
     const isStored = /^error: .*every uploaded file is stored, but with/im.test(stderr);
     assert.ok(code === 0 || isStored, `reelmesh ${words.join(" ")} failed\n${stdout}${stderr}`);
     return stdout.trim();

@@ -77,7 +77,7 @@ pub(crate) struct Assessment<'a> {
     pub(crate) missing_sites: Vec<&'a str>,
     /// Set if it has the required copies, but those are fewer than configured.
     pub(crate) shortfall: Option<CopyShortfall>,
-    /// Whether it is safe with one copy, although its project is set to more.
+    /// Whether it is safe with one copy, although no setting says that one is enough.
     is_single_copy: bool,
 }
 
@@ -371,7 +371,10 @@ impl Catalog {
         let allowed = archives
             .iter()
             .filter(|it| !self.excludes_archive(holding.project, it));
-        let lasting = available.iter().filter(will_keep).count() + allowed.count();
+        let on_nodes = available.iter().filter(will_keep).count();
+        let lasting = on_nodes + allowed.count();
+        let is_in_chosen_archive =
+            holding.tier != Tier::Nodes && on_nodes == 0 && self.settings.archive_copies == Some(1);
         let has_copy = |site: &str| {
             let mut nodes = available.iter().filter_map(|node| self.node(*node));
             nodes.any(|node| node.site == site)
@@ -411,6 +414,7 @@ impl Catalog {
             is_single_copy: state == SafetyState::Safe
                 && lasting == 1
                 && holding.source != Source::InPlace
+                && !is_in_chosen_archive
                 && !self.accepts_single_copy(holding.project),
             shortfall: is_short.then(|| CopyShortfall {
                 copies: to_u32(lasting),

@@ -31,6 +31,8 @@ const LAG_MAX: Duration = Duration::from_secs(10);
 const BACKUP_WITHIN: Duration = Duration::from_mins(1);
 const BACKUP_BYTES_PER_S: u64 = 10_000_000;
 
+const TOO_FEW_COPIES: &str = "keep the files, and add a node or a backup policy; to accept one copy, set `copies = 1` under [cluster] in cluster.toml, or `archive_copies = 1` for archived files";
+
 /// The part of a video that says whether it is safe.
 #[derive(Debug, Deserialize)]
 struct Polled {
@@ -113,9 +115,7 @@ impl Copies {
             .or_else(single)
         {
             let message = format!("every uploaded file is stored, but with {copies}");
-            return Err(Error::new(Kind::Failed, message).hint(
-                "keep the files, and add a node or a backup policy; to accept one copy, set `copies = 1` under [cluster] in cluster.toml",
-            ));
+            return Err(Error::new(Kind::Failed, message).hint(TOO_FEW_COPIES));
         }
 
         let fields = json!({ "files": self.files, "shortfall": null, "is_single_copy": false });
@@ -146,7 +146,17 @@ pub(super) fn check(folder: &Folder, card: Option<&Card>) -> Result<(), Error> {
         "{} was uploaded, but is not safe to erase. {detail}",
         folder.name
     );
-    Err(Error::new(kind, message).hint("keep the files; run the command again to check them"))
+    let hint = if card.is_some_and(has_too_few_copies) {
+        TOO_FEW_COPIES
+    } else {
+        "keep the files; run the command again to check them"
+    };
+    Err(Error::new(kind, message).hint(hint))
+}
+
+/// Whether a card has all the copies that it will get, but fewer than configured.
+const fn has_too_few_copies(card: &Card) -> bool {
+    card.shortfall.is_some() || card.is_single_copy
 }
 
 /// Fetches the card of a folder. With `--wait` or `--wait-safe`, this waits for its verification with
@@ -171,10 +181,8 @@ pub(super) async fn final_card(
             .filter(|card| !card.safety_detail.is_empty())
             .or(card);
 
-        let is_final = check(folder, card.as_ref()).is_ok()
-            || card
-                .as_ref()
-                .is_some_and(|card| card.shortfall.is_some() || card.is_single_copy);
+        let is_final =
+            check(folder, card.as_ref()).is_ok() || card.as_ref().is_some_and(has_too_few_copies);
         let wait = if waits && card.as_ref().is_some_and(|card| card.verifying_files > 0) {
             *limit.get_or_insert_with(|| backup_time(files))
         } else if args.wait_safe && !is_final {

@@ -250,19 +250,21 @@ fn a_copy_in_an_excluded_archive_does_not_count_but_stays_readable() {
 }
 
 #[test]
-fn the_only_copy_in_an_archive_is_flagged_unless_one_copy_was_chosen() {
+fn the_only_copy_in_an_archive_is_flagged_unless_one_copy_or_one_archive_was_chosen() {
     let mut cluster = Cluster::with_video();
     cluster.begin(1, "nas");
     cluster.report(Finding::Intact);
     cluster.free();
 
-    for (copies, is_flagged) in [(2, true), (1, false)] {
-        cluster.configure(|settings| settings.copies = copies);
+    for (copies, archive_copies, is_flagged) in
+        [(2, None, true), (2, Some(1), false), (1, None, false)]
+    {
+        cluster.configure(|it| (it.copies, it.archive_copies) = (copies, archive_copies));
         let (catalog, video) = (cluster.catalog(), cluster.video(1));
         let safety = catalog.safety(video, &|_| true).unwrap();
         assert_eq!((safety.state, safety.shortfall), (SafetyState::Safe, None));
         assert_eq!(safety.is_single_copy, is_flagged);
-        assert_eq!(catalog.would_leave_single_copy(video, "nas"), is_flagged);
+        assert_eq!(catalog.would_leave_single_copy(video, "nas"), copies > 1);
         assert!(!catalog.would_leave_single_copy(video, "tape"));
     }
 }
