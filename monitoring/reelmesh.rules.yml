@@ -272,6 +272,16 @@ groups:
           summary: "Uploads from a disconnected site that are held in the trash: {{ $value }}."
           description: "Run reelmesh trash ls to see why. A manager of the project must restore or delete them."
           runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshUploadsHeld"
+      - alert: ReelmeshProjectsUnmanaged
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshProjectsUnmanaged"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Restricted projects without an enabled manager: {{ $value }}."
+          description: "As root on a node, without signing in, compare reelmesh projects ls with reelmesh users ls to find them, and run reelmesh projects member PROJECT USER manager."
+          runbook_url: "{{ $externalLabels.reelmesh_url }}/manual/reference/monitoring.html#ReelmeshProjectsUnmanaged"
       - alert: ReelmeshSiteLinkStalled
         expr: |-
           reelmesh_alert{name="ReelmeshSiteLinkStalled"} > 0

@@ -202,7 +202,11 @@ pub(crate) async fn change(
         .read(|catalog| catalog.project(project)?.locked_until);
 
     let is_restricting = change.is_restricted == Some(true) && !old.is_restricted;
-    if is_restricting && !api.catalog.read(|all| has_managing_member(all, project)) {
+    let has_manager = |all: &Catalog| {
+        all.project(project)
+            .is_some_and(|it| all.has_manager(&it.members))
+    };
+    if is_restricting && !api.catalog.read(has_manager) {
         let detail = format!(
             "The project can't be restricted, because it has no enabled manager who could remove the restriction. Add one first, for example with `reelmesh projects member {:?} USER manager`.",
             old.name
@@ -246,25 +250,6 @@ pub(crate) async fn change(
     changed(&api, &access, clock, project)
 }
 
-/// Whether an enabled user manages the project as a member, directly or through a group. An
-/// administrator does so with any role.
-fn has_managing_member(catalog: &Catalog, project: ProjectId) -> bool {
-    let project = catalog.project(project);
-    let mut members = project.into_iter().flat_map(|it| &it.members);
-    members.any(|(member, level)| {
-        let manages = |id: &UserId| {
-            let user = catalog.user(*id).filter(|user| !user.is_disabled);
-            user.is_some_and(|user| user.is_admin || *level == AccessLevel::Manager)
-        };
-        match member {
-            Member::User(id) => manages(id),
-            Member::Group(id) => catalog
-                .group(*id)
-                .is_some_and(|group| group.members.iter().any(manages)),
-        }
-    })
-}
-
 /// Remove an empty project
 #[utoipa::path(delete, path = "/api/v1/projects/{id}", tag = "projects",
     params(("id" = ProjectId, Path)),
@@ -303,7 +288,7 @@ fn member(api: &Api, text: &str) -> Result<Member, Error> {
 /// Add a user or a group to a project, or change their role
 #[utoipa::path(put, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
     params(("id" = ProjectId, Path), ("member" = String, Path), Expected), request_body = MemberLevel,
-    responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn add_member(
     State(api): State<Api>,
     caller: Caller,
@@ -321,7 +306,7 @@ pub(crate) async fn add_member(
 /// Remove a member from a project
 #[utoipa::path(delete, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
     params(("id" = ProjectId, Path), ("member" = String, Path)),
-    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn remove_member(
     State(api): State<Api>,
     caller: Caller,
@@ -349,10 +334,29 @@ async fn set_member(
         member,
         level,
     };
+    // The CLI on a node's machine needs no account, and can always add a manager again.
+    if access.0.account.is_some() && api.catalog.read(|all| removes_last_manager(all, set)) {
+        let detail = "A restricted project needs an enabled manager, and this is its last one. Add another manager first, or remove the restriction.";
+        return Err(Error::conflict("project_needs_manager", detail));
+    }
+
     let set = Command::Users(UserCommand::SetMember(set));
     let guarded = expected.guard([Subject::Role(project, member)], [set]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
+}
+
+/// Whether a restricted project would lose its last manager. Changes to accounts and groups aren't
+/// refused, because an administrator must be able to end a user's access; they raise an alert.
+fn removes_last_manager(catalog: &Catalog, set: SetMember) -> bool {
+    let Some(project) = catalog.project(set.project).filter(|it| it.is_restricted) else {
+        return false;
+    };
+
+    let mut members = project.members.clone();
+    members.remove(&set.member);
+    members.extend(set.level.map(|level| (set.member, level)));
+    catalog.has_manager(&project.members) && !catalog.has_manager(&members)
 }
 
 /// Move videos into a project
@@ -444,7 +448,7 @@ fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> 
     api.catalog.read(|catalog| {
         videos
             .iter()
-            .try_for_each(|id| access.check(catalog, Permission::Manage, *id))?;
+            .try_for_each(|id| access.check_existing(catalog, Permission::Manage, *id))?;
         catalog
             .permits(&access.0, Permission::Manage, to)
             .then_some(())

@@ -233,8 +233,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let has_other_exclusions = project.sites.excluded != old.sites.excluded;
-        if project.is_restricted != old.is_restricted && !command.is_imported {
-            self.reindex_where(|file| file.project == old.id);
+        if project.is_restricted != old.is_restricted {
+            if !command.is_imported {
+                self.reindex_where(|file| file.project == old.id);
+            }
             if self.level().inherits_backup_policies() {
                 self.inherit_backups(context, &project);
             }
@@ -376,6 +378,23 @@ impl Catalog {
     pub fn is_member(&self, user: UserId, project: ProjectId) -> bool {
         let roles = self.users.levels.get(&user);
         roles.is_some_and(|roles| roles.contains_key(&project))
+    }
+
+    /// Whether an enabled user manages a project as one of these members, directly or through a group.
+    /// An administrator does so with any role.
+    pub fn has_manager(&self, members: &BTreeMap<Member, AccessLevel>) -> bool {
+        members.iter().any(|(member, level)| {
+            let manages = |id: &UserId| {
+                let user = self.user(*id).filter(|user| !user.is_disabled);
+                user.is_some_and(|user| user.is_admin || *level == AccessLevel::Manager)
+            };
+            match member {
+                Member::User(id) => manages(id),
+                Member::Group(id) => self
+                    .group(*id)
+                    .is_some_and(|group| group.members.iter().any(manages)),
+            }
+        })
     }
 
     /// Removes a member from all projects.

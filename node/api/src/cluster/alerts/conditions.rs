@@ -145,6 +145,10 @@ impl Cluster<'_> {
         found.add("ReelmeshOriginalsLost", "", originals.lost);
         let held = catalog.held_uploads().count() as u64;
         found.add("ReelmeshUploadsHeld", "", held);
+        let unmanaged = catalog
+            .projects()
+            .filter(|project| project.is_restricted && !catalog.has_manager(&project.members));
+        found.add("ReelmeshProjectsUnmanaged", "", unmanaged.count() as u64);
         if let Some(hold) = catalog.holds().last() {
             found.add_because("ReelmeshDeletionsHeld", "", Some(hold.doubt.to_string()));
         }

@@ -86,6 +86,30 @@ async fn a_project_without_an_enabled_manager_cannot_be_restricted() {
 }
 
 #[tokio::test]
+async fn a_restricted_project_keeps_its_last_manager_unless_their_account_is_disabled() {
+    let (node, _) = Node::studio().await;
+    let member = |role| format!("/projects/{}/members/{}", test_project(), user(role));
+    let set = async |role, level: &str| {
+        let (path, body) = (member(role), json!({ "level": level }));
+        node.exchange("manager", "PUT", &path, body).await.0
+    };
+    let restrict = json!({ "is_sealed": true });
+    assert_eq!(node.set_project("manager", restrict).await, 200);
+
+    assert_eq!(set("manager", "editor").await, 409);
+    let own = format!("/api/v1{}", member("manager"));
+    let left = node.by("manager", "DELETE", &own, "").await;
+    left.check_problem(409, "project_needs_manager");
+
+    assert_eq!(set("editor", "manager").await, 200);
+    assert_eq!(set("manager", "editor").await, 200);
+    let account = format!("/people/{}", user("editor"));
+    let disable = json!({ "is_disabled": true });
+    let (status, _) = node.exchange("admin", "PATCH", &account, disable).await;
+    assert_eq!(status, 200);
+}
+
+#[tokio::test]
 async fn only_administrators_learn_how_many_projects_are_hidden_from_them() {
     let (node, _) = Node::studio().await;
     let hidden = async |role: &str| {
