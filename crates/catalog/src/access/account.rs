@@ -69,6 +69,13 @@ impl Account {
         }
     }
 
+    /// The ID of an API token, which stays the same when its secret is rotated. It includes the
+    /// creation time, because a revoked token's name can be reused.
+    pub(crate) fn token_id(&self) -> BlobHash {
+        let id = format!("{} {}", self.created_at.as_millis(), self.name);
+        BlobHash::of(id.as_bytes())
+    }
+
     /// The hash of an API token's secret before its last rotation.
     fn previous_hash(&self) -> Option<BlobHash> {
         match self.kind {
@@ -169,10 +176,7 @@ impl Catalog {
         if !self.has_users() && self.level.audits_tokens() {
             return None;
         }
-        // Derive the author id from the creation time as well as the name, because a revoked
-        // token's name can be reused.
-        let id = format!("{} {}", token.created_at.as_millis(), token.name);
-        let author = AuthorId::Token(BlobHash::of(id.as_bytes()));
+        let author = AuthorId::Token(token.token_id());
         self.level.has_token_authors().then_some(author)
     }
 

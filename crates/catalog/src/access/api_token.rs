@@ -43,6 +43,9 @@ pub enum AccessCommand {
     UploadLink(UploadLinkCommand) = 6,
     #[since(3)]
     SetBranding(SetBranding) = 7,
+    /// Disables the links and webhooks of expired tokens. The leader proposes it.
+    #[since(7)]
+    DisableOrphans = 8,
 }
 
 /// Sets the scope of a token.
@@ -117,6 +120,7 @@ impl Catalog {
             AccessCommand::RevokeToken { name } => {
                 let token = self.named_token(&name)?.hash;
                 self.remove_account(token);
+                self.disable_orphans(context);
                 context.wake(Effect::AccessChanged);
                 Ok(Reply::Done)
             }
@@ -126,6 +130,7 @@ impl Catalog {
             AccessCommand::SetScope(command) => self.set_scope(context, command),
             AccessCommand::UploadLink(command) => self.change_upload_links(context, command),
             AccessCommand::SetBranding(command) => self.set_branding(command),
+            AccessCommand::DisableOrphans => Ok(self.disable_orphans(context)),
         }
     }
 
@@ -137,6 +142,7 @@ impl Catalog {
         if let Some(AccountKind::ApiToken { scope: old, .. }) = kind {
             *old = scope;
         }
+        self.disable_orphans(context);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }

@@ -243,6 +243,7 @@ impl Catalog {
             (subclip.mode, subclip.quality) = (mode, None);
             subclip.has_chosen_mode = self.level.records_chosen_modes();
         }
+        self.retitle_links(context, &old, &subclip.name);
         Ok(self.replace_subclip(context, &old, subclip))
     }
 

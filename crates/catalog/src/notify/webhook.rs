@@ -9,7 +9,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{MessageId, ProjectId, UserId, WebhookId};
+use protocol::id::{BlobHash, MessageId, ProjectId, UserId, WebhookId};
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
 
@@ -80,6 +80,9 @@ pub struct Webhook {
     pub alerts: bool,
     #[since(7)]
     pub created_by: Option<UserId>,
+    /// The ID of the API token that created it.
+    #[since(7)]
+    pub created_with: Option<BlobHash>,
 }
 
 /// Why a webhook is disabled. Append only.
@@ -93,7 +96,7 @@ pub enum Off {
     Failing = 2,
     /// The webhook was restored from a backup, and may have been deleted after the backup was made.
     Restored = 3,
-    /// The user who created it was disabled or removed, or lost the role that it needs.
+    /// The user or API token that created it has lost its access, or the role that it needs.
     #[since(7)]
     CreatorLeft = 4,
 }
@@ -258,6 +261,7 @@ impl Catalog {
             count(self.notify.webhooks.len() + 1),
             count(WEBHOOKS_MAX),
         )?;
+        let (created_by, created_with) = self.calling_creator(context);
         let webhook = Webhook {
             id: command.webhook,
             url: command.url,
@@ -271,9 +275,8 @@ impl Catalog {
             failing: None,
             dropped: 0,
             alerts: command.alerts,
-            created_by: self
-                .calling_user(context)
-                .filter(|_| self.level.disables_with_creator()),
+            created_by: created_by.filter(|_| self.level.disables_with_creator()),
+            created_with,
         };
         webhook.check()?;
         self.put_webhook(context, webhook);
@@ -292,10 +295,13 @@ impl Catalog {
         webhook.format = command.format.unwrap_or(webhook.format);
         webhook.alerts = command.alerts.unwrap_or(webhook.alerts);
         webhook.check()?;
+        if webhook.url != old.url && self.level.disables_with_creator() {
+            (webhook.created_by, webhook.created_with) = self.calling_creator(context);
+        }
         match command.is_on {
             Some(true) => {
                 webhook.off = None;
-                webhook.created_by = self.next_creator(context, &webhook);
+                (webhook.created_by, webhook.created_with) = self.next_creator(context, &webhook);
             }
             Some(false) => webhook.off = webhook.off.or(Some(Off::ByHand)),
             None => {}

@@ -1,29 +1,40 @@
 //! Pure: review links, upload links and webhooks work only as long as their creator has the role
 //! that they need.
 //!
-//! The creator knows a link's URL, and chose a webhook's. A user who enables one again takes it over.
+//! The creator is a user or an API token. It knows a link's URL, and chose a webhook's. A caller who
+//! enables one again takes it over.
 
-use protocol::id::{ProjectId, UserId};
+use std::collections::BTreeMap;
+
+use protocol::id::{BlobHash, ProjectId, ReviewLinkId, UploadLinkId, UserId};
 use protocol::review_link::Download;
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
 
 use super::review_link::{ChangeReviewLink, ReviewLink, ReviewLinkCommand};
 use crate::Catalog;
+use crate::access::account::{Account, AccountKind};
+use crate::access::authorize;
 use crate::access::users::Permission;
 use crate::context::Context;
 use crate::notify::webhook::Webhook;
+use crate::outcome::Reply;
 use crate::upload::link::{ChangeUploadLink, UploadLink, UploadLinkCommand};
 
+/// A user, or the [`Account::token_id`] of an API token. Both are `None` if the creator is unknown.
+type Creator = (Option<UserId>, Option<BlobHash>);
+
 /// A review link, an upload link or a webhook.
-pub trait Created {
-    fn creator(&self) -> Option<UserId>;
+pub(crate) trait Created {
+    fn creator(&self) -> Creator;
 
     /// The permission that its creator must keep in a project. `None` needs an administrator.
     fn needs(&self) -> Option<(Permission, ProjectId)>;
 }
 
 impl Created for ReviewLink {
-    fn creator(&self) -> Option<UserId> {
-        self.created_by
+    fn creator(&self) -> Creator {
+        (self.created_by, self.created_with)
     }
 
     /// Not [`Permission::Share`]: if a project stops its editors from sharing, their links still give
@@ -39,8 +50,8 @@ impl Created for ReviewLink {
 }
 
 impl Created for UploadLink {
-    fn creator(&self) -> Option<UserId> {
-        self.created_by
+    fn creator(&self) -> Creator {
+        (self.created_by, self.created_with)
     }
 
     fn needs(&self) -> Option<(Permission, ProjectId)> {
@@ -49,8 +60,8 @@ impl Created for UploadLink {
 }
 
 impl Created for Webhook {
-    fn creator(&self) -> Option<UserId> {
-        self.created_by
+    fn creator(&self) -> Creator {
+        (self.created_by, self.created_with)
     }
 
     fn needs(&self) -> Option<(Permission, ProjectId)> {
@@ -58,45 +69,95 @@ impl Created for Webhook {
     }
 }
 
-impl Catalog {
-    /// Whether its creator is disabled, has been removed, or has lost the role that it needs.
-    pub fn is_orphan(&self, created: &dyn Created) -> bool {
-        let Some(id) = created.creator() else {
-            return false;
-        };
-        let Some(user) = self.user(id).filter(|user| !user.is_disabled) else {
-            return true;
-        };
+type Orphans = (Vec<ReviewLinkId>, Vec<UploadLinkId>, Vec<Webhook>);
 
-        match created.needs() {
-            Some((permission, project)) => {
-                self.role_of(user, project) < Some(self.least_role(permission, project))
+/// The creators' access at one time.
+struct Creators<'a> {
+    catalog: &'a Catalog,
+    /// The API tokens that haven't expired, by ID.
+    tokens: BTreeMap<BlobHash, &'a Account>,
+}
+
+impl<'a> Creators<'a> {
+    fn at(catalog: &'a Catalog, now: Timestamp) -> Self {
+        let tokens = catalog
+            .api_tokens()
+            .filter(|token| !token.has_expired(now))
+            .map(|token| (token.token_id(), token))
+            .collect();
+        Self { catalog, tokens }
+    }
+
+    /// Whether its creator has lost all access, or the role that it needs.
+    fn is_orphan(&self, created: &dyn Created) -> bool {
+        let catalog = self.catalog;
+        let needs = created
+            .needs()
+            .map(|(permission, project)| (project, Some(catalog.least_role(permission, project))));
+
+        match created.creator() {
+            (Some(id), _) => {
+                let user = catalog.user(id).filter(|user| !user.is_disabled);
+                user.is_none_or(|user| match needs {
+                    Some((project, role)) => catalog.role_of(user, project) < role,
+                    None => !user.is_admin,
+                })
             }
-            None => !user.is_admin,
+            (None, Some(id)) => self.tokens.get(&id).is_none_or(|token| match needs {
+                Some((project, role)) => catalog.role_of_token(token, project) < role,
+                // A manager's token stood in for the administrator before the first user.
+                None => token
+                    .scope()
+                    .is_some_and(|scope| scope.role_everywhere() != Some(AccessLevel::Manager)),
+            }),
+            (None, None) => false,
         }
     }
 
-    pub(crate) fn disable_orphans(&mut self, context: &mut Context) {
-        if !self.level.disables_with_creator() {
-            return;
-        }
-
-        let review_links: Vec<_> = self
+    /// The orphans that are still enabled.
+    fn orphans(&self) -> Orphans {
+        let review_links = self
+            .catalog
             .review_links()
             .filter(|it| it.ended_at.is_none() && self.is_orphan(*it))
-            .map(|it| it.id)
-            .collect();
-        let upload_links: Vec<_> = self
+            .map(|it| it.id);
+        let upload_links = self
+            .catalog
             .upload_links()
             .filter(|it| !it.is_disabled && self.is_orphan(*it))
-            .map(|it| it.id)
-            .collect();
-        let webhooks: Vec<_> = self
+            .map(|it| it.id);
+        let webhooks = self
+            .catalog
             .webhooks()
             .filter(|it| it.off.is_none() && self.is_orphan(*it))
-            .cloned()
-            .collect();
+            .cloned();
+        (
+            review_links.collect(),
+            upload_links.collect(),
+            webhooks.collect(),
+        )
+    }
+}
 
+impl Catalog {
+    /// Whether a link or webhook is enabled although its API token has expired by `now`. Every other
+    /// loss of access is a command, which disables them itself.
+    pub fn has_orphans(&self, now: Timestamp) -> bool {
+        self.level.disables_with_creator()
+            && self.api_tokens().any(|token| token.has_expired(now))
+            && Creators::at(self, now).orphans() != Orphans::default()
+    }
+
+    pub(crate) fn disable_orphans(&mut self, context: &mut Context) -> Reply {
+        if !self.level.disables_with_creator() {
+            return Reply::Already;
+        }
+        let orphans = Creators::at(self, context.at).orphans();
+        if orphans == Orphans::default() {
+            return Reply::Already;
+        }
+
+        let (review_links, upload_links, webhooks) = orphans;
         // Disabling an existing link can't fail.
         for review_link in review_links {
             let change = Box::new(ChangeReviewLink {
@@ -120,12 +181,23 @@ impl Catalog {
         for webhook in webhooks {
             self.disable_orphaned_webhook(context, webhook);
         }
+        Reply::Done
+    }
+
+    /// The creator of a link or webhook that the caller creates.
+    pub(crate) fn calling_creator(&self, context: &Context) -> Creator {
+        let account = context.by.as_ref().and_then(authorize::account);
+        let token = account
+            .and_then(|hash| self.accounts.get(&hash))
+            .filter(|account| matches!(account.kind, AccountKind::ApiToken { .. }))
+            .filter(|_| self.level.disables_with_creator());
+        (self.calling_user(context), token.map(Account::token_id))
     }
 
     /// The creator of a link or webhook that the caller enables: the caller takes over an orphan.
-    pub(crate) fn next_creator(&self, context: &Context, created: &dyn Created) -> Option<UserId> {
-        if self.level.disables_with_creator() && self.is_orphan(created) {
-            self.calling_user(context)
+    pub(crate) fn next_creator(&self, context: &Context, created: &dyn Created) -> Creator {
+        if self.level.disables_with_creator() && Creators::at(self, context.at).is_orphan(created) {
+            self.calling_creator(context)
         } else {
             created.creator()
         }

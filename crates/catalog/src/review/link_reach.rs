@@ -103,7 +103,7 @@ impl Catalog {
         links
     }
 
-    fn links_to(&self, containers: &BTreeSet<Container>) -> BTreeSet<ReviewLinkId> {
+    pub(super) fn links_to(&self, containers: &BTreeSet<Container>) -> BTreeSet<ReviewLinkId> {
         containers
             .iter()
             .filter_map(|container| self.reviews.review_links.by_container.get(container))

@@ -4,7 +4,7 @@
 pub mod approval;
 mod audience;
 pub mod carry_comments;
-pub mod creator;
+mod creator;
 pub mod drawing;
 pub mod inbox;
 mod link_reach;

@@ -8,7 +8,7 @@ use std::fmt;
 
 use protocol::Record;
 use protocol::id::{
-    BinId, GuestId, ProjectId, ReviewLinkId, StringoutId, SubclipId, UserId, VideoId,
+    BinId, BlobHash, GuestId, ProjectId, ReviewLinkId, StringoutId, SubclipId, UserId, VideoId,
 };
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
@@ -17,6 +17,7 @@ use super::link_reach::Container;
 use crate::Catalog;
 use crate::access::caller::Principal;
 use crate::context::Context;
+use crate::editing::subclip::Subclip;
 use crate::index::{link, unlink};
 use crate::limits::{self, count};
 use crate::notify::event::{Event, EventDetail};
@@ -94,6 +95,9 @@ pub struct ReviewLink {
     pub approves_stringouts: bool,
     #[since(3)]
     pub options: ReviewLinkOptions,
+    /// The ID of the API token that created it.
+    #[since(7)]
+    pub created_with: Option<BlobHash>,
 }
 
 /// The settings of a review link that need format level 3.
@@ -422,6 +426,7 @@ impl Catalog {
                 self.check_not_document_of(Some(context.project()), id)?;
             }
         }
+        let (created_by, created_with) = self.calling_creator(context);
         let review_link = ReviewLink {
             id: command.review_link,
             secret: command.secret,
@@ -436,7 +441,8 @@ impl Catalog {
             approvals: command.approvals,
             downloads: command.downloads,
             created_at: context.at,
-            created_by: self.calling_user(context),
+            created_by,
+            created_with,
             approves_stringouts: self.level().approves_stringouts(),
             options: command.options,
         };
@@ -471,7 +477,8 @@ impl Catalog {
         }
         // Adding originals to a link can exceed its creator's role too.
         if review_link.ended_at.is_none() {
-            review_link.created_by = self.next_creator(context, &review_link);
+            (review_link.created_by, review_link.created_with) =
+                self.next_creator(context, &review_link);
         }
         if review_link == old {
             return Ok(Reply::Already);
@@ -606,6 +613,23 @@ impl Catalog {
                 }
             }
             self.reviews.review_links.put(review_link);
+        }
+    }
+
+    /// Retitles the links that are named after a subclip, because its name can quote words that
+    /// guests must no longer read.
+    pub(crate) fn retitle_links(&mut self, context: &mut Context, subclip: &Subclip, title: &str) {
+        if !self.level.restricts_subclips() || subclip.name == title {
+            return;
+        }
+
+        for id in self.links_to(&[Container::Subclip(subclip.id)].into()) {
+            let named = self.review_link(id).filter(|it| it.title == subclip.name);
+            if let Some(mut review_link) = named.cloned() {
+                review_link.title = title.chars().take(TITLE_MAX_CHARS).collect();
+                self.reviews.review_links.put(review_link);
+                context.wake(Effect::ReviewLinksChanged);
+            }
         }
     }
 

@@ -44,6 +44,9 @@ pub struct UploadLink {
     pub created_by: Option<UserId>,
     /// Number of uploads that were ever started.
     pub started: u64,
+    /// The ID of the API token that created it.
+    #[since(7)]
+    pub created_with: Option<BlobHash>,
 }
 
 /// Changes to upload links. Append only.
@@ -187,6 +190,7 @@ impl Catalog {
             count(self.upload_links().count() + 1),
             count(UPLOAD_LINKS_MAX),
         )?;
+        let (created_by, created_with) = self.calling_creator(context);
         let link = UploadLink {
             id: new.id,
             secret: new.secret,
@@ -197,7 +201,8 @@ impl Catalog {
             limit_bytes: new.limit_bytes,
             is_disabled: false,
             created_at: context.at,
-            created_by: self.calling_user(context),
+            created_by,
+            created_with,
             started: 0,
         };
         check_texts(&link)?;
@@ -220,7 +225,7 @@ impl Catalog {
             ..*old
         };
         if change.is_disabled == Some(false) {
-            link.created_by = self.next_creator(context, &link);
+            (link.created_by, link.created_with) = self.next_creator(context, &link);
         }
         if link == *old {
             return Ok(Reply::Already);

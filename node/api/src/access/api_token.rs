@@ -182,6 +182,8 @@ pub(crate) async fn change(
 }
 
 /// Revoke an API token
+///
+/// This disables the review links, upload links and webhooks that it created.
 #[utoipa::path(delete, path = "/api/v1/api-tokens/{name}", tag = "access",
     params(("name" = String, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]

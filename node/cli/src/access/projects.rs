@@ -339,7 +339,7 @@ async fn set_member(
     let project = find_project(client, project).await?;
     let member = find_member(client, &project, name).await?;
     let path = format!("/projects/{}/members/{member}", project.id);
-    let links = Links::list(client).await?;
+    let links = Links::list(client).await;
 
     if let Ok(level) = role.parse::<AccessLevel>() {
         let body = MemberLevel { level };

@@ -20,6 +20,7 @@ use super::users::print;
 use crate::client::Client;
 use crate::cluster::{findings, pools};
 use crate::progress::confirm;
+use crate::review::active_links::Links;
 use crate::{Error, Kind, Shared, examples, table};
 
 /// Default lifetime of a join token in seconds.
@@ -35,12 +36,11 @@ pub(crate) struct Args {
 enum TokenAction {
     /// List API tokens with their storage usage, pool tokens and unused join tokens.
     ///
-    /// Piped output and `--json` have only API tokens, unless you use `reelmesh tokens ls --all`.
-    #[command(after_help = examples!("tokens ls", "tokens ls --all --json"))]
+    /// With `--json`, pool tokens and join tokens have a `kind`, which API tokens lack.
+    #[command(after_help = examples!("tokens ls", "tokens ls --json"))]
     Ls {
-        /// Also list pool tokens and join tokens in piped output and with `--json`, which otherwise
-        /// have only API tokens.
-        #[arg(long)]
+        /// Has no effect.
+        #[arg(long, hide = true)]
         all: bool,
     },
     /// Create a join token for one new node with `--role`, a pool token with `--pool`, or an API
@@ -71,7 +71,8 @@ enum TokenAction {
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Rotate an API token's secret and print the new one. Its quota and uploads are unaffected.
+    /// Rotate an API token's secret and print the new one. Its quota, uploads, links and
+    /// webhooks are unaffected.
     #[command(alias = "renew", after_help = examples!("tokens rotate ingest --grace-period 1h"))]
     Rotate {
         /// API token name.
@@ -85,7 +86,10 @@ enum TokenAction {
         )]
         previous: Span,
     },
-    /// Revoke a token. Revoking a pool token also removes the workers that joined with it.
+    /// Revoke a token.
+    ///
+    /// Revoking an API token disables the review links, upload links and webhooks that it created.
+    /// Revoking a pool token removes the workers that joined with it.
     #[command(alias = "revoke", after_help = examples!("tokens rm ingest", "tokens rm 3fa85f6457174562"))]
     Rm(TokenName),
 }
@@ -186,12 +190,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             Some(pool) => create_for_pool(shared, &client, &pool, args).await,
             None => create(shared, &client, args).await,
         },
-        TokenAction::Ls { all } => {
+        TokenAction::Ls { .. } => {
             list(shared, &client).await?;
-            if all || (table::is_terminal() && !shared.json) {
-                let pools = pools::all(&client).await?;
-                list_others(shared, &pools, &join_tokens(&client).await?);
-            }
+            let pools = pools::all(&client).await?;
+            list_others(shared, &pools, &join_tokens(&client).await?);
             Ok(())
         }
         TokenAction::Quota { name, quota } => {
@@ -289,8 +291,10 @@ async fn limit(
         Target::ApiToken => {
             let access = access.find(client).await?;
             let path = format!("{}/access", path(name));
+            let links = Links::list(client).await;
             client.change(Method::PUT, &path, &access).await?;
             confirm(shared, &format!("Updated API token {name}."));
+            links.print_disabled(shared, client).await;
             Ok(())
         }
         Target::JoinToken => usage(
@@ -336,8 +340,10 @@ async fn revoke(shared: &Shared, client: &Client, token: &TokenName) -> Result<(
             )
         }
     };
+    let links = Links::list(client).await;
     client.delete(&path).await?;
     confirm(shared, &done);
+    links.print_disabled(shared, client).await;
     Ok(())
 }
 

@@ -151,7 +151,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Recover { name } => recover(shared, &name).await,
         Action::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
         Action::Disable { name } => {
-            let links = Links::list(&client).await?;
+            let links = Links::list(&client).await;
             change(&name, None, Some(true)).await?;
             links.print_disabled(shared, &client).await;
             Ok(())
@@ -159,7 +159,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Enable { name } => change(&name, None, Some(false)).await,
         Action::Rm { name } => {
             let user = find_user(&client, &name).await?;
-            let links = Links::list(&client).await?;
+            let links = Links::list(&client).await;
             client.delete(&format!("/people/{}", user.id)).await?;
             print(shared, &serde_json::json!({ "removed": user.id }), || {
                 format!("Deleted user {}.", user.name)

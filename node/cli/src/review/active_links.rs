@@ -10,6 +10,7 @@ use crate::client::Client;
 use crate::{Error, Shared};
 
 /// The links and webhooks that the caller can manage.
+#[derive(Default)]
 pub(crate) struct Links(Vec<Link>);
 
 #[derive(serde::Serialize)]
@@ -23,7 +24,12 @@ struct Link {
 }
 
 impl Links {
-    pub(crate) async fn list(client: &Client) -> Result<Self, Error> {
+    /// Empty if they can't be listed, because that must not keep access from being revoked.
+    pub(crate) async fn list(client: &Client) -> Self {
+        Self::fetch(client).await.unwrap_or_default()
+    }
+
+    async fn fetch(client: &Client) -> Result<Self, Error> {
         let review_links: Page<ReviewLink> = client.fetch("/shares", &[]).await?;
         let upload_links: Page<UploadLink> = client.fetch("/upload-links", &[]).await?;
         let webhooks: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
@@ -63,10 +69,7 @@ impl Links {
 
     /// Prints those that are no longer active.
     pub(crate) async fn print_disabled(self, shared: &Shared, client: &Client) {
-        // An administrator who has removed their own account can't list them again.
-        let Ok(Self(now)) = Self::list(client).await else {
-            return;
-        };
+        let Self(now) = Self::list(client).await;
 
         let was_active = |link: &&Link| self.0.iter().any(|old| old.is_active && old.id == link.id);
         for link in now.iter().filter(|link| !link.is_active).filter(was_active) {

@@ -92,9 +92,7 @@ pub(crate) fn start(
     services.add_on_replica("proxy rules", |stop| {
         raft::proxy_rules::run(catalog.clone(), stop)
     });
-    services.add_on_replica("expiry of pulls", |stop| {
-        raft::pulls::run(catalog.clone(), stop)
-    });
+    services.add_on_replica("expiry", |stop| raft::expiry::run(catalog.clone(), stop));
     services.add_on_replica("string-outs", |stop| {
         raft::stringouts::run(catalog.clone(), stop)
     });

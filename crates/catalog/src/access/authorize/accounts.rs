@@ -244,6 +244,7 @@ impl Catalog {
             AccessCommand::OpenUpload(_) => Authorization::nothing(),
             AccessCommand::UploadLink(command) => self.on_upload_link(command),
             AccessCommand::SetBranding(_) => Authorization::admin(Action::BrandingChange, ""),
+            AccessCommand::DisableOrphans => Authorization::needing(Requirement::Node),
         }
     }
 

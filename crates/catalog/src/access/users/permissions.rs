@@ -196,6 +196,16 @@ impl Catalog {
         }
     }
 
+    /// An API token's role in a project, even if it is closed.
+    pub(crate) fn role_of_token(&self, token: &Account, project: ProjectId) -> Option<AccessLevel> {
+        let scope = token.scope();
+        match scope.and_then(|scope| scope.projects.as_ref()) {
+            Some(roles) => roles.get(&project).copied(),
+            None if self.is_restricted(project) => None,
+            None => scope.map_or(Some(AccessLevel::Manager), Scope::role_everywhere),
+        }
+    }
+
     /// The projects that an account can see; `None` means all.
     pub fn visible(&self, permissions: &Permissions) -> Option<BTreeSet<ProjectId>> {
         if permissions.sees_all() {

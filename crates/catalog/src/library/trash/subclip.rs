@@ -51,7 +51,7 @@ impl Catalog {
         subclip.failure = None;
         if self.level().trashes_everything() {
             let trashed = TrashedSubclip {
-                subclip,
+                subclip: subclip.clone(),
                 deleted_at: context.at,
                 deleted_by: context.by.map(|by| by.who),
                 kept_until: self.kept_until(context.at),
@@ -61,6 +61,7 @@ impl Catalog {
         for generation in files.into_iter().flatten() {
             self.retire_generation(context, generation);
         }
+        self.retitle_links(context, &subclip, "Review");
         self.remove_subclip(context, id);
         Ok(Reply::Done)
     }

@@ -214,6 +214,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 created_at: at_ms(0),
                 created_by: Some(user_id()),
                 approves_stringouts: false,
+                created_with: None,
             }),
         ),
         ("visit", ReviewRecord::Visit(visit())),

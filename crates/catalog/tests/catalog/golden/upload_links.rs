@@ -27,7 +27,7 @@ pub(super) fn name(command: &UploadLinkCommand) -> &'static str {
     }
 }
 
-pub(super) fn commands() -> [Command; 4] {
+pub(super) fn commands() -> [Command; 5] {
     let link = |command| AccessCommand::UploadLink(command);
     [
         link(UploadLinkCommand::Create(Box::new(CreateUploadLink {
@@ -52,6 +52,7 @@ pub(super) fn commands() -> [Command; 4] {
             studio: Some("Studio 名".to_owned()),
             logo: Some(vec![0xff, 0xd8, 0xff]),
         }),
+        AccessCommand::DisableOrphans,
     ]
     .map(Command::Access)
 }
@@ -69,6 +70,7 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         created_at: at_ms(0),
         created_by: None,
         started: 3,
+        created_with: None,
     };
     let (name, quota_bytes) = (link.title.clone(), Some(link.limit_bytes));
     let (link, scope) = (Box::new(link), None);

@@ -146,6 +146,7 @@ fn webhook() -> Webhook {
         dropped: 3,
         alerts: false,
         created_by: None,
+        created_with: None,
     }
 }
 
@@ -175,6 +176,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let orphan = Webhook {
         off: Some(Off::CreatorLeft),
         created_by: Some(user_id()),
+        created_with: Some(protocol::id::BlobHash::of(b"token")),
         ..webhook()
     };
     let records = [

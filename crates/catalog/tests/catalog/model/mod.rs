@@ -22,9 +22,11 @@ pub(crate) use studio::{Proposer, Studio, actor};
 const STEPS: usize = 400;
 
 /// The kinds of command that take effect only in a state that the model doesn't reach.
-const NEVER_ACCEPTED: [&str; 10] = [
+const NEVER_ACCEPTED: [&str; 11] = [
     // The model's videos are too short for pieces. `failures/file_pieces.rs` has a model for them.
     "delivery_lose_pieces",
+    // The model's tokens don't expire. Revoking one disables its links in the same way.
+    "disable_orphans",
     // It needs the same shot in place and as an upload. The tests of in-place sequences cover it.
     "in_place_replace",
     "clip_metadata",

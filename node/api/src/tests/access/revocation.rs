@@ -18,9 +18,11 @@ enum Client {
     Editor,
     Token,
     Guest,
+    /// A guest of the link that the token has created.
+    TokensGuest,
 }
 
-use Client::{Editor, Guest, Token};
+use Client::{Editor, Guest, Token, TokensGuest};
 
 /// The role that sends a request, the request, and the clients whose access it ends. The editor has
 /// created the guest's link.
@@ -31,22 +33,24 @@ const ENDINGS: &[(&str, &str, &[Client])] = &[
     ("admin", "DELETE /people/$editor", &[Editor, Guest]),
     ("admin", "DELETE /projects/$project/members/$editor", &[Editor, Guest]),
     ("admin", r#"PUT /projects/$project/members/$editor {"level":"viewer"}"#, &[Guest]),
-    ("admin", "DELETE /api-tokens/farm", &[Token]),
+    ("admin", "DELETE /api-tokens/farm", &[Token, TokensGuest]),
     ("admin", r#"POST /api-tokens/farm/secret {"previous_valid_for_s":0}"#, &[Token]),
-    ("admin", r#"PUT /api-tokens/farm/access {"projects":{}}"#, &[Token]),
-    ("admin", r#"PUT /api-tokens/farm/access {"valid_until":"1970-01-01T00:00:00Z"}"#, &[Token]),
-    ("manager", r#"PATCH /projects/$project {"is_sealed":true}"#, &[Token]),
-    ("manager", r#"PATCH /projects/$project {"is_closed":true}"#, &[Editor, Token, Guest]),
+    ("admin", r#"PUT /api-tokens/farm/access {"projects":{}}"#, &[Token, TokensGuest]),
+    ("admin", r#"PUT /api-tokens/farm/access {"valid_until":"1970-01-01T00:00:00Z"}"#, &[Token, TokensGuest]),
+    ("admin", r#"PUT /api-tokens/farm/access {"role":"viewer"}"#, &[TokensGuest]),
+    ("manager", r#"PATCH /projects/$project {"is_sealed":true}"#, &[Token, TokensGuest]),
+    ("manager", r#"PATCH /projects/$project {"is_closed":true}"#, &[Editor, Token, Guest, TokensGuest]),
     ("manager", r#"PATCH /shares/$link {"ended":true}"#, &[Guest]),
     ("manager", "DELETE /shares/$link", &[Guest]),
-    ("manager", "DELETE /videos/$video", &[Editor, Token, Guest]),
+    ("manager", "DELETE /videos/$video", &[Editor, Token, Guest, TokensGuest]),
 ];
 
-/// A video with a review link and an API token.
+/// A video with an API token and two review links.
 struct Studio {
     node: Node,
     video: VideoId,
     link: Value,
+    tokens_link: Value,
     token: String,
 }
 
@@ -59,12 +63,15 @@ impl Studio {
         });
         propose(&node.catalog, Command::Delivery(key)).await;
 
-        let link = json!({ "title": "Cut", "items": [{ "video": video }] }).to_string();
-        let link = node.by("editor", "POST", "/api/v1/shares", &link).await;
+        let new = json!({ "title": "Cut", "items": [{ "video": video }] });
+        let link = node
+            .by("editor", "POST", "/api/v1/shares", &new.to_string())
+            .await;
         let token = node.by("admin", "POST", "/api/v1/api-tokens", r#"{"name":"farm"}"#);
         let token: NewApiToken = token.await.json();
         Self {
             link: link.json(),
+            tokens_link: create_with(&node, &token.token, "shares", new).await,
             token: token.token,
             node,
             video,
@@ -90,7 +97,7 @@ impl Studio {
         let bearer = match client {
             Editor => format!("Bearer {}", secret("editor")),
             Token => format!("Bearer {}", self.token),
-            Guest => String::new(),
+            Guest | TokensGuest => String::new(),
         };
         let headers = [("authorization", bearer.as_str())];
         self.node.call(method, path, &headers, "").await
@@ -98,8 +105,13 @@ impl Studio {
 
     /// The playlist that `client` is offered now.
     async fn playlist(&self, client: Client, query: &str) -> Option<String> {
-        let offer: Value = if client == Guest {
-            let (_, link) = self.link["url"].as_str()?.rsplit_once("/r/")?;
+        let link = match client {
+            Guest => Some(&self.link),
+            TokensGuest => Some(&self.tokens_link),
+            Editor | Token => None,
+        };
+        let offer: Value = if let Some(link) = link {
+            let (_, link) = link["url"].as_str()?.rsplit_once("/r/")?;
             let review: Value = self.node.get(&format!("/r/{link}/review")).await.json();
             review["videos"][0].clone()
         } else {
@@ -125,12 +137,26 @@ impl Studio {
     }
 }
 
+async fn create_with(node: &Node, token: &str, path: &str, new: Value) -> Value {
+    let bearer = format!("Bearer {token}");
+    let headers = [
+        ("authorization", bearer.as_str()),
+        ("content-type", "application/json"),
+    ];
+    let path = format!("/api/v1/{path}");
+    let answer = node
+        .call(Method::POST, &path, &headers, &new.to_string())
+        .await;
+    assert!(answer.status.is_success(), "{path}: {:?}", answer.body);
+    answer.json()
+}
+
 #[tokio::test]
 async fn ending_access_ends_everything_that_came_from_it() {
     for (role, request, ended) in ENDINGS {
         let studio = Box::pin(Studio::new()).await;
         let mut clients = Vec::new();
-        for client in [Editor, Token, Guest] {
+        for client in [Editor, Token, Guest, TokensGuest] {
             clients.push((client, studio.played(client).await));
         }
 
@@ -146,6 +172,64 @@ async fn ending_access_ends_everything_that_came_from_it() {
             }
         }
     }
+}
+
+#[tokio::test]
+async fn a_tokens_links_and_webhooks_outlast_its_rotation_but_not_its_revocation() {
+    let studio = Box::pin(Studio::new()).await;
+    let (node, token, project) = (&studio.node, &studio.token, test_project());
+    let access =
+        r#"PUT /api-tokens/farm/access {"role":"manager","valid_until":"2100-01-01T00:00:00Z"}"#;
+    studio.send("admin", access).await;
+    let new = json!({
+        "title": "Footage", "project": project,
+        "expires_at": "2100-01-01T00:00:00Z", "limit_bytes": 1000,
+    });
+    let upload_link = create_with(node, token, "upload-links", new).await;
+    let new = json!({ "url": "https://hooks.example/", "project": project });
+    let webhook = create_with(node, token, "webhooks", new).await;
+    let active = || {
+        node.catalog.read(|all| {
+            [
+                all.review_links().all(|it| it.ended_at.is_none()),
+                all.upload_links().all(|it| !it.is_disabled),
+                all.webhooks().all(|it| it.off.is_none()),
+            ]
+        })
+    };
+
+    for _ in 0..2 {
+        let rotate = r#"POST /api-tokens/farm/secret {"previous_valid_for_s":0}"#;
+        studio.send("admin", rotate).await;
+    }
+    studio.send("admin", access).await;
+    assert_eq!(active(), [true; 3]);
+    let after_expiry = protocol::time::Timestamp::from_millis(5_000_000_000_000);
+    assert!(
+        node.catalog
+            .read(|all| all.has_orphans(after_expiry) && !all.has_orphans(all.at()))
+    );
+
+    studio.send("admin", "DELETE /api-tokens/farm").await;
+    assert_eq!(active(), [false; 3]);
+
+    for (path, created, body) in [
+        ("shares", &studio.tokens_link, r#"{"ended":false}"#),
+        ("upload-links", &upload_link, r#"{"is_disabled":false}"#),
+        ("webhooks", &webhook["webhook"], r#"{"is_on":true}"#),
+    ] {
+        let id = created["id"].as_str().unwrap();
+        studio
+            .send("manager", &format!("PATCH /{path}/{id} {body}"))
+            .await;
+    }
+    let unrelated = r#"PATCH /projects/$project {"editors_share":false}"#;
+    studio.send("manager", unrelated).await;
+    assert_eq!(active(), [true; 3]);
+    studio
+        .send("admin", &format!("DELETE /people/{}", user("manager")))
+        .await;
+    assert_eq!(active(), [false; 3]);
 }
 
 #[tokio::test]

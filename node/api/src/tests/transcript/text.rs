@@ -195,7 +195,7 @@ async fn a_review_file_warns_if_the_video_lacks_the_subtitles_of_its_preset() {
 }
 
 #[tokio::test]
-async fn a_trim_removes_the_cut_words_from_the_name_of_a_subclip_or_item() {
+async fn a_trim_removes_the_cut_words_from_the_name_of_a_subclip_item_or_link() {
     let (node, video, _) = Box::pin(subtitled()).await;
     let trim = async |path: &str, in_frame: u64| {
         let body = json!({ "in_frame": in_frame }).to_string();
@@ -218,14 +218,22 @@ async fn a_trim_removes_the_cut_words_from_the_name_of_a_subclip_or_item() {
         let new = json!({ "name": "Selects", "items": [{ "clip": subclip["id"] }] });
         let stringout = node.post_value("/stringouts", new).await;
 
+        let new = json!({ "items": [{ "clip": subclip["id"] }] });
+        let link = node.post_value("/shares", new).await;
+        let link = format!("/api/v1/shares/{}", link["id"].as_str().unwrap());
+
         let path = format!("/api/v1/clips/{}", subclip["id"].as_str().unwrap());
         assert_eq!(trim(&path, in_frame).await["name"], of_subclip);
+        assert_eq!(node.get(&link).await.json::<Value>()["title"], of_subclip);
         let (id, item) = (
             stringout["id"].as_str().unwrap(),
             &stringout["items"][0]["id"],
         );
         let trimmed = trim(&format!("/api/v1/stringouts/{id}/items/{item}"), in_frame).await;
         assert_eq!(trimmed["items"][0]["source"]["name"], of_item);
+
+        node.call(Method::DELETE, &path, &[], "").await;
+        assert_eq!(node.get(&link).await.json::<Value>()["title"], "Review");
     }
 }
 

@@ -49,7 +49,9 @@ impl Generator<'_> {
             AccessCommand::UploadLink(UploadLinkCommand::Delete(id)) => {
                 *id = self.rng.pick(self.catalog.upload_links())?.id;
             }
-            AccessCommand::RevokeToken { .. } | AccessCommand::SetBranding(_) => {}
+            AccessCommand::RevokeToken { .. }
+            | AccessCommand::SetBranding(_)
+            | AccessCommand::DisableOrphans => {}
         }
         Some(())
     }
