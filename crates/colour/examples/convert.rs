@@ -35,6 +35,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let lut = Lut {
         name: "test".to_owned(),
         size,
+        input: protocol::preset::LutInput::Levels,
         table: numbers(table, u16::from_le_bytes),
     };
     let (words, floats) = (

@@ -28,16 +28,7 @@ impl Grade {
         }
     }
 
-    /// Grades a pixel of 16-bit codes, and clips the result to their range.
-    pub fn apply_to_codes(&self, codes: [u16; 3]) -> [u16; 3] {
-        let graded = self.apply(codes.map(|code| f32::from(code) / 65535.0));
-        graded.map(|value| {
-            let code = math::round(math::clamp(value, 0.0, 1.0) * 65535.0);
-            u16::try_from(code).unwrap_or(u16::MAX)
-        })
-    }
-
-    fn apply(&self, pixel: Rgb) -> Rgb {
+    pub(crate) fn apply(&self, pixel: Rgb) -> Rgb {
         let rgb: Rgb = std::array::from_fn(|at| {
             let value = pixel[at] * self.slope[at] + self.offset[at];
             match self.power {

@@ -2,12 +2,13 @@
 
 use protocol::preset::Lut;
 
-use crate::math::{self, CHUNK, HALF_MAX, Planes, Tetrahedra};
+use crate::math::{self, CHUNK, HALF_MAX, Interval, Planes, Tetrahedra};
 use crate::space::Curve;
 
 #[derive(Debug)]
 pub(crate) struct Table {
     size: u32,
+    domain: Interval,
     /// Code values from 0 to 255. Red varies fastest.
     entries: Vec<[f32; 4]>,
 }
@@ -20,11 +21,12 @@ impl Table {
             .map(|&[red, green, blue]| [red, green, blue, 0].map(|value| f32::from(value) / 257.0));
         Self {
             size: lut.size.into(),
+            domain: Interval::new(lut.input.levels(true)),
             entries: entries.collect(),
         }
     }
 
-    /// Clips a chunk to the LUT's domain, 0 to 1, and writes its codes.
+    /// Clips a chunk to the LUT's domain, and writes its codes.
     pub(crate) fn apply<const N: usize>(&self, planes: &Planes, out: &mut [[u8; N]]) {
         for (pixel, codes) in out.iter_mut().zip(&self.codes(planes, 1.0)) {
             for channel in 0..3 {
@@ -50,8 +52,8 @@ impl Table {
         let mut fractions = [[0.0; CHUNK]; 3];
         for axis in 0..3 {
             for at in 0..CHUNK {
-                let (cell, fraction) =
-                    math::split(math::clamp(planes[axis][at], 0.0, 1.0) * cells, cells);
+                let position = math::clamp(self.domain.fraction(planes[axis][at]), 0.0, 1.0);
+                let (cell, fraction) = math::split(position * cells, cells);
                 origins[at] += cell * strides[axis];
                 fractions[axis][at] = fraction;
             }

@@ -34,6 +34,37 @@ impl Matrix {
     }
 }
 
+/// The values that the fractions 0 and 1 stand for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Interval {
+    first: f32,
+    length: f32,
+}
+
+impl Interval {
+    pub(crate) const UNIT: Self = Self {
+        first: 0.0,
+        length: 1.0,
+    };
+
+    pub(crate) fn new([first, last]: [f64; 2]) -> Self {
+        Self {
+            first: narrow(first),
+            length: narrow(last - first),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn fraction(self, value: f32) -> f32 {
+        (value - self.first) / self.length
+    }
+
+    #[inline]
+    pub(crate) fn value(self, fraction: f32) -> f32 {
+        self.first + self.length * fraction
+    }
+}
+
 #[expect(clippy::cast_possible_truncation, reason = "rounding is intended")]
 pub(crate) fn narrow(value: f64) -> f32 {
     value as f32

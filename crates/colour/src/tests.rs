@@ -23,6 +23,7 @@ fn corner_lut() -> Lut {
     Lut {
         name: "corner".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table,
     }
 }

@@ -10,14 +10,7 @@ use protocol::preset::Lut;
 
 static LUTS: [OnceLock<Lut>; curves::ALL.len()] = [const { OnceLock::new() }; curves::ALL.len()];
 
-/// Changes nothing. Workers apply a grade in the same step as a LUT.
-static IDENTITY: LazyLock<Lut> = LazyLock::new(|| Lut {
-    name: "identity".to_owned(),
-    size: 2,
-    table: (0..8_u16)
-        .flat_map(|corner| [0, 1, 2].map(|axis| ((corner >> axis) & 1) * u16::MAX))
-        .collect(),
-});
+static IDENTITY: LazyLock<Lut> = LazyLock::new(Lut::identity);
 
 /// The LUT of the log curve with this name.
 pub fn of_curve(name: &str) -> Option<&'static Lut> {

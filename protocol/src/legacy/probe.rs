@@ -15,7 +15,9 @@ impl Probe {
     pub fn can_be_upgraded(&self, level: FormatLevel) -> bool {
         let is_video = !self.is_audio() && !self.is_image_file() && self.sequence().is_none();
         let lacks_fields = level.resolves_field_order() && self.video.field_order_source.is_none();
-        is_video && (self.video.resolved_colour.is_none() || lacks_fields)
+        let may_have_gamma = self.container == "mov" && self.video.colour.transfer == 0;
+        let lacks_gamma = level.records_gamma() && may_have_gamma && self.found.gamma.is_none();
+        is_video && (self.video.resolved_colour.is_none() || lacks_fields || lacks_gamma)
     }
 
     /// Takes the corrections from `new`, a later probe of the same file, that keep frame numbers and
@@ -51,6 +53,9 @@ impl Probe {
 
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
+        if !level.records_gamma() {
+            self.found.gamma = None;
+        }
         if !level.records_formats() {
             self.found.profile = None;
         }

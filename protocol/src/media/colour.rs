@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
-use crate::media::probe::{Colour, Probe};
+use crate::media::probe::{Colour, Probe, VideoTrack};
 
 // Stored probes contain these texts, so they can't change.
 pub const HDR_NOTICE: &str = "HDR video is tone-mapped to SDR for playback.";
@@ -37,6 +37,22 @@ pub enum ColourSource {
     Sei = 3,
 }
 
+impl VideoTrack {
+    /// Whether black and white are the lowest and the highest code value.
+    pub fn is_full_range(&self) -> bool {
+        // Older versions stored the stream's range only in the colorimetry string.
+        self.colour.full_range || self.colorimetry.starts_with("1:") || self.chroma == "rgb"
+    }
+
+    /// The code point of the primaries if they are wider than those of BT.709: BT.2020 or P3.
+    pub fn wide_primaries(&self) -> Option<u16> {
+        match self.colour.primaries {
+            primaries @ (9 | 11 | 12) => Some(primaries),
+            _ => self.colorimetry.starts_with("bt2020").then_some(9),
+        }
+    }
+}
+
 impl Probe {
     /// Takes the colour description of `new`, a later probe of the same file, with its notices.
     pub(crate) fn take_colour(&mut self, new: &Self) {
@@ -47,6 +63,7 @@ impl Probe {
         self.video.colorimetry.clone_from(&new.video.colorimetry);
         self.video.hdr = new.video.hdr;
         self.video.resolved_colour = new.video.resolved_colour;
+        self.found.gamma = new.found.gamma;
 
         self.take_notices(new, |text| matches!(text, HDR_NOTICE | UNSUPPORTED_WARNING));
     }

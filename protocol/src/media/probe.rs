@@ -106,6 +106,10 @@ pub struct Found {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[since(6)]
     pub profile: Option<String>,
+    /// The content of a MOV file's `gama` box: the display gamma in units of 1/65536.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[since(7)]
+    pub gamma: Option<u32>,
 }
 
 /// What decides whether one file continues the recording in another.

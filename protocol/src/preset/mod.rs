@@ -1,6 +1,7 @@
 //! Pure: presets of edit proxies: codec, size, LUT, burn-ins and slate.
 
 mod codec;
+mod lut_input;
 pub mod overlays;
 mod part;
 pub mod template;
@@ -15,6 +16,7 @@ use crate::media::timecode::Timecode;
 use crate::subclip::Clock;
 
 pub use codec::EditCodec;
+pub use lut_input::LutInput;
 pub use overlays::Overlays;
 pub use part::LutPart;
 
@@ -82,6 +84,9 @@ pub struct Lut {
     pub size: u8,
     /// Red, green and blue for each point, 0 to 65535.
     pub table: Vec<u16>,
+    #[serde(default)]
+    #[since(7)]
+    pub input: LutInput,
 }
 
 /// Why a preset or a LUT cannot be used, as a clause.
@@ -348,12 +353,35 @@ impl Lut {
     /// The hash by which the LUT is identified.
     pub fn hash(&self) -> BlobHash {
         let numbers = self.table.iter().flat_map(|number| number.to_be_bytes());
+        // A name has no control characters, so it can't be mistaken for an input.
+        let input = match self.input {
+            LutInput::Levels => String::new(),
+            LutInput::Range(first, last) => format!("\n{first} {last}"),
+            LutInput::CodeValues => "\ncodes".to_owned(),
+        };
         let bytes: Vec<u8> = [self.size]
             .into_iter()
             .chain(numbers)
             .chain(self.name.bytes())
+            .chain(input.bytes())
             .collect();
         BlobHash::of(&bytes)
+    }
+
+    /// The LUT that changes nothing. Workers apply a grade in the same step as a LUT.
+    pub fn identity() -> Self {
+        let corner = |corner: u16| [0, 1, 2].map(|axis| ((corner >> axis) & 1) * u16::MAX);
+        Self {
+            name: "identity".to_owned(),
+            size: 2,
+            table: (0..8).flat_map(corner).collect(),
+            input: LutInput::Levels,
+        }
+    }
+
+    /// Whether it converts colours, which [`Self::identity`] doesn't.
+    pub fn converts(&self) -> bool {
+        self.input != LutInput::Levels || self.table != Self::identity().table
     }
 
     /// Checks that the table matches the size.
@@ -495,6 +523,7 @@ mod tests {
     #[test]
     fn a_lut_table_must_match_its_size() {
         let mut lut = Lut {
+            input: LutInput::Levels,
             name: "day".to_owned(),
             size: 2,
             table: vec![0; 24],

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Error, LUT_SIZE_MAX, Lut};
+use super::{Error, LUT_SIZE_MAX, Lut, LutInput};
 use crate::Record;
 use crate::id::BlobHash;
 
@@ -22,6 +22,9 @@ pub struct LutPart {
     pub number: u16,
     /// A slice of the table, with each value as two big-endian bytes.
     pub table: Vec<u8>,
+    /// Input of the whole LUT.
+    #[since(7)]
+    pub input: LutInput,
 }
 
 impl Lut {
@@ -32,6 +35,7 @@ impl Lut {
             lut,
             name: self.name.clone(),
             size: self.size,
+            input: self.input,
             number,
             table: numbers.iter().flat_map(|n| n.to_be_bytes()).collect(),
         };
@@ -51,6 +55,7 @@ impl Lut {
         let lut = Self {
             name: first.name.clone(),
             size: first.size,
+            input: first.input,
             table: bytes
                 .as_chunks()
                 .0
@@ -102,6 +107,7 @@ mod tests {
         Lut {
             name: "day".to_owned(),
             size,
+            input: LutInput::Levels,
             table: numbers
                 .map(|number| (number.wrapping_mul(40_503) >> 8).to_be_bytes())
                 .map(|[_, _, high, low]| u16::from_be_bytes([high, low]))

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::{FileStep, ProxyTask, SubclipOutput, Task};
 use crate::id::BlobHash;
+use crate::preset::EditCodec;
 
 /// The subfolder of a join's output folder into which the node puts the pieces. Their indexes and
 /// audio tracks keep their names.
@@ -57,7 +58,12 @@ impl Task {
         });
         let encoding = self.encoding().map(|task| {
             let name = task.preset.burn_in.name.then_some(filename);
-            json!([task.preset.lut, task.grade, name, task.subtitles])
+            let inputs = json!([task.preset.lut, task.grade, name, task.subtitles]);
+            // Workers of format level 6 give these pieces other colours or other colour tags.
+            if task.preset.lut.is_some() || task.preset.codec == EditCodec::H264Intra {
+                return json!([inputs, 7]);
+            }
+            inputs
         });
 
         let recording = self.recording();

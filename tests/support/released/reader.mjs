@@ -38,8 +38,9 @@ const ITEM_PATHS = {
 /** Snapshots have URLs without their playback grants. */
 export const withoutGrants = (text) => text.replaceAll(/\/hls\/s\/[^/]+\//g, "/hls/");
 
-/** Corrects a released relink report: different audio doesn't stop Resolve from linking a proxy. */
+/** Corrects a released relink report: guessed colour tags differ, and different audio doesn't stop Resolve. */
 function corrected(then) {
+  if (then.rule === "colour" && then.original === "0-0-0") return { rule: "colour", holds: false };
   if (then.editor !== "DaVinci Resolve" || !then.blocked_by.includes("audio")) return then;
 
   const blocking = then.blocked_by.filter((rule) => rule !== "audio");
@@ -49,7 +50,7 @@ function corrected(then) {
 /** Lists what is missing or different in `now` compared with `then`; additional fields are allowed. */
 function* differences(then, now, path = "") {
   if (Array.isArray(then) && Array.isArray(now)) {
-    const isNew = (entry) => typeof entry === "string" && NEW_WARNING.test(entry);
+    const isNew = (entry) => typeof entry === "string" && (NEW_WARNING.test(entry) || entry === "colour");
     const entries = then.some(isNew) ? now : now.filter((entry) => !isNew(entry));
     if (then.length !== entries.length) yield `${path}: ${then.length} entries were ${entries.length}`;
     for (const [at, entry] of then.entries()) yield* differences(entry, entries[at], `${path}[${at}]`);

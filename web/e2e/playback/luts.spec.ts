@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { expectAccessible } from "../support/accessibility.mjs";
 import {
   addAmberLut,
@@ -10,7 +11,8 @@ import {
   transformOf,
 } from "../support/colours.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
-import { makeCube } from "../support/media.mjs";
+import { createLink, openLink } from "../support/guest.mjs";
+import { makeCube, makeStripes } from "../support/media.mjs";
 import { playable, shownFrame } from "../support/page.mjs";
 import {
   button,
@@ -123,6 +125,38 @@ test("log footage is shown through its colour transform", { tag: "@long" }, asyn
     await canvas(page).evaluate((element) => element.style.removeProperty("opacity"));
     await expectTransformed(video, original, logC3);
   });
+});
+
+test("both players apply a curve to the recorded values", { tag: "@long" }, async ({ page, api, node }) => {
+  // Sony's code values for reflectances of 0, 2, 18 and 90 %.
+  const sLog3 = { look: "s-log3", lumas: [95, 210, 420, 598], chroma: [512, 512] };
+  const greys = [0, 23, 104, 193].map((level) => [level, level, level]);
+  const orange = (await transformOf(api, "apple-log"))([0.55, 0.42, 0.35]).map((level) => 255 * level);
+  const appleLog = { look: "apple-log", lumas: [458], chroma: [464, 573] };
+  const cases = [
+    { ...sLog3, tags: "range=tv:colorspace=bt709", expected: greys },
+    { ...sLog3, tags: "range=pc:colorspace=bt709", expected: greys },
+    { ...appleLog, tags: "color_primaries=bt2020:colorspace=bt2020nc", expected: [orange] },
+  ];
+
+  for (const [number, { look, lumas, chroma, tags, expected }] of cases.entries()) {
+    const file = await makeStripes(join(node.folder, `log${number}.mp4`), lumas, chroma, tags);
+    const video = await api.waitForVideo(await api.upload(file));
+    await api.put(`/videos/${video.id}/look`, { look });
+    const { url } = await createLink(api, [video]);
+
+    for (const open of [() => openVideo(page, video), () => openLink(page, url)]) {
+      await open();
+      await press(page, "ArrowRight");
+      await expect(canvas(page)).toBeVisible();
+      const errors = async () => {
+        const samples = await sampleColours(canvas(page));
+        const found = expected.map((_, stripe) => samples[4 + 10 * stripe].colour);
+        return found.flat().map((value, at) => Math.abs(value - expected.flat()[at]));
+      };
+      await poll(async () => Math.max(...(await errors())), `${look}, ${tags}`).toBeLessThanOrEqual(4);
+    }
+  }
 });
 
 test("the canvas shows a frame that is presented before its seek ends", async ({ page, videos }) => {

@@ -50,6 +50,14 @@ export async function makeMaster(file) {
   return file;
 }
 
+/** Makes a second of 10-bit vertical stripes with the code values `lumas`. `tags` are options of FFmpeg's `setparams`. */
+export async function makeStripes(file, lumas, [cb, cr], tags) {
+  const luma = lumas.map((code, at) => `${code}*eq(floor(X*${lumas.length}/W),${at})`).join("+");
+  const filters = `format=yuv422p10le,geq=lum='${luma}':cb=${cb}:cr=${cr},setparams=${tags},loop=24:1`;
+  await ffmpeg(...words(`-f lavfi -i color=s=320x180:d=0.04 -vf ${filters} -c:v libx264 -qp 0`), file);
+  return file;
+}
+
 /** Repeats a video for `seconds` without encoding it, and adds silent audio. */
 export async function makeLoop(file, video, seconds) {
   const silence = `${file}.aac`;

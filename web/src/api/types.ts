@@ -38,6 +38,7 @@ export type RenderedAgain = Body<"RenderedAgain">;
 export type ChosenFor = Body<"ChosenFor">;
 /** How everybody sees a video. */
 export type ChosenLook = Body<"Look">;
+export type SourceColour = Body<"SourceColour">;
 /** An ASC CDL. */
 export type Grade = Body<"Grade">;
 export type GradeImport = Body<"GradeImport">;
@@ -96,7 +97,7 @@ export type CutMatch = Body<"ImportMatch">;
 /** A video that a line may mean. */
 export type Candidate = Body<"ImportCandidate">;
 export type CutMarker = Body<"ImportMarker">;
-export type ConfirmedCut = Body<"ImportCut">;
+export type ConfirmedCut = Omit<Body<"ImportCut">, "hold_ms"> & { hold_ms?: number };
 export type ConfirmedCuts = Request<"ImportCuts">;
 export type MadeClips = Body<"ImportedClips">;
 export type MadeClip = Body<"ImportedClip">;

@@ -16,6 +16,21 @@ pub struct ColourTransform {
     /// The grade that a player applies before the transform, even if that is `off`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grade: Option<Cdl>,
+    /// The video's `source_colour`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source_colour: Option<SourceColour>,
+}
+
+/// How an original differs from its renditions, which are limited-range BT.709. A player needs it to
+/// apply a LUT to the values that the camera recorded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SourceColour {
+    /// Whether black and white are the lowest and the highest code value.
+    pub full_range: bool,
+    /// The ITU-T H.273 code point of the primaries that were converted to BT.709: 9 for BT.2020, and
+    /// 11 or 12 for P3. `null` if they were not converted.
+    pub primaries: Option<u16>,
 }
 
 /// The scope of a colour transform. `camera` covers all videos in the project whose metadata has

@@ -17,7 +17,7 @@ use protocol::search::{MediaKind, SearchMatch};
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::editing::colour_transform::ColourTransform;
+use crate::editing::colour_transform::{ColourTransform, SourceColour};
 use crate::editing::proxy::ProxyStatus;
 use crate::editing::subclip::Subclip;
 use crate::library::sequence::Sequence;
@@ -95,6 +95,9 @@ pub struct Video {
     #[serde(default)]
     #[serde(rename = "look")]
     pub colour_transform: Option<ColourTransform>,
+    /// Present if the original has the full range or a wide gamut.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source_colour: Option<SourceColour>,
     /// The video's ASC CDL. An image sequence is rendered with it; for other videos, `look` has the
     /// grade that a player applies.
     #[serde(default)]

@@ -93,6 +93,23 @@ impl Catalog {
             .or_else(|| Some((ColourTransform::Curve(log?), None)))
     }
 
+    /// Whether the video's transform gives other colours than it did below format level 7.
+    pub(crate) fn has_corrected_colours(&self, video: &Video) -> bool {
+        let probe = video.probe.as_deref();
+        let Some(probe) = probe.filter(|_| self.level().has_lut_inputs()) else {
+            return false;
+        };
+
+        let is_wide = probe.video.wide_primaries().is_some();
+        match self.colour_transform(video) {
+            Some((ColourTransform::Curve(_), _)) => {
+                is_wide || probe.video.is_full_range() || video.grade_before_lut().is_some()
+            }
+            Some((ColourTransform::Lut(_), _)) => is_wide,
+            Some((ColourTransform::Off, _)) | None => false,
+        }
+    }
+
     /// Whether any video, camera or project uses this LUT as its colour transform.
     pub(crate) fn is_colour_transform(&self, lut: BlobHash) -> bool {
         self.colour_transforms

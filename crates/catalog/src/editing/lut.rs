@@ -257,6 +257,7 @@ mod tests {
         Lut {
             name: "day".to_owned(),
             size,
+            input: protocol::preset::LutInput::Levels,
             table,
         }
     }

@@ -129,6 +129,7 @@ fn refreshed(old: &Probe, new: Probe) -> Option<Probe> {
     if !old.found.seeking.index.is_empty() {
         probe.found.seeking = new.found.seeking;
     }
+    probe.found.gamma = new.found.gamma;
     probe.timecode = new.timecode;
     probe.reel = new.reel;
     probe.found.reel_source = new.found.reel_source;

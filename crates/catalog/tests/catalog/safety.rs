@@ -416,6 +416,7 @@ fn a_manager_of_the_library_sees_no_entries_about_the_cluster() {
         let lut = Box::new(Lut {
             name: "day".to_owned(),
             size: 2,
+            input: protocol::preset::LutInput::Levels,
             table: vec![0; 24],
         });
         studio
@@ -431,6 +432,7 @@ fn a_large_lut_is_authorised_and_logged_like_a_small_one() {
     let lut = Lut {
         name: "day".to_owned(),
         size: 33,
+        input: protocol::preset::LutInput::Levels,
         table: vec![60_000; 33 * 33 * 33 * 3],
     };
     for part in lut.parts() {

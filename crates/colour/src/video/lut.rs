@@ -1,23 +1,69 @@
 //! Applies a grade and a 3D LUT to 16-bit ARGB pixels.
 
-use protocol::preset::Lut;
+use protocol::grade::Cdl;
+use protocol::preset::{Lut, LutInput};
 
 use crate::Grade;
+use crate::math::{self, Interval};
 
-/// Applies `grade`, and then `lut` with trilinear interpolation, to the first `width` pixels.
-pub fn apply_to_line(lut: &Lut, grade: Option<&Grade>, line: &mut [u8], width: usize) {
-    for pixel in line.chunks_exact_mut(8).take(width) {
-        let word = |at: usize| u16::from_le_bytes([pixel[at], pixel[at + 1]]);
-        let rgb = [word(2), word(4), word(6)];
-        let result = interpolate(lut, grade.map_or(rgb, |grade| grade.apply_to_codes(rgb)));
-        for (number, value) in result.into_iter().enumerate() {
-            let at = 2 + 2 * number;
-            pixel[at..at + 2].copy_from_slice(&value.to_le_bytes());
+/// A grade and the LUT that follows it, for the frames of one source.
+#[derive(Debug)]
+pub struct Transform {
+    lut: Lut,
+    grade: Option<Grade>,
+    /// The levels that are 0 and 1 for the grade. A log curve is graded in its code values.
+    encoding: Interval,
+    /// The graded values at the ends of the LUT's axes.
+    axis: Interval,
+}
+
+impl Transform {
+    /// `is_full_range` describes the source file, not the frames that were converted from it.
+    pub fn new(lut: Lut, grade: Option<&Cdl>, is_full_range: bool) -> Self {
+        let levels = Interval::new(lut.input.levels(is_full_range));
+        let (encoding, axis) = match lut.input {
+            LutInput::CodeValues => (levels, Interval::UNIT),
+            LutInput::Levels | LutInput::Range(..) => (Interval::UNIT, levels),
+        };
+        Self {
+            lut,
+            grade: grade.map(Grade::new),
+            encoding,
+            axis,
+        }
+    }
+
+    /// Transforms the first `width` pixels, with tetrahedral interpolation. Only limited-range pixels
+    /// can hold input beyond black and white.
+    pub fn apply_to_line(&self, line: &mut [u8], width: usize, is_limited_range: bool) {
+        let all_words = Interval::new([0.0, 65535.0]);
+        let words = if is_limited_range {
+            Interval::new([16.0 * 256.0, 235.0 * 256.0])
+        } else {
+            all_words
+        };
+        let word = |range: Interval, fraction: f32| {
+            let value = math::round(range.value(math::clamp(fraction, 0.0, 1.0)));
+            u16::try_from(value).unwrap_or(u16::MAX)
+        };
+
+        for pixel in line.as_chunks_mut::<8>().0.iter_mut().take(width) {
+            let channels = &mut pixel.as_chunks_mut::<2>().0[1..];
+            let levels =
+                [0, 1, 2].map(|at| words.fraction(u16::from_le_bytes(channels[at]).into()));
+            let encoded = levels.map(|level| self.encoding.fraction(level));
+            let graded = self.grade.as_ref().map_or(encoded, |it| it.apply(encoded));
+            let input = graded.map(|value| word(all_words, self.axis.fraction(value)));
+
+            for (channel, value) in channels.iter_mut().zip(interpolate(&self.lut, input)) {
+                *channel = word(words, all_words.fraction(value.into())).to_le_bytes();
+            }
         }
     }
 }
 
-/// Looks up `rgb` in `lut`, interpolating between the eight surrounding grid points.
+/// Looks up `rgb` in `lut`, between four of the surrounding grid points. As in the player, grey
+/// depends only on grey points.
 fn interpolate(lut: &Lut, rgb: [u16; 3]) -> [u16; 3] {
     let last = u32::from(lut.size) - 1;
     // The point below, and the distance towards the next one in units of 1/65536.
@@ -31,29 +77,20 @@ fn interpolate(lut: &Lut, rgb: [u16; 3]) -> [u16; 3] {
     };
     let [red, green, blue] = rgb.map(grid_position);
     let size = usize::from(lut.size);
-    let point = |r: usize, g: usize, b: usize| {
-        let at = 3 * (r + size * (g + size * b));
-        lut.table.get(at..at + 3).unwrap_or(&[0, 0, 0])
-    };
-    let mut result = [0_u64; 3];
-    for corner in 0..8_usize {
-        let side = |(below, part): (usize, u64), bit: usize| {
-            if corner >> bit & 1 == 1 {
-                (below + 1, part)
-            } else {
-                (below, 0x1_0000 - part)
-            }
-        };
-        let ((r, wr), (g, wg), (b, wb)) = (side(red, 0), side(green, 1), side(blue, 2));
-        // The eight weights add up to 1 << 48, so the sums cannot overflow.
-        let weight = wr * wg * wb;
-        if weight > 0 {
-            for (sum, value) in result.iter_mut().zip(point(r, g, b)) {
-                *sum += u64::from(*value) * weight;
-            }
+    let mut point = red.0 + size * (green.0 + size * blue.0);
+    // The path to the opposite corner follows the axes in descending order of distance.
+    let mut steps = [(red.1, 1), (green.1, size), (blue.1, size * size), (0, 0)];
+    steps.sort_unstable();
+
+    let (mut result, mut previous) = ([0_u64; 3], 0x1_0000);
+    for (part, stride) in steps.into_iter().rev() {
+        let values = lut.table.get(3 * point..3 * point + 3).unwrap_or_default();
+        for (sum, value) in result.iter_mut().zip(values) {
+            *sum += u64::from(*value) * (previous - part);
         }
+        (point, previous) = (point + stride, part);
     }
-    result.map(|sum| u16::try_from(sum >> 48).unwrap_or(u16::MAX))
+    result.map(|sum| u16::try_from(sum >> 16).unwrap_or(u16::MAX))
 }
 
 #[cfg(test)]
@@ -75,6 +112,7 @@ mod tests {
         Lut {
             name: "test".to_owned(),
             size,
+            input: LutInput::Levels,
             table,
         }
     }
@@ -91,6 +129,47 @@ mod tests {
                         "{result} instead of {expected}"
                     );
                 }
+            }
+        }
+    }
+
+    /// The result for a grey level, from limited-range pixels.
+    fn grey(transform: &Transform, level: f32) -> f32 {
+        let word = u16::try_from(math::round(4096.0 + 56064.0 * level)).unwrap();
+        let mut pixel = [word.to_le_bytes(); 4];
+        transform.apply_to_line(pixel.as_flattened_mut(), 1, true);
+        (f32::from(u16::from_le_bytes(pixel[2])) - 4096.0) / 56064.0
+    }
+
+    #[test]
+    fn an_input_range_reaches_beyond_black_and_white() {
+        let [first, last] = ["-0.05", "1.095"].map(|level| level.parse().unwrap());
+        let lut = Lut {
+            input: LutInput::Range(first, last),
+            ..Lut::identity()
+        };
+        let transform = Transform::new(lut, None, false);
+        for level in [-0.05, -0.02, 0.0, 1.0, 1.05, 1.09] {
+            let expected = (level + 0.05) / 1.145;
+            assert!((grey(&transform, level) - expected).abs() < 1e-4, "{level}");
+        }
+    }
+
+    #[test]
+    fn code_values_are_graded_alike_in_both_ranges() {
+        let lut = Lut {
+            input: LutInput::CodeValues,
+            ..Lut::identity()
+        };
+        let grade = Cdl::parse(Some("(0.8 0.8 0.8)(0.1 0.1 0.1)(2 2 2)"), None).unwrap();
+        for code in [20.0_f32, 95.0, 420.0, 1000.0] {
+            let expected = (code / 1023.0 * 0.8 + 0.1).powi(2);
+            for (is_full_range, level) in [(true, code / 1023.0), (false, (code - 64.0) / 876.0)] {
+                let found = grey(
+                    &Transform::new(lut.clone(), Some(&grade), is_full_range),
+                    level,
+                );
+                assert!((found - expected).abs() < 2e-4, "{code} {is_full_range}");
             }
         }
     }

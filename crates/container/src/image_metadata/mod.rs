@@ -38,6 +38,8 @@ pub struct ImageMetadata {
     pub features: BTreeSet<Feature>,
     /// `None` if the header that would contain the tags wasn't found.
     pub colour: Option<ColourTags>,
+    /// The content of a `gama` box: the display gamma in units of 1/65536.
+    pub gamma: Option<u32>,
     /// The transfer function in an alternative transfer characteristics SEI message.
     pub preferred_transfer: Option<u16>,
     /// Read from containers only.

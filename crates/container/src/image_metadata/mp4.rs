@@ -31,6 +31,7 @@ impl ImageMetadata {
         if mode == Some(PREMULTIPLIED_WHITE) {
             features.push(Feature::WhiteMatte);
         }
+        let gama = track.box_of_entry(*b"gama");
         let pixel_aspect = track.pixel_aspect().or_else(|| track.matrix.stretch());
         Self {
             orientation: track.orientation,
@@ -40,6 +41,7 @@ impl ImageMetadata {
             is_premultiplied: matches!(mode, Some(PREMULTIPLIED_WHITE | PREMULTIPLIED_BLACK)),
             features: features.into_iter().collect(),
             colour: Some(colour(track)),
+            gamma: gama.and_then(|gama| Reader::new(gama).u32()),
             preferred_transfer: None,
             field_order: track.box_of_entry(*b"fiel").and_then(field_order),
         }

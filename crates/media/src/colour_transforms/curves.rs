@@ -15,15 +15,7 @@ use colour::gamut::{
     ARRI_WIDE_GAMUT3, ARRI_WIDE_GAMUT4, BT709, BT2020, D65, Matrix, Primaries, S_GAMUT3,
     S_GAMUT3_CINE, V_GAMUT, inverse, product, to_xyz,
 };
-
-/// The input scale of a published formula.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Unit {
-    /// The recorded 10-bit code value divided by 1023.
-    Code,
-    /// The legal-range signal, in which 0 and 1 are code values 64 and 940.
-    Signal,
-}
+use protocol::preset::LutInput::{self, CodeValues, Levels};
 
 /// A log curve and the gamut that it is recorded in.
 #[derive(Debug, Clone, Copy)]
@@ -32,7 +24,9 @@ pub struct Curve {
     pub name: &'static str,
     /// The name shown in camera menus.
     pub title: &'static str,
-    unit: Unit,
+    /// ARRI and Apple define their curves on levels, so the code values depend on a file's range.
+    /// The other manufacturers define theirs on code values.
+    pub(super) input: LutInput,
     to_light: fn(f64) -> f64,
     /// All gamuts here share the D65 white point.
     gamut: Primaries,
@@ -44,14 +38,14 @@ const CINEMA_GAMUT: Primaries = [[0.74, 0.27], [0.17, 1.14], [0.08, -0.1]];
 const fn curve(
     name: &'static str,
     title: &'static str,
-    unit: Unit,
+    input: LutInput,
     to_light: fn(f64) -> f64,
     gamut: Primaries,
 ) -> Curve {
     Curve {
         name,
         title,
-        unit,
+        input,
         to_light,
         gamut,
     }
@@ -59,56 +53,44 @@ const fn curve(
 
 /// All curves, in the order in which users see them.
 pub const ALL: [Curve; 14] = [
-    curve("s-log2", "S-Log2", Unit::Signal, s_log2, S_GAMUT3),
-    curve("s-log3", "S-Log3", Unit::Code, s_log3, S_GAMUT3),
+    curve("s-log2", "S-Log2", CodeValues, s_log2, S_GAMUT3),
+    curve("s-log3", "S-Log3", CodeValues, s_log3, S_GAMUT3),
     curve(
         "s-log3-cine",
         "S-Log3 (S-Gamut3.Cine)",
-        Unit::Code,
+        CodeValues,
         s_log3,
         S_GAMUT3_CINE,
     ),
-    curve(
-        "logc3",
-        "ARRI LogC3",
-        Unit::Signal,
-        log_c3,
-        ARRI_WIDE_GAMUT3,
-    ),
-    curve(
-        "logc4",
-        "ARRI LogC4",
-        Unit::Signal,
-        log_c4,
-        ARRI_WIDE_GAMUT4,
-    ),
-    curve("v-log", "V-Log", Unit::Code, v_log, V_GAMUT),
-    curve("apple-log", "Apple Log", Unit::Signal, apple_log, BT2020),
+    curve("logc3", "ARRI LogC3", Levels, log_c3, ARRI_WIDE_GAMUT3),
+    curve("logc4", "ARRI LogC4", Levels, log_c4, ARRI_WIDE_GAMUT4),
+    curve("v-log", "V-Log", CodeValues, v_log, V_GAMUT),
+    curve("apple-log", "Apple Log", Levels, apple_log, BT2020),
     // The first cameras with Canon Log record only BT.709 primaries.
-    curve("canon-log", "Canon Log", Unit::Code, canon_log, BT709),
+    curve("canon-log", "Canon Log", CodeValues, canon_log, BT709),
     // The camera manuals give Cinema Gamut as the preset for Canon Log 2 and 3.
     curve(
         "canon-log2",
         "Canon Log 2",
-        Unit::Code,
+        CodeValues,
         canon_log2,
         CINEMA_GAMUT,
     ),
     curve(
         "canon-log3",
         "Canon Log 3",
-        Unit::Code,
+        CodeValues,
         canon_log3,
         CINEMA_GAMUT,
     ),
     // F-Gamut and N-Gamut have the BT.2020 primaries.
-    curve("f-log", "F-Log", Unit::Code, f_log, BT2020),
-    curve("f-log2", "F-Log2", Unit::Code, f_log2, BT2020),
-    curve("n-log", "N-Log", Unit::Code, n_log, BT2020),
+    curve("f-log", "F-Log", CodeValues, f_log, BT2020),
+    curve("f-log2", "F-Log2", CodeValues, f_log2, BT2020),
+    curve("n-log", "N-Log", CodeValues, n_log, BT2020),
     curve(
         "d-log",
         "D-Log",
-        Unit::Code,
+        CodeValues,
         d_log,
         [[0.71, 0.31], [0.21, 0.88], [0.09, -0.08]],
     ),
@@ -120,13 +102,10 @@ pub fn find(name: &str) -> Option<&'static Curve> {
 }
 
 impl Curve {
-    /// Converts one channel's `level` to scene-linear light. `level` is the value that a display
-    /// receives, with code values 64 to 940 expanded to the range 0 to 1.
-    pub(super) fn light(&self, level: f64) -> f64 {
-        (self.to_light)(match self.unit {
-            Unit::Signal => level,
-            Unit::Code => (64.0 + 876.0 * level) / 1023.0,
-        })
+    /// Converts one channel to scene-linear light. `value` is a level or a code value divided by
+    /// 1023, depending on the curve's input.
+    pub(super) fn light(&self, value: f64) -> f64 {
+        (self.to_light)(value)
     }
 
     /// The matrix that converts the curve's gamut to BT.709.
@@ -137,8 +116,10 @@ impl Curve {
 
 /// Decodes S-Log2. Source: Sony, "S-Log2 Technical Paper" V1.0, in which 1 is a white of 90 %
 /// reflectance.
-fn s_log2(value: f64) -> f64 {
+fn s_log2(code: f64) -> f64 {
     const CUT: f64 = 0.030001222851889303;
+
+    let value = (code * 1023.0 - 64.0) / 876.0;
     0.9 * if value >= CUT {
         219.0 * (ten((value - 0.616596 - 0.03) / 0.432699) - 0.037584) / 155.0
     } else {
@@ -227,6 +208,7 @@ fn d_log(value: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use colour::gamut::applied;
+    use colour::video::lut::Transform;
 
     use super::*;
 
@@ -287,7 +269,7 @@ mod tests {
         };
         for (name, codes) in CODES {
             for (code, light) in codes {
-                check(name, (code - 64.0) / 876.0, *light, 0.6 / 876.0);
+                check(name, code / 1023.0, *light, 0.6 / 1023.0);
             }
         }
         for (name, signals) in SIGNALS {
@@ -296,6 +278,39 @@ mod tests {
             }
         }
         assert_eq!(CODES.len() + SIGNALS.len(), ALL.len());
+    }
+
+    /// Passes the manufacturers' values through the step that workers apply to frames.
+    #[test]
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the levels fit into a word"
+    )]
+    fn both_ranges_give_the_published_light() {
+        let tables = CODES.into_iter().map(|it| (it, true));
+        for ((name, values), is_code) in tables.chain(SIGNALS.map(|it| (it, false))) {
+            let lut = super::super::lut(find(name).unwrap());
+            for is_full_range in [false, true] {
+                let transform = Transform::new(lut.clone(), None, is_full_range);
+                for (value, light) in values {
+                    let level = match (is_code, is_full_range) {
+                        (true, true) => value / 1023.0,
+                        (true, false) => (value - 64.0) / 876.0,
+                        (false, _) => *value,
+                    };
+                    let mut pixel = [((4096.0 + 56064.0 * level) as u16).to_le_bytes(); 4];
+                    transform.apply_to_line(pixel.as_flattened_mut(), 1, true);
+
+                    let found = (f64::from(u16::from_le_bytes(pixel[2])) - 4096.0) / 56064.0;
+                    let [expected, ..] = super::super::table::to_display([*light; 3]);
+                    assert!(
+                        (found - expected).abs() < 2.0 / 255.0,
+                        "{name} at {value}, full range {is_full_range}: {found} for {expected}"
+                    );
+                }
+            }
+        }
     }
 
     #[test]

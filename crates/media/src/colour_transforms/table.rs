@@ -35,6 +35,7 @@ pub fn lut(curve: &Curve) -> Lut {
     Lut {
         name: curve.title.to_owned(),
         size: LUT_SIZE_MAX,
+        input: curve.input,
         table,
     }
 }
@@ -49,7 +50,7 @@ fn number(level: f64) -> u16 {
 }
 
 /// Converts scene-linear light to the display signal.
-fn to_display(light: Rgb) -> Rgb {
+pub(super) fn to_display(light: Rgb) -> Rgb {
     let strongest = light.into_iter().fold(f64::MIN, f64::max);
     if strongest <= 0.0 {
         return [0.0; 3];
@@ -176,7 +177,8 @@ mod tests {
         ];
         for (curve, (name, expected)) in ALL.iter().zip(shown_by_the_player) {
             assert_eq!(curve.name, name);
-            let light = [0.55, 0.42, 0.3].map(|level| curve.light(level));
+            let [first, last] = curve.input.levels(false);
+            let light = [0.55, 0.42, 0.3].map(|it| curve.light((it - first) / (last - first)));
             let found = to_display(applied(&curve.to_bt709(), light));
             for (found, expected) in found.into_iter().zip(expected) {
                 let expected = f64::from(expected) / 10_000.0;

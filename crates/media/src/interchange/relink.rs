@@ -294,27 +294,40 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     )
 }
 
-/// Compares the colour properties, except for those that the original does not specify.
+/// Compares the colour tags. Players derive unspecified primaries and matrices from the frame size,
+/// so these are compared as players read them.
 fn colour(original: &Probe, proxy: &Probe) -> Rule {
-    let (one, other) = (original.video.colour, proxy.video.colour);
-    let describe = |colour: protocol::media::probe::Colour| {
-        format!("{}-{}-{}", colour.primaries, colour.transfer, colour.matrix)
+    let tags = |probe: &Probe| {
+        let stated = probe.video.colour;
+        let read = probe.video.resolved_colour.map_or(stated, |it| it.values);
+        [read.primaries, stated.transfer, read.matrix]
     };
+    let describe = |probe: &Probe| {
+        let [primaries, transfer, matrix] = tags(probe);
+        let gamma = probe.found.gamma.map(|gamma| f64::from(gamma) / 65536.0);
+        let gamma = gamma.map_or_else(String::new, |gamma| format!(", gamma {gamma:.2}"));
+        format!("{primaries}-{transfer}-{matrix}{gamma}")
+    };
+    // Only an original that is RGB, or that an early release analysed, has values that aren't known.
     let fits = |one: u16, other: u16| one == 0 || one == other;
     // BT.709, BT.601 and both BT.2020 entries define the same curve (ITU-T H.273, table 3).
     let curve = |number: u16| match number {
         6 | 14 | 15 => 1,
         other => other,
     };
-    rule(
-        "colour",
-        fits(one.primaries, other.primaries)
-            && fits(curve(one.transfer), curve(other.transfer))
-            && fits(one.matrix, other.matrix),
-        describe(one),
-        describe(other),
-        "The colour space differs, so colours will not match the original.",
-    )
+
+    let (one, other) = (tags(original), tags(proxy));
+    let has_same_space = fits(one[0], other[0])
+        && curve(one[1]) == curve(other[1])
+        && original.found.gamma == proxy.found.gamma;
+    let has_same_matrix = original.video.chroma == "rgb" || fits(one[2], other[2]);
+    let note = if has_same_space {
+        "The matrix differs, so colours match only in software that reads each file's tags."
+    } else {
+        "The colour space differs, so colours will not match the original."
+    };
+    let holds = has_same_space && has_same_matrix;
+    rule("colour", holds, describe(original), describe(proxy), note)
 }
 
 fn frames_match(proxy: &Proxy) -> Rule {
@@ -396,6 +409,21 @@ mod tests {
         };
         assert!(duration.note.contains("one frame longer"));
         assert_eq!(broken(2)[0].rule, "timecode");
+    }
+
+    #[test]
+    fn a_guessed_transfer_and_a_lost_gamma_are_differences() {
+        let tagged = |transfer, gamma| {
+            let mut probe = source();
+            (probe.video.colour.transfer, probe.found.gamma) = (transfer, gamma);
+            probe
+        };
+        let original = tagged(0, Some(157_286));
+
+        assert_eq!(colour(&original, &original).original, "1-0-1, gamma 2.40");
+        assert!(colour(&original, &original).holds);
+        assert!(!colour(&original, &tagged(0, None)).holds);
+        assert!(!colour(&tagged(0, None), &tagged(1, None)).holds);
     }
 
     fn proxy(facts: Probe) -> Proxy {
@@ -484,6 +512,12 @@ mod tests {
     #[test]
     fn equivalent_transfer_curves_match() {
         check(|made| made.facts.video.colour.transfer = 6, &[], &[]);
+        check(
+            |made| made.facts.video.colour.transfer = 0,
+            &["colour"],
+            &[],
+        );
+        check(|made| made.facts.video.colour.matrix = 6, &["colour"], &[]);
         check(
             |made| made.facts.video.colour.transfer = 16,
             &["colour"],

@@ -93,8 +93,8 @@ pub(super) fn write(
         timescale: rate.num(),
         duration,
         tracks: tracks.collect(),
-        main_video: 0,
         begins_with_key: true,
+        ..Cut::default()
     };
     let start = task.start_timecode();
     // The timecode track stores the nominal frame rate in one byte.
@@ -116,18 +116,20 @@ pub(super) fn write(
 fn indexes(task: &Plan, encoded: &VideoIndex, audio: &Audio) -> Result<Vec<Vec<u8>>, Failure> {
     let timescale = task.probe.video.frame_rate.num();
     if let (false, Audio::Tracks(audio)) = (task.preset.codec.is_review(), audio) {
+        let mut source = task.probe.clone();
+        source.found.gamma = task.colour.gamma;
         let video = mov_tracks::VideoDescription {
             coding: Coding::Edit(task.preset.codec),
             size: task.size,
             timescale,
-            source: &task.probe,
-            colour: encoded.colour,
+            source: &source,
+            colour: task.colour.tags,
             record: encoded.avcc.as_deref(),
             compression: encoded.compression,
         };
         return Ok(vec![mov_tracks::index(Some(&video), &audio.described())]);
     }
-    let colour = task.format.colour;
+    let colour = task.colour.tags;
     let video = cmaf::Media::Video {
         resolution: task.size,
         coding: cmaf::Coding::Avc(encoded.avcc.as_deref().unwrap_or_default()),

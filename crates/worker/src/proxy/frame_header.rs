@@ -9,8 +9,7 @@
 use protocol::media::probe::Colour;
 use protocol::preset::EditCodec;
 
-/// The ITU-T H.273 code point of the BT.2020 matrix.
-const BT2020: u16 = 9;
+use super::colour_tags::BT2020;
 
 /// Writes `colour` into a frame of a master codec, because decoders prefer its header to the
 /// container's. Returns `None` if the frame is too short.
@@ -39,6 +38,8 @@ pub(super) fn prores_colour(colour: Colour) -> [u8; 3] {
     /// The ITU-T H.273 code point for "unspecified".
     const UNKNOWN: u8 = 2;
 
-    [colour.primaries, colour.transfer, colour.matrix]
-        .map(|number| u8::try_from(number).unwrap_or(UNKNOWN))
+    [colour.primaries, colour.transfer, colour.matrix].map(|number| match u8::try_from(number) {
+        Ok(0) | Err(_) => UNKNOWN,
+        Ok(number) => number,
+    })
 }

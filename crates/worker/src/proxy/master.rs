@@ -14,7 +14,7 @@ use protocol::media::Resolution;
 use protocol::media::probe::{Alpha, Colour, Probe, VideoTrack};
 use protocol::preset::{EditCodec, Preset};
 
-use super::pipeline::{colour_codes, pixel_format};
+use super::pipeline::pixel_format;
 use crate::elements::{Error, decoder_with_alpha};
 use crate::ladder::pipeline::is_progressive;
 use crate::pipeline::Pipeline;
@@ -51,8 +51,13 @@ pub(super) fn decoder(probe: &Probe, codec: EditCodec, threads: u16) -> Result<S
     Ok(format!("{decoder} ! {colours}{format}"))
 }
 
-/// Gives the frames of [`decoder`] the size, the LUT and the pixel format of the file. Ends with `!`.
-pub(super) fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
+/// Gives the frames of [`decoder`] the file's size, LUT, pixel format and `colours`. Ends with `!`.
+pub(super) fn conversion(
+    video: &VideoTrack,
+    preset: &Preset,
+    size: Resolution,
+    colours: Colour,
+) -> String {
     let (codec, has_lut) = (preset.codec, preset.lut.is_some());
     let keeps_alpha = keeps_alpha(video, codec);
     let format = if keeps_alpha {
@@ -60,7 +65,7 @@ pub(super) fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) 
     } else {
         pixel_format(codec)
     };
-    let (own, colours) = (colour::limited(video), colour_codes(video, codec));
+    let own = colour::limited(video);
 
     let rgb = if video.chroma == "rgb" {
         format!(
@@ -74,10 +79,10 @@ pub(super) fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) 
             VideoFormat::Y44412le
         };
         format!(
-            "{}{} ! capsfilter caps=\"video/x-raw,colorimetry=(string){}\" ! ",
+            "{}{} ! {} ! ",
             planes(video, codec, precise, size),
             yuv_to_rgb::NAME,
-            rgb_notation(own, has_lut),
+            colour::rgb_caps(own),
         )
     } else {
         return planes(video, codec, format, size);
@@ -151,18 +156,4 @@ fn sized(video: &VideoTrack, size: Resolution, fields: &str) -> String {
     format!(
         "capsfilter caps=\"video/x-raw,width={width},height={height}{fields}\" ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={num}/{den}\" ! "
     )
-}
-
-/// GStreamer's colorimetry for RGB. A LUT needs the full range, which clips what is beyond black and
-/// white.
-fn rgb_notation(colours: Colour, is_full_range: bool) -> String {
-    const RGB_MATRIX: &str = "1";
-
-    let yuv = colour::notation(Colour {
-        full_range: is_full_range,
-        ..colours
-    });
-    let mut parts: Vec<&str> = yuv.split(':').collect();
-    parts[1] = RGB_MATRIX;
-    parts.join(":")
 }

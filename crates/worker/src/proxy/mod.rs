@@ -2,6 +2,7 @@
 
 mod alignment;
 mod audio;
+mod colour_tags;
 mod encoder;
 mod file;
 pub mod format;

@@ -24,6 +24,7 @@ use protocol::preset::{EditCodec, Lut, Preset};
 use protocol::transcript::Cue;
 use protocol::worker::{FileStep, ProxyTask, Recording};
 
+use super::colour_tags::OutputColour;
 use super::master;
 use crate::elements::{
     Error, audio_entry, downscaled_decoder, entry, is_audio_decodable, reducing_decoder, source,
@@ -32,10 +33,10 @@ use crate::elements::{
 use crate::encode::encoder::hardware_intra;
 use crate::gpu::elements::{PROGRESSIVE, proxy_decoder};
 use crate::gpu::plan::ProxyPlan;
-use crate::ladder::pipeline::{QUEUE, converts_while_scaling, normalise, to_top};
+use crate::ladder::pipeline::{QUEUE, converts_while_scaling, is_progressive, normalise, to_top};
 use crate::pipeline::Pipeline;
-use crate::video::colour;
 use crate::video::scale::UNPACK;
+use crate::video::{colour, rgb_to_yuv, yuv_to_rgb};
 
 /// Maximum number of threads of a decoder, and of x264. Each holds frames in memory.
 const CODEC_THREADS_MAX: u16 = 16;
@@ -57,6 +58,7 @@ pub(crate) struct Plan {
     pub(crate) subtitles: Vec<Cue>,
     /// The geometry and colour of the proxy's frames: the source's, except in a review file.
     pub(crate) format: VideoTrack,
+    pub(crate) colour: OutputColour,
     /// Stored frame size of the proxy.
     pub(crate) size: Resolution,
     /// Number of encoders, used round-robin: frame `n` goes to encoder `n % lanes`.
@@ -192,8 +194,9 @@ pub(crate) fn plan(task: &ProxyTask, frames: FrameRange, gpu: Option<&Gpu>) -> R
         _ => (*threads).max(1),
     };
     let recorded = recording.as_ref().map(|recording| &recording.probe);
+    let colour = OutputColour::of(task);
     let (format, video, audio, recorded) = if preset.codec.is_review() {
-        let format = review_format(&probe.video, *size);
+        let format = review_format(&probe.video, *size, colour.frames);
         let video = review_video(task, &format)?;
         let recorded = recorded.map_or_else(|| Ok(Vec::new()), mixed_track_plans)?;
         // Synced audio replaces the camera's, because a mix of both would echo.
@@ -219,6 +222,7 @@ pub(crate) fn plan(task: &ProxyTask, frames: FrameRange, gpu: Option<&Gpu>) -> R
         logo: logo.clone(),
         subtitles: subtitles.clone(),
         format,
+        colour,
         size: *size,
         lanes,
         video,
@@ -257,6 +261,7 @@ fn video(
 ) -> Result<Pipeline, Error> {
     let (probe, preset, size, threads) = (&task.probe, &task.preset, task.size, task.threads);
     let video = &probe.video;
+    let output = OutputColour::of(task);
     // Decoding is most of the work. Its threads wait for each other's reference frames, so one more
     // than there are cores keeps the cores busy.
     let decoder_threads = threads.saturating_add(1).min(CODEC_THREADS_MAX);
@@ -264,7 +269,7 @@ fn video(
         let decoder = master::decoder(probe, preset.codec, decoder_threads)?;
         (
             format!("{} ! {decoder}", entry()),
-            master::conversion(video, preset, size),
+            master::conversion(video, preset, size, output.frames),
         )
     } else {
         let (decoder, scaler) = decoder_and_scaler(task, gpu, decoder_threads)?;
@@ -274,7 +279,10 @@ fn video(
         };
         (
             format!("{decoder} ! {}", colour::normalised(video)),
-            format!("{scaler} ! {}", conversion(video, preset, size)),
+            format!(
+                "{scaler} ! {}",
+                conversion(video, preset, size, output.frames)
+            ),
         )
     };
     let hardware = gpu.and_then(|gpu| gpu.encoder);
@@ -285,7 +293,7 @@ fn video(
         "{decoder} ! identity name={} silent=true ! {queue} ! {conversion}identity name={} silent=true ! {}tee name=lanes",
         Pipeline::GATE,
         Pipeline::TIMECODE_OVERLAY,
-        progressive_caps(video, preset.codec),
+        encoder_labels(video, preset.codec, output),
     );
     for lane in 0..usize::from(lanes) {
         let (convert, encoder) = match hardware {
@@ -360,10 +368,8 @@ fn software_decoder_and_scaler(
     Ok((video_decoder(video, decoder_threads)?, scaler))
 }
 
-/// The frames of a review file: upright, progressive Rec.709 with square pixels. Those of an image
-/// sequence keep the sRGB transfer function, so that the file matches the renditions.
-fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
-    let is_sequence = source.codec == crate::sequence::CODEC;
+/// The frames of a review file: upright and progressive, with square pixels.
+fn review_format(source: &VideoTrack, size: Resolution, colour: Colour) -> VideoTrack {
     VideoTrack {
         coded: size,
         display: size,
@@ -375,22 +381,13 @@ fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
         chroma: "4:2:0".to_owned(),
         colorimetry: String::new(),
         hdr: false,
-        colour: Colour {
-            primaries: 1,
-            transfer: if is_sequence {
-                source.colour.transfer
-            } else {
-                1
-            },
-            matrix: 1,
-            full_range: false,
-        },
+        colour,
         ..source.clone()
     }
 }
 
 fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error> {
-    let video = &task.probe.video;
+    let video = &colour::before_lut(&task.probe.video, task.lut.as_ref());
     source(&task.probe.container)?;
     let threads = task.threads.saturating_add(1).min(CODEC_THREADS_MAX);
     let scaled = Rendition {
@@ -407,7 +404,7 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
         normalise(video),
         Pipeline::GATE,
         to_top(video, &scaled),
-        conversion(format, &task.preset, task.size),
+        conversion(format, &task.preset, task.size, format.colour),
         Pipeline::TIMECODE_OVERLAY,
         Pipeline::encoder_input(0),
         encoder(0, format, &task.preset, task.threads),
@@ -416,37 +413,59 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
     Ok(Pipeline { text })
 }
 
-/// Returns an element that labels interlaced frames as progressive for `DNxHR`, or an empty string.
-/// That encoder refuses interlaced caps, although it can code both fields as one frame.
-fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
-    if codec.family() == "dnxhd" && video.field_order != "progressive" {
-        "capssetter caps=\"video/x-raw,interlace-mode=(string)progressive\" ! "
-    } else {
-        ""
-    }
+/// Relabels the frames where the encoder needs it. Ends with `!`, or is empty.
+fn encoder_labels(video: &VideoTrack, codec: EditCodec, output: OutputColour) -> String {
+    let field = match codec.family() {
+        // This encoder refuses interlaced caps, although it can code both fields as one frame.
+        "dnxhd" if video.field_order != "progressive" => "interlace-mode=progressive".to_owned(),
+        // These encoders copy the colorimetry into the stream.
+        "h264" => format!("colorimetry=(string){}", colour::notation(output.tags)),
+        _ => return String::new(),
+    };
+    format!("capssetter caps=\"video/x-raw,{field}\" ! ")
 }
 
 /// Follows a scaler. Gives frames the chroma subsampling and size of the proxy, and the LUT.
 /// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
-fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
+fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution, colours: Colour) -> String {
     let format = pixel_format(preset.codec);
-    let colours = colour::notation(colour_codes(video, preset.codec));
     // Convert to the proxy's pixel format last, because the LUT needs RGB.
-    let mut text = format!(
-        "video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
-        size.width, size.height, video.pixel_aspect.0, video.pixel_aspect.1,
-    );
-    if preset.lut.is_some() {
+    let mut text = format!("video/x-raw,width={},height={} ! ", size.width, size.height);
+    let mut to_rgb = "videoconvert";
+    if preset.lut.is_some() && video.bit_depth == 8 && video.chroma.starts_with("4:") {
         let _ = write!(
             text,
-            "videoconvert ! video/x-raw,format=ARGB64_LE ! identity name={} silent=true ! ",
-            Pipeline::LUT,
+            "{} ! ",
+            yuv_to_rgb::widened(size, !is_progressive(video))
         );
+        to_rgb = yuv_to_rgb::NAME;
     }
+    let (num, den) = video.pixel_aspect;
     let _ = write!(
         text,
-        "{} ! capsfilter caps=\"video/x-raw,format={format},colorimetry=(string){colours}\" ! ",
-        crate::video::rgb_to_yuv::converter(video),
+        "capssetter caps=\"video/x-raw,pixel-aspect-ratio={num}/{den}\" ! "
+    );
+    if preset.lut.is_some() {
+        // `videoconvert` can't change the range of RGB frames, which have nothing beyond white.
+        let caps = match video.chroma.as_str() {
+            "rgb" => "video/x-raw,format=ARGB64_LE".to_owned(),
+            _ => colour::rgb_caps(colours),
+        };
+        let lut = Pipeline::LUT;
+        let _ = write!(
+            text,
+            "{to_rgb} ! {caps} ! identity name={lut} silent=true ! "
+        );
+    }
+    let converter = if preset.lut.is_some() && is_progressive(video) {
+        rgb_to_yuv::NAME.to_owned()
+    } else {
+        rgb_to_yuv::converter(video)
+    };
+    let _ = write!(
+        text,
+        "{converter} ! capsfilter caps=\"video/x-raw,format={format},colorimetry=(string){}\" ! ",
+        colour::notation(colours),
     );
     text
 }
@@ -472,16 +491,6 @@ fn scaler(video: &VideoTrack) -> &'static str {
     } else {
         "videoscale method=lanczos add-borders=false"
     }
-}
-
-/// The source's colorimetry, in limited range.
-pub(crate) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
-    let mut codes = colour::limited(video);
-    // DNxHR cannot signal the SD matrix, so decoders assume BT.709.
-    if codec.family() == "dnxhd" && codes.matrix != 9 {
-        codes.matrix = 1;
-    }
-    codes
 }
 
 /// Returns the encoder element for `lane`, which is one of the parallel encoders.

@@ -8,14 +8,13 @@ use std::sync::{Arc, Mutex};
 
 use crate::pipeline::Pipeline;
 use crate::proxy::pipeline::Plan;
-use colour::Grade;
+use colour::video::lut::Transform;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
-use protocol::grade::Cdl;
 use protocol::media::manifest::SeamFrame;
 use protocol::media::probe::Colour;
 use protocol::media::{FrameRate, VideoCodec};
-use protocol::preset::{EditCodec, Lut};
+use protocol::preset::EditCodec;
 use protocol::subclip::Clock;
 use protocol::worker::FileStep;
 use serde::{Deserialize, Serialize};
@@ -51,10 +50,11 @@ pub(super) struct EncodedVideo {
 pub(super) struct VideoIndex {
     /// The encoded frames, sorted by time. The first one is the slate, if there is one.
     pub(super) frames: Vec<EncodedFrame>,
-    /// The `avcC` record, for H.264.
+    /// The `avcC` record of H.264, or the header of the first `DNxHR` frame.
     pub(super) avcc: Option<Vec<u8>>,
     /// The compression id, for `DNxHR`.
     pub(super) compression: u32,
+    /// The colours of the frames, which all pieces must share.
     pub(super) colour: Colour,
     pub(super) comparison: Comparison,
     /// The source frame of each encoded frame, if repeated frames were encoded separately.
@@ -83,6 +83,7 @@ struct Received {
     frames: Vec<EncodedFrame>,
     caps: Option<gst::Caps>,
     compression: u32,
+    dnx_header: Option<Vec<u8>>,
 }
 
 /// Encodes the video of `input`, or its `shared` frames if another pipeline decodes it. Reports the number
@@ -106,8 +107,7 @@ pub(super) fn run(
     let frame_check = FrameCheck::attach(&decoding.output, true, |_| 0);
     install_lut_and_name(task, filename, &running)?;
     let fingerprints = Arc::new(Mutex::new(Vec::new()));
-    let colour = Arc::new(Mutex::new(None));
-    install_overlays(task, &running, &fingerprints, &colour)?;
+    install_overlays(task, &running, &fingerprints)?;
     // Declared after `running`, so that an error drops it first. This releases encoders that are
     // blocked on its queue.
     let readback = Readback::start(&task.readback, video.frame_rate)?;
@@ -119,6 +119,7 @@ pub(super) fn run(
         frames: Vec::new(),
         caps: None,
         compression: 0,
+        dnx_header: None,
     }));
     let done = Arc::new(AtomicU64::new(0));
     for lane in 0..task.lanes {
@@ -128,13 +129,12 @@ pub(super) fn run(
             Arc::clone(&done),
             running.failure_slot(),
         );
-        let (codec, colour) = (task.preset.codec, Arc::clone(&colour));
+        let (codec, colour) = (task.preset.codec, task.colour.tags);
         let mut prores = Prores::new(codec, video);
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
                 // The encoders run in parallel, and synchronise only to write their output.
-                let colour = lock(&colour).unwrap_or_default();
                 let encoded = match &mut prores {
                     Some(prores) => prores.encode(&sample, colour),
                     None => encoded(&sample, codec, colour),
@@ -171,8 +171,7 @@ pub(super) fn run(
         let after_slate = fingerprints.get(usize::from(task.slate_frames() > 0)..);
         check_not_black(&frame_check.fingerprints(), after_slate.unwrap_or_default())?;
     }
-    let colour = lock(&colour).unwrap_or_default();
-    let mut encoded = received.finish(task, scratch, &fingerprints, readback, colour)?;
+    let mut encoded = received.finish(task, scratch, &fingerprints, readback)?;
     encoded.seams = seams;
     encoded.index.sources = decoding.finish()?.or_else(|| held_sources(task));
     Ok(encoded)
@@ -238,12 +237,15 @@ fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Resul
     }
     let lut = task.lut.clone();
     let lut = lut.ok_or_else(|| internal("the preset's LUT is missing from the task"))?;
-    install_lut(lut, task.grade, running)
+    let is_full_range = task.probe.video.is_full_range();
+    install_lut(
+        Transform::new(lut, task.grade.as_ref(), is_full_range),
+        running,
+    )
 }
 
-/// Applies `grade` and then `lut` to the frames that leave [`Pipeline::LUT`].
-pub(crate) fn install_lut(lut: Lut, grade: Option<Cdl>, running: &Running) -> Result<(), Failure> {
-    let grade = grade.as_ref().map(Grade::new);
+/// Applies `transform` to the frames that leave [`Pipeline::LUT`].
+pub(crate) fn install_lut(transform: Transform, running: &Running) -> Result<(), Failure> {
     let pad = running.element(Pipeline::LUT)?.static_pad("src");
     let pad = pad.ok_or_else(|| internal("the LUT element has no source pad"))?;
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
@@ -253,7 +255,7 @@ pub(crate) fn install_lut(lut: Lut, grade: Option<Cdl>, running: &Running) -> Re
         if let (Some(gst::PadProbeData::Buffer(buffer)), Some(of)) = (&mut info.data, video_info) {
             let buffer = buffer.make_mut();
             if let Ok(mut frame) = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, &of) {
-                overlays::apply_lut(&lut, grade.as_ref(), &mut frame);
+                overlays::apply_lut(&transform, &mut frame);
             }
         }
         gst::PadProbeReturn::Ok
@@ -266,7 +268,6 @@ fn install_overlays(
     task: &Plan,
     running: &Running,
     fingerprints: &Arc<Mutex<Vec<Fingerprint>>>,
-    colour: &Arc<Mutex<Option<Colour>>>,
 ) -> Result<(), Failure> {
     let pad = running
         .element(Pipeline::TIMECODE_OVERLAY)?
@@ -279,11 +280,7 @@ fn install_overlays(
     let painter = task.preset.overlays.as_deref();
     let painter = painter.map(|it| Painter::new(task, it)).transpose()?;
     let has_slate = task.slate_frames() > 0;
-    let (fingerprints, colour, failure_slot) = (
-        Arc::clone(fingerprints),
-        Arc::clone(colour),
-        running.failure_slot(),
-    );
+    let (fingerprints, failure_slot) = (Arc::clone(fingerprints), running.failure_slot());
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         let of = pad
             .current_caps()
@@ -291,7 +288,6 @@ fn install_overlays(
         let (Some(gst::PadProbeData::Buffer(buffer)), Some(of)) = (&mut info.data, of) else {
             return gst::PadProbeReturn::Ok;
         };
-        lock(&colour).get_or_insert_with(|| colour_of(&of));
         let record = |buffer: &gst::BufferRef| {
             let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &of);
             match frame.ok().and_then(|frame| Fingerprint::of(&frame)) {
@@ -347,23 +343,6 @@ fn draw(
     }
 }
 
-/// Converts the colorimetry to ITU-T H.273 code points. Unspecified values get a default based on
-/// the frame height.
-fn colour_of(info: &gst_video::VideoInfo) -> Colour {
-    let colorimetry = info.colorimetry();
-    let default = if info.height() > 576 { 1 } else { 6 };
-    let number = |iso: u32| match u16::try_from(iso) {
-        Ok(0 | 2) | Err(_) => default,
-        Ok(number) => number,
-    };
-    Colour {
-        primaries: number(colorimetry.primaries().to_iso()),
-        transfer: number(colorimetry.transfer().to_iso()),
-        matrix: number(colorimetry.matrix().to_iso()),
-        full_range: false,
-    }
-}
-
 /// Returns the output of a GStreamer encoder, and the caps for its decoder.
 fn encoded(
     sample: &gst::Sample,
@@ -409,6 +388,7 @@ impl Received {
             self.caps = Some(caps);
             if codec.family() == "dnxhd" {
                 self.compression = compression_id(&data).ok_or_else(no_header)?;
+                self.dnx_header = container::mp4::fourcc::dnx_header(&data).map(<[u8]>::to_vec);
             }
         }
         let stream = self.stream.as_mut();
@@ -436,7 +416,6 @@ impl Received {
         scratch: &Output,
         fingerprints: &[Fingerprint],
         readback: Readback,
-        colour: Colour,
     ) -> Result<EncodedVideo, Failure> {
         let stream = self.stream.take();
         let stream = stream.ok_or_else(|| internal("the video was finished twice"))?;
@@ -473,9 +452,9 @@ impl Received {
             file: scratch.open(&object)?,
             index: VideoIndex {
                 frames,
-                avcc,
+                avcc: self.dnx_header.clone().or(avcc),
                 compression: self.compression,
-                colour,
+                colour: task.colour.frames,
                 comparison: verify::compare(fingerprints, &numbers, &readback.finish()?),
                 sources: None,
             },

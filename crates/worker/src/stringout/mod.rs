@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use colour::video::lut::Transform;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::{Manifest, Still};
@@ -163,7 +164,9 @@ fn open_source(
         },
     )?;
     if let Some(lut) = &task.lut {
-        proxy::install_lut(lut.clone(), task.grade, &running)?;
+        let is_full_range = probe.video.is_full_range();
+        let transform = Transform::new(lut.clone(), task.grade.as_ref(), is_full_range);
+        proxy::install_lut(transform, &running)?;
     }
 
     let shown = (offsets.start..offsets.end).map(|offset| item.source_frame(offset));

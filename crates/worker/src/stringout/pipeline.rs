@@ -13,7 +13,7 @@ use protocol::worker::{StringoutPieceTask, Urgency};
 use crate::elements::Error;
 use crate::ladder::pipeline::{KeyframeInterval, Threads, decode_to_top, encoders};
 use crate::pipeline::Pipeline;
-use crate::video::rgb_to_yuv;
+use crate::video::{colour, rgb_to_yuv, yuv_to_rgb};
 
 /// Decodes the source to BT.709 frames that fit into those of `top`, to sink 0.
 pub(super) fn decode(
@@ -25,17 +25,24 @@ pub(super) fn decode(
         resolution: fit(probe.video.display, top.resolution),
         ..top.clone()
     };
-    let lut = if task.lut.is_some() {
+    let conversion = if task.lut.is_some() {
         format!(
-            "video/x-raw,format=ARGB64_LE ! identity name={} silent=true ! {} ! ",
+            "{} ! {} ! {} ! identity name={} silent=true ! {} ! ",
+            yuv_to_rgb::widened(fitted.resolution, false),
+            yuv_to_rgb::NAME,
+            colour::rgb_caps(colour::HD),
             Pipeline::LUT,
             rgb_to_yuv::NAME
         )
     } else {
-        String::new()
+        "videoconvert ! ".to_owned()
+    };
+    let probe = &Probe {
+        video: colour::before_lut(&probe.video, task.lut.as_ref()),
+        ..probe.clone()
     };
     let text = format!(
-        "{}videoconvert ! {lut}video/x-raw,format=I420,colorimetry=bt709 ! appsink name={} sync=false async=false",
+        "{}{conversion}video/x-raw,format=I420,colorimetry=bt709 ! appsink name={} sync=false async=false",
         decode_to_top(probe, &fitted, threads(task))?,
         Pipeline::sink(0),
     );

@@ -18,6 +18,7 @@ use container::image_metadata::ColourTags;
 use protocol::media::Resolution;
 use protocol::media::colour::{ColourSource, ResolvedColour};
 use protocol::media::probe::{Colour as Codes, VideoTrack};
+use protocol::preset::Lut;
 
 use crate::ladder::cmaf::Colour;
 use crate::pipeline::Pipeline;
@@ -60,7 +61,7 @@ const HLG: u16 = 18;
 
 /// Defaults that players assume for untagged files: BT.709 for HD (wider than 1279 or taller than
 /// 576 pixels), and BT.601 otherwise.
-const HD: Codes = codes(1, 1, 1);
+pub(crate) const HD: Codes = codes(1, 1, 1);
 const SD: Codes = codes(6, 6, 6);
 const PAL: Codes = codes(5, 6, 6);
 const HD_WIDTH: u32 = 1280;
@@ -185,13 +186,7 @@ fn filled(stated: Codes, defaults: Codes) -> Codes {
 /// [`resolve`] instead.
 pub(crate) fn complete(video: &VideoTrack) -> Codes {
     let said = video.colour;
-    let usual = if said.primaries == 9 {
-        codes(9, 14, 9)
-    } else if is_hd(video.coded) {
-        HD
-    } else {
-        SD
-    };
+    let usual = assumed(said.primaries, video.coded);
     let known = |code: u16, table: &[(u16, u16)], usual: u16| {
         let is_known = table.iter().any(|(known, _)| *known == code);
         if is_known { code } else { usual }
@@ -203,6 +198,32 @@ pub(crate) fn complete(video: &VideoTrack) -> Codes {
         // Older versions stored the stream's range only in the colorimetry string.
         full_range: said.full_range || video.colorimetry.starts_with("1:"),
     }
+}
+
+/// The values that players assume where a file with these primaries and this size states none.
+pub(crate) fn assumed(primaries: u16, size: Resolution) -> Codes {
+    if primaries == 9 {
+        codes(9, 14, 9)
+    } else if is_hd(size) {
+        HD
+    } else {
+        SD
+    }
+}
+
+/// `video` without its wide gamut if `lut` converts its colours. Such a LUT expects the recorded
+/// values, so the gamut must not be converted before it.
+pub(crate) fn before_lut(video: &VideoTrack, lut: Option<&Lut>) -> VideoTrack {
+    let mut video = video.clone();
+    if lut.is_some_and(Lut::converts) && is_wide_gamut(&video) && !video.hdr {
+        video.colour = Codes {
+            primaries: HD.primaries,
+            transfer: HD.transfer,
+            ..complete(&video)
+        };
+        video.colorimetry.clear();
+    }
+    video
 }
 
 /// Formats `codes` as a GStreamer colorimetry string.
@@ -217,6 +238,21 @@ pub(crate) fn notation(codes: Codes) -> String {
         number(codes.matrix, &MATRICES),
         number(codes.transfer, &TRANSFERS),
         number(codes.primaries, &PRIMARIES),
+    )
+}
+
+/// Caps for 16-bit RGB in the limited range, which has room for values beyond black and white.
+pub(crate) fn rgb_caps(codes: Codes) -> String {
+    const LIMITED_RGB: [&str; 2] = ["2", "1"];
+
+    let yuv = notation(codes);
+    let parts: Vec<&str> = LIMITED_RGB
+        .into_iter()
+        .chain(yuv.split(':').skip(2))
+        .collect();
+    format!(
+        "capsfilter caps=\"video/x-raw,format=ARGB64_LE,colorimetry=(string){}\"",
+        parts.join(":")
     )
 }
 
@@ -290,7 +326,7 @@ pub(crate) fn limited(video: &VideoTrack) -> Codes {
 
 /// Whether the primaries are wider than those of BT.709: BT.2020 or P3.
 pub(crate) fn is_wide_gamut(video: &VideoTrack) -> bool {
-    matches!(video.colour.primaries, 9 | 11 | 12) || video.colorimetry.starts_with("bt2020")
+    video.wide_primaries().is_some()
 }
 
 impl Colour {

@@ -11,8 +11,11 @@ use gst_video::subclass::prelude::*;
 use gst_video::{VideoColorRange, VideoFormat, VideoFrameRef};
 use pixels::yuv_to_rgb::{Argb, Yuv, convert};
 use protocol::failure::Failure;
+use protocol::media::Resolution;
 
 use super::rgb_to_yuv::in_any_format;
+use super::scale::UNPACK;
+use crate::pipeline::Pipeline;
 use crate::subclass::{self, describe_element, video_caps};
 
 pub(crate) const NAME: &str = "reelmeshyuvtorgb";
@@ -25,6 +28,15 @@ glib::wrapper! {
 /// Registers the element with GStreamer.
 pub(crate) fn register() -> Result<(), Failure> {
     subclass::register(NAME, YuvToRgb::static_type())
+}
+
+/// Elements that give 8-bit frames of `size` the input format of this element. `videoconvert` would
+/// raise their chroma by half a level, which a LUT amplifies to a visible tint.
+pub(crate) fn widened(Resolution { width, height }: Resolution, has_fields: bool) -> String {
+    format!(
+        "{UNPACK} ! {} fields={has_fields} ! video/x-raw,format=Y444_12LE,width={width},height={height}",
+        Pipeline::SCALE
+    )
 }
 
 /// Implementation of [`YuvToRgb`].

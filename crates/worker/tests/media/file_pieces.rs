@@ -378,6 +378,7 @@ fn slates_burn_ins_luts_and_synced_audio_are_identical() {
     let lut = Lut {
         name: "flat".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table: table.collect(),
     };
     let [_, review] = Preset::built_in_review();

@@ -49,6 +49,7 @@ fn proxies_have_the_same_colours_with_and_without_a_lut() {
     let negative = Lut {
         name: "negative".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table: (0..8).flat_map(inverted).collect(),
     };
     // These presets have different pixel formats.

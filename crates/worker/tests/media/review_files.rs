@@ -218,7 +218,9 @@ fn synced_audio_replaces_the_camera_audio() {
 
 #[test]
 fn overlays_are_upright_and_in_place_in_a_rotated_video() {
-    let stored = Source::new("-f lavfi -i color=0x808080:s=360x640:r=25:d=0.12 -c:v libx264");
+    let stored = Source::new(
+        "-f lavfi -i color=0x808080:s=360x640:r=25:d=0.12 -c:v libx264 -colorspace bt709",
+    );
     let logo = stored.folder.path().join("logo.png");
     run(
         "ffmpeg",

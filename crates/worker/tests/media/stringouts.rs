@@ -152,6 +152,7 @@ fn pieces_are_padded_bt709_with_one_init_segment() {
     let inverting = Lut {
         name: "negative".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table: (0..8_u16)
             .flat_map(|at| [0, 1, 2].map(|bit| (1 - (at >> bit & 1)) * u16::MAX))
             .collect(),

@@ -86,6 +86,7 @@ pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::ColourTran
     let (transform, of) = catalog.colour_transform(video).or(only_grade)?;
     Some(body::ColourTransform {
         grade,
+        source_colour: source_colour(video),
         colour_transform: match transform {
             ColourTransform::Off => OFF.to_owned(),
             ColourTransform::Curve(name) => name,
@@ -99,6 +100,16 @@ pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::ColourTran
     })
 }
 
+/// How the original differs from its renditions; `None` if a player has nothing to undo.
+pub(crate) fn source_colour(video: &Video) -> Option<body::SourceColour> {
+    let track = &video.probe.as_deref()?.video;
+    let (full_range, primaries) = (track.is_full_range(), track.wide_primaries());
+    (full_range || primaries.is_some()).then_some(body::SourceColour {
+        full_range,
+        primaries,
+    })
+}
+
 #[derive(Debug, Clone, Copy, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
@@ -106,6 +117,9 @@ pub(crate) struct Size {
     /// Maximum number of points per axis, from 2 to 65.
     #[serde(default)]
     points: Option<u8>,
+    /// Whether the LUT of a log curve is for full-range footage, as a video's `source_colour` says.
+    #[serde(default)]
+    full_range: bool,
 }
 
 /// Download a LUT as a `.cube` file
@@ -146,7 +160,8 @@ pub(crate) async fn send(api: &Api, name: &str, size: Size) -> Result<Response, 
         let lut = saved
             .as_ref()
             .or_else(|| colour_transform::of_curve(curve?))?;
-        Some((format!("{}.cube", lut.name), cube::write(lut, points)))
+        let text = cube::write(lut, points, size.full_range);
+        Some((format!("{}.cube", lut.name), text))
     });
     let (filename, text) = written.await.ok_or_else(not_found)?;
     let disposition = original::attachment(&filename);

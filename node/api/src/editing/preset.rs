@@ -235,7 +235,8 @@ pub(crate) async fn add_lut(
         require_level(&api, FormatLevel::lets_editors_upload_luts, action)?;
     }
     let size_max = super::lut::size_max(&api.catalog);
-    let parsed = blocking(move || cube::parse_with_range(&body, "", size_max)).await;
+    let level = api.catalog.level();
+    let parsed = blocking(move || cube::parse_with_range(&body, "", size_max, level)).await;
     let (mut lut, is_linear) = parsed.map_err(|error| {
         let why = error.to_string();
         let why = catalog::legacy::wording::reword(&why);

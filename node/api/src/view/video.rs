@@ -125,6 +125,7 @@ pub(crate) fn video(
         bit_depth: probe.map(|probe| probe.video.bit_depth),
         log: probe.and_then(|probe| probe.found.recording.log.clone()),
         colour_transform: colour_transform::shown(catalog, video),
+        source_colour: colour_transform::source_colour(video),
         grade: video.grade(),
         camera: probe.and_then(|probe| probe.found.recording.camera.clone()),
         reel: probe.and_then(|probe| probe.reel.clone()),

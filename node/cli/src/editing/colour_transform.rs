@@ -208,7 +208,11 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
         let shown = transform
             .as_ref()
             .filter(|transform| transform.colour_transform != "off");
-        let source = format!("/luts/{}", shown.ok_or_else(no_lut)?.colour_transform);
+        let shown = shown.ok_or_else(no_lut)?;
+        let mut source = format!("/luts/{}", shown.colour_transform);
+        if shown.source_colour.is_some_and(|colour| colour.full_range) {
+            source.push_str("?full_range=true");
+        }
         client.download(&source, &mut part).await?;
         part.commit()?;
     }

@@ -89,6 +89,7 @@ mod tests {
         let lut = Lut {
             name: "day".to_owned(),
             size: LUT_SIZE_MAX,
+            input: protocol::preset::LutInput::Levels,
             table: vec![u16::MAX; usize::from(LUT_SIZE_MAX).pow(3) * 3],
         };
         let rest = vec![0_u8; 256 << 10];

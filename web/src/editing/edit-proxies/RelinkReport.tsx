@@ -31,9 +31,9 @@ export default function Report({ id, name, onClose }: { id: string; name: string
   );
 }
 
-/** The value of a rule; nodes give colours as code points. */
+/** The value of a rule; nodes give colours as code points, which tell apart tags with the same name. */
 const shown = (rule: string, value: string) =>
-  rule === "colour" ? (colourSpace(value) ?? REPORT.untagged) : value;
+  rule === "colour" ? `${colourSpace(value.replace(/,.*/, "")) ?? REPORT.untagged} (${value})` : value;
 
 function Findings({ report }: { report: ReportBody }) {
   const refusing = report.editors.filter(({ relinks }) => !relinks).map(({ editor }) => editor);

@@ -1,6 +1,6 @@
 // Draws pictures through the table of a look, with WebGL 2.
 
-import type { Table } from "./table";
+import { GAMMA, type Table } from "./table";
 
 /** A triangle that covers the canvas; textures begin at the top. */
 const VERTICES = `#version 300 es
@@ -17,7 +17,9 @@ precision highp float;
 precision highp sampler3D;
 uniform sampler2D picture;
 uniform sampler3D table;
-uniform float black;
+uniform vec2 domain, encoding;
+uniform bool hasGamut;
+uniform mat3 gamut;
 in vec2 place;
 out vec4 colour;
 uniform bool isGraded;
@@ -25,13 +27,15 @@ uniform vec3 slope, offset, power;
 uniform float saturation;
 void main() {
   vec3 rgb = texture(picture, place).rgb;
+  if (hasGamut) rgb = pow(max(gamut * pow(rgb, vec3(${GAMMA})), 0.0), vec3(1.0 / ${GAMMA}));
+  rgb = (rgb - encoding.x) / (encoding.y - encoding.x);
   if (isGraded) {
     rgb = rgb * slope + offset;
     rgb = min(rgb, 0.0) + min(pow(max(rgb, 0.0), power), 65504.0);
     rgb = mix(vec3(dot(rgb, vec3(0.2126, 0.7152, 0.0722))), rgb, saturation);
   }
   float last = float(textureSize(table, 0).x - 1);
-  vec3 at = clamp((rgb - black) / (1.0 - black), 0.0, 1.0) * last;
+  vec3 at = clamp((rgb - domain.x) / (domain.y - domain.x), 0.0, 1.0) * last;
   ivec3 corner = ivec3(min(floor(at), last - 1.0));
   vec3 rest = at - vec3(corner);
   bool redGreen = rest.r >= rest.g, greenBlue = rest.g >= rest.b, redBlue = rest.r >= rest.b;
@@ -93,8 +97,12 @@ export class Painter {
     gl.texParameteri(gl.TEXTURE_2D, gl.TEXTURE_WRAP_T, gl.CLAMP_TO_EDGE);
   }
 
-  use({ points, black, colours, grade }: Table) {
+  use({ points, domain, gamut, encoding = [0, 1], colours, grade }: Table) {
     const { gl, uniform } = this;
+    gl.uniform2f(uniform("domain"), ...domain);
+    gl.uniform2f(uniform("encoding"), ...encoding);
+    gl.uniform1i(uniform("hasGamut"), gamut ? 1 : 0);
+    if (gamut) gl.uniformMatrix3fv(uniform("gamut"), true, gamut.flat());
     gl.uniform1i(uniform("isGraded"), grade ? 1 : 0);
     if (grade) {
       for (const name of ["slope", "offset", "power"] as const) gl.uniform3fv(uniform(name), grade[name]);
@@ -102,7 +110,6 @@ export class Painter {
     }
     if (this.colours === colours) return;
     this.colours = colours;
-    gl.uniform1f(uniform("black"), black);
     gl.activeTexture(gl.TEXTURE1);
     gl.texImage3D(gl.TEXTURE_3D, 0, gl.RGBA16F, points, points, points, 0, gl.RGBA, gl.FLOAT, colours);
     gl.activeTexture(gl.TEXTURE0);

@@ -13,8 +13,9 @@ export async function fetchLut(hash: string): Promise<string> {
   return (await send("GET", `/luts/${encode(hash)}`, { points: POINTS }, {})).text();
 }
 
-/** The `.cube` file of a curve or a LUT. */
-export const cubeUrl = (look: string) => `${BASE}/luts/${encode(look)}?points=${POINTS}`;
+/** The `.cube` file of a curve or a LUT, for footage with this range. */
+export const cubeUrl = (look: string, isFullRange = false) =>
+  `${BASE}/luts/${encode(look)}?points=${POINTS}${isFullRange ? "&full_range=true" : ""}`;
 
 export function useLuts(enabled: boolean) {
   return useQuery({

@@ -17,6 +17,14 @@ it("looks colours up in a LUT of any size", () => {
   expect(blue).toBeCloseTo(0.1, 6);
 });
 
+it("honours a domain beyond black and white", () => {
+  const table = parseCube(
+    SWAPPED.replace("SIZE 3\n", "SIZE 3\nDOMAIN_MIN -0.1 -0.1 -0.1\nDOMAIN_MAX 1.1 1.1 1.1\n"),
+  );
+  for (const level of [-0.05, 0, 1, 1.05])
+    expect(lookedUp(table, [0, level, 0])[1]).toBeCloseTo((level + 0.1) / 1.2, 6);
+});
+
 it("refuses what is no whole LUT", () => {
   const check = (text: string) => expect(() => parseCube(text)).toThrow();
   check("");

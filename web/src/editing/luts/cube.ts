@@ -1,4 +1,4 @@
-// Pure: reads a LUT as nodes write it: a `.cube` file with the same number of points on each axis, for inputs from 0 to 1.
+// Pure: reads a LUT as nodes write it: a `.cube` file with the same number of points on each axis, and one domain for all axes.
 
 import type { Table } from "./table";
 
@@ -13,5 +13,7 @@ export function parseCube(text: string): Table {
     throw new Error("the LUT is incomplete");
   const colours = new Float32Array(points ** 3 * 4).fill(1);
   for (const [at, value] of values.entries()) colours[Math.floor(at / 3) * 4 + (at % 3)] = value;
-  return { points, black: 0, colours };
+  const end = (name: string, usual: number) =>
+    Number(new RegExp(`^DOMAIN_${name} (\\S+)`, "m").exec(text)?.[1] ?? usual);
+  return { points, domain: [end("MIN", 0), end("MAX", 1)], colours };
 }

@@ -7,14 +7,14 @@
 import type { Curve } from "./selection";
 
 export type Rgb = readonly [red: number, green: number, blue: number];
-type Matrix = readonly [Rgb, Rgb, Rgb];
+export type Matrix = readonly [Rgb, Rgb, Rgb];
 /** CIE xy of red, green and blue. */
 type Primaries = readonly [readonly [number, number], readonly [number, number], readonly [number, number]];
 
 interface Definition {
   /**
-   * What the published formula counts in: 10-bit codes as they are recorded, of 1023, or the signal, whose 0 and 1 are the
-   * codes 64 and 940.
+   * The input of the published formula: the recorded 10-bit code value divided by 1023, or the signal, in which black
+   * is 0 and white is 1 in both ranges.
    */
   unit: "code" | "signal";
   toLight: (value: number) => number;
@@ -34,6 +34,13 @@ const BT2020: Primaries = [
   [0.708, 0.292],
   [0.17, 0.797],
   [0.131, 0.046],
+];
+
+/** SMPTE EG 432-1. */
+const P3: Primaries = [
+  [0.68, 0.32],
+  [0.265, 0.69],
+  [0.15, 0.06],
 ];
 
 /** Sony, "Technical Summary for S-Gamut3.Cine/S-Log3 and S-Gamut3/S-Log3": S-Gamut has the same primaries. */
@@ -77,12 +84,13 @@ const canonLog = (black: number, slope: number, gain: number) => (value: number)
 const DEFINITIONS: Record<Curve, Definition> = {
   // Sony, "S-Log2 Technical Paper" V1.0. Its 1 is a white of 90 %.
   "s-log2": {
-    unit: "signal",
-    toLight: (value) =>
-      0.9 *
-      (value >= 0.030001222851889303
-        ? (219 * (10 ** ((value - 0.616596 - 0.03) / 0.432699) - 0.037584)) / 155
-        : (value - 0.030001222851889303) / 3.53881278538813),
+    unit: "code",
+    toLight: (code) => {
+      const value = levelOfCode(code * 1023);
+      return value >= 0.030001222851889303
+        ? (0.9 * 219 * (10 ** ((value - 0.616596 - 0.03) / 0.432699) - 0.037584)) / 155
+        : (0.9 * (value - 0.030001222851889303)) / 3.53881278538813;
+    },
     gamut: S_GAMUT3,
   },
   "s-log3": { unit: "code", toLight: sLog3, gamut: S_GAMUT3 },
@@ -184,7 +192,9 @@ const DEFINITIONS: Record<Curve, Definition> = {
 /** The level that a browser shows for a code in 10 bits: it stretches 64 to 940 to the full range. */
 export const levelOfCode = (code: number) => (code - 64) / 876;
 
-/** The light of the scene behind a level of one channel, from 0 to 1 as the browser shows it. */
+export const isOnCodeValues = (curve: Curve) => DEFINITIONS[curve].unit === "code";
+
+/** The scene light for one channel's level in limited-range footage. */
 export function lightOf(curve: Curve, level: number): number {
   const { unit, toLight } = DEFINITIONS[curve];
   return toLight(unit === "signal" ? level : (64 + 876 * level) / 1023);
@@ -204,6 +214,11 @@ export function levelOf(curve: Curve, light: number): number {
 /** From the gamut in which a curve is recorded to BT.709. */
 export function toBt709(curve: Curve): Matrix {
   return multiplied(inverse(toXyz(BT709)), toXyz(DEFINITIONS[curve].gamut));
+}
+
+/** Converts linear BT.709 to the ITU-T H.273 `primaries`, which are BT.2020 or P3. */
+export function fromBt709(primaries: number): Matrix {
+  return multiplied(inverse(toXyz(primaries === 9 ? BT2020 : P3)), toXyz(BT709));
 }
 
 export function applied([one, two, three]: Matrix, colour: Rgb): Rgb {

@@ -5,11 +5,18 @@ import { footageOf, shownWith, type Shown } from "./selection";
 import { lookedUp, tableOf } from "./table";
 
 const LUT = "5f".repeat(32);
-const chosen = (look: string, chosen_for: ChosenFor | null = "video") => ({ look, chosen_for, grade: null });
+const chosen = (look: string, chosen_for: ChosenFor | null = "video") => ({
+  look,
+  chosen_for,
+  grade: null,
+  source_colour: null,
+});
 
 it("shows what everybody sees, and can be switched on where that is off", () => {
   const check = (look: string | null, log: string | null, own: string | null, expected: Shown) =>
-    expect(shownWith({ look: look === null ? null : chosen(look), log }, own)).toEqual(expected);
+    expect(shownWith({ look: look === null ? null : chosen(look), log, source_colour: null }, own)).toEqual(
+      expected,
+    );
   check(null, null, null, { look: null, isOn: false });
   check("s-log3", "s-log3", null, { look: "s-log3", isOn: true });
   check(LUT, "s-log3", null, { look: LUT, isOn: true });
@@ -31,7 +38,7 @@ it("has no look for HDR and sound", () => {
 it("applies a grade with the LUT, and also without one", async () => {
   const grade = { slope: [1.1, 1, 0.9], offset: [-0.02, 0, 0], power: [1, 1, 1], saturation: 0.8 };
   const load = (look: string, own: string | null) => {
-    const shown = shownWith({ look: { ...chosen(look), grade }, log: "v-log" }, own);
+    const shown = shownWith({ look: { ...chosen(look), grade }, log: "v-log", source_colour: null }, own);
     expect(shown.isOn).toBe(true);
     return tableOfLook(shown.look ?? "", () => Promise.reject());
   };

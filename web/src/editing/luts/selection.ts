@@ -36,7 +36,7 @@ export const isLook = (name: unknown): name is string =>
   isCurve(name) || isHash(name) || /~/.test(String(name));
 
 /** What decides about the look of a video. */
-export interface Footage extends Pick<Video, "id" | "project" | "camera"> {
+export interface Footage extends Pick<Video, "id" | "project" | "camera" | "source_colour"> {
   /** What everybody sees. */
   look: ChosenLook | null;
   /** The curve that the file names. */
@@ -45,8 +45,8 @@ export interface Footage extends Pick<Video, "id" | "project" | "camera"> {
 
 /** `null` for what has no look: HDR, of which nodes make SDR, and sound. */
 export function footageOf(video: Video): Footage | null {
-  const { id, project, camera, look, log, hdr, video_codec } = video;
-  return hdr || video_codec === "none" ? null : { id, project, camera, look, log };
+  const { id, project, camera, look, log, hdr, video_codec, source_colour = null } = video;
+  return hdr || video_codec === "none" ? null : { id, project, camera, look, log, source_colour };
 }
 
 export interface Shown {
@@ -56,10 +56,14 @@ export interface Shown {
 }
 
 /** With which look a video is shown at first. `own` counts instead of what everybody sees. */
-export function shownWith({ look, log }: Pick<Footage, "look" | "log">, own: string | null): Shown {
+export function shownWith(
+  { look, log, source_colour }: Pick<Footage, "look" | "log" | "source_colour">,
+  own: string | null,
+): Shown {
   const wanted = own ?? look?.look;
-  const shown = withGrade(isLook(wanted) ? wanted : OFF, look?.grade);
+  const shown = withGrade(isLook(wanted) ? wanted : OFF, look?.grade, source_colour);
   if (shown !== OFF) return { look: shown, isOn: true };
   // "Off": the switch still has a look to show.
-  return { look: [look?.look, log].find(isLook) ?? null, isOn: false };
+  const other = [look?.look, log].find(isLook);
+  return { look: other ? withGrade(other, null, source_colour) : null, isOn: false };
 }

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { applied, levelOf, lightOf, toBt709, type Rgb } from "./curves";
+import { applied, isOnCodeValues, levelOf, levelOfCode, lightOf, toBt709, type Rgb } from "./curves";
 import { CURVES, type Curve } from "./selection";
-import { lookedUp, POINTS, shown, tableOf } from "./table";
+import { forSource, lookedUp, POINTS, shown, tableOf } from "./table";
 
 const ALL = Object.keys(CURVES) as Curve[];
 /** One step of a display with 8 bits. */
@@ -27,6 +27,28 @@ it("keeps black black, and shows a grey card as a camera for BT.709 would", () =
     expect(at(0.9), curve).toBeGreaterThan(0.7);
     expect(at(0.9), curve).toBeLessThan(0.85);
   }
+});
+
+it("shows the same code values alike in both ranges", () => {
+  for (const curve of ALL) {
+    const full = forSource(tableOf(curve), { full_range: true, primaries: null });
+    for (const code of [95, 200, 420, 598, 800, 940]) {
+      // ARRI and Apple define their curves on the signal instead.
+      const level = isOnCodeValues(curve) ? code / 1023 : levelOfCode(code);
+      const [expected] = shown(grey(lightOf(curve, levelOfCode(code))));
+      expect(Math.abs(lookedUp(full, grey(level))[1] - expected), `${curve} ${code}`).toBeLessThan(2 * STEP);
+    }
+  }
+});
+
+it("undoes the gamut conversion of the renditions", () => {
+  const recorded: Rgb = [0.55, 0.42, 0.35];
+  const light = applied(toBt709("apple-log"), recorded.map((level) => level ** 2.4) as unknown as Rgb);
+  const rendition = light.map((value) => value ** (1 / 2.4)) as unknown as Rgb;
+
+  const table = tableOf("apple-log");
+  const found = lookedUp(forSource(table, { full_range: false, primaries: 9 }), rendition);
+  for (const [at, value] of lookedUp(table, recorded).entries()) expect(found[at]).toBeCloseTo(value, 5);
 });
 
 it("keeps grey neutral, and brighter grey brighter", () => {
@@ -71,7 +93,8 @@ it("stays within a display, and is exact at its points", () => {
     expect(table.colours.every((value) => value >= 0 && value <= 1)).toBe(true);
     const [red, green, blue] = [20, 11, 7];
     const at = 4 * (red + POINTS * (green + POINTS * blue));
-    const level = (point: number) => table.black + ((1 - table.black) * point) / (POINTS - 1);
+    const [black, last] = [levelOf(curve, 0), table.encoding?.[1] ?? 1];
+    const level = (point: number) => black + ((last - black) * point) / (POINTS - 1);
     const colour = lookedUp(table, [level(red), level(green), level(blue)]);
     for (const [channel, value] of colour.entries())
       expect(value).toBeCloseTo(table.colours[at + channel] ?? 0, 6);

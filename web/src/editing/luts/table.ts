@@ -3,8 +3,18 @@
 // Light up to a grey card stays as it is, and what is brighter is pressed below white. This is done to the strongest of the
 // three channels, and the others follow: a lamp that gets brighter turns pale, but keeps its hue.
 
-import type { Grade } from "../../api/types";
-import { applied, levelOf, lightOf, toBt709, type Rgb } from "./curves.ts";
+import type { Grade, SourceColour } from "../../api/types";
+import {
+  applied,
+  fromBt709,
+  isOnCodeValues,
+  levelOf,
+  levelOfCode,
+  lightOf,
+  toBt709,
+  type Matrix,
+  type Rgb,
+} from "./curves.ts";
 import type { Curve } from "./selection";
 
 /** Points along each axis of the tables that are computed here, as in those of edit software. */
@@ -16,13 +26,25 @@ const WHITE = 0.18 * 2 ** 6;
 /** Colours with a smaller share of grey than this are drawn towards what a display can show. */
 const PURITY_KEPT = 0.85;
 
+/** The gamma with which nodes convert a wide gamut for the renditions. */
+export const GAMMA = 2.4;
+
+/** The values that the fractions 0 and 1 stand for. */
+type Interval = readonly [first: number, last: number];
+
+const fraction = ([first, last]: Interval, value: number) => (value - first) / (last - first);
+
 export interface Table {
   /** Along each axis. */
   points: number;
-  /** The level of the first point on each axis. The last one is 1. Black would be lifted if it lay between two points. */
-  black: number;
+  /** The graded values at the ends of each axis. A curve's starts at black, which would be lifted between two points. */
+  domain: Interval;
   /** Red, green, blue and 1 for each point; red changes first. */
   colours: Float32Array;
+  /** Undoes the gamut conversion of the renditions. It is applied first. */
+  gamut?: Matrix;
+  /** The levels that are 0 and 1 for the grade and the table, if those work on code values. */
+  encoding?: Interval;
   /** Applied before the table. */
   grade?: Grade;
 }
@@ -32,9 +54,10 @@ const tables = new Map<Curve, Table>();
 export function tableOf(curve: Curve): Table {
   const known = tables.get(curve);
   if (known) return known;
+  const encoding: Interval = isOnCodeValues(curve) ? [levelOfCode(0), levelOfCode(1023)] : [0, 1];
   const black = levelOf(curve, 0);
   const axis = Array.from({ length: POINTS }, (_, at) =>
-    lightOf(curve, black + ((1 - black) * at) / (POINTS - 1)),
+    lightOf(curve, black + ((encoding[1] - black) * at) / (POINTS - 1)),
   );
   const matrix = toBt709(curve);
   const colours = new Float32Array(POINTS ** 3 * 4);
@@ -45,9 +68,18 @@ export function tableOf(curve: Curve): Table {
         colours.set([...shown(applied(matrix, [red, green, blue])), 1], at);
         at += 4;
       }
-  const table = { points: POINTS, black, colours };
+  const table: Table = { points: POINTS, domain: [fraction(encoding, black), 1], encoding, colours };
   tables.set(curve, table);
   return table;
+}
+
+/** Adapts a table for limited-range BT.709 footage to the renditions of another source. */
+export function forSource(table: Table, { full_range, primaries }: SourceColour): Table {
+  return {
+    ...table,
+    ...(full_range && { encoding: [0, 1] }),
+    ...(primaries && { gamut: fromBt709(primaries) }),
+  };
 }
 
 /** What a display is sent for the light of a scene. */
@@ -85,9 +117,11 @@ function encoded(light: number): number {
  * The colour between the points, as the shader of `Painter` finds it: of the six tetrahedra of a cell, the one with this
  * order of channels. All of them share the diagonal, so grey depends on grey points only.
  */
-export function lookedUp({ points, black, colours }: Table, colour: Rgb): Rgb {
-  const places = colour.map(
-    (level) => Math.max(0, Math.min(1, (level - black) / (1 - black))) * (points - 1),
+export function lookedUp({ points, domain, gamut, encoding = [0, 1], colours }: Table, colour: Rgb): Rgb {
+  const light = gamut && applied(gamut, [colour[0] ** GAMMA, colour[1] ** GAMMA, colour[2] ** GAMMA]);
+  const recorded = light?.map((value) => Math.max(0, value) ** (1 / GAMMA)) ?? colour;
+  const places = recorded.map(
+    (level) => Math.max(0, Math.min(1, fraction(domain, fraction(encoding, level)))) * (points - 1),
   );
   const corner = places.map((place) => Math.min(points - 2, Math.floor(place)));
   const rests = places.map((place, channel) => place - (corner[channel] ?? 0));

@@ -387,6 +387,12 @@ impl Catalog {
         if let Some(grade) = video.grade_before_lut() {
             fingerprint = hash(&(fingerprint, grade));
         }
+        if self.has_corrected_colours(video) {
+            fingerprint = hash(&(fingerprint, "code values".to_owned()));
+        }
+        if let Some(gamma) = video.probe.as_ref().and_then(|probe| probe.found.gamma) {
+            fingerprint = hash(&(fingerprint, gamma));
+        }
         let heard = audio.map_or(id, |(recording, _)| recording);
         let tracks = self.video(heard)?.audio_choice().default;
         // Pieces with the automatic choice keep their released keys.

@@ -9,6 +9,8 @@ use catalog::editing::proxy::{ProxyCommand, ProxyRecord};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
 use protocol::grade::Cdl;
+use protocol::preset::{Lut, LutInput, LutPart};
+use protocol::time::Timestamp;
 use testkit::world::{blob, video_id};
 
 use super::project_id;
@@ -50,7 +52,24 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ..super::video()
     };
     let name = ProxyRecord::LutName(blob(1), "Night".to_owned());
+    let mut with_gamma = super::video();
+    if let Some(probe) = &mut with_gamma.probe {
+        probe.found.gamma = Some(157_286);
+    }
+    let [first, last] = ["-0.073", "1.095"].map(|level| level.parse().expect("valid"));
+    let lut = Lut {
+        input: LutInput::Range(first, last),
+        ..Lut::identity()
+    };
+    let part = LutPart {
+        input: LutInput::CodeValues,
+        ..lut.parts().remove(0)
+    };
+    let part = ProxyRecord::LutPart(Timestamp::default(), part);
     vec![
+        ("video_with_gamma", Record::Video(with_gamma)),
+        ("lut_with_range", Record::Proxy(ProxyRecord::Lut(lut))),
+        ("lut_part_with_input", Record::Proxy(part)),
         ("video_graded", Record::Video(graded)),
         ("lut_name", Record::Proxy(name)),
         (

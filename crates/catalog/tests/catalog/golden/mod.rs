@@ -318,6 +318,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             AccessCommand::SetScope(_) => "access_set_scope",
             AccessCommand::UploadLink(command) => upload_links::name(command),
             AccessCommand::SetBranding(_) => "set_branding",
+            AccessCommand::DisableOrphans => "disable_orphans",
         },
     }
 }
@@ -421,7 +422,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 268;
+const COMMANDS: usize = 269;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -885,6 +886,7 @@ fn lut() -> Lut {
     Lut {
         name: "Täg".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table: (0..24).map(|number| number * 2849).collect(),
     }
 }

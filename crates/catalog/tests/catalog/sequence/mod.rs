@@ -52,6 +52,7 @@ pub(crate) fn lut_view() -> (Lut, Settings) {
     let lut = Lut {
         name: "Show".to_owned(),
         size: 2,
+        input: protocol::preset::LutInput::Levels,
         table: (0..24).map(|number| number * 2849).collect(),
     };
     let view = Some(View::Lut {

@@ -7,7 +7,8 @@
 mod table;
 mod write;
 
-use protocol::preset::Lut;
+use protocol::format_level::FormatLevel;
+use protocol::preset::{Lut, LutInput};
 
 use crate::text::{self, Legacy};
 use table::{Colour, Curves, Domain, Grid, Table};
@@ -49,34 +50,41 @@ const LINES_MAX: usize = 5_000_000;
 /// Parses a LUT into a grid of at most `size_max` points per axis. `name` is used if the file has
 /// no title.
 ///
-/// A 3D LUT with the default domain of 0 to 1 is used unchanged if it is small enough. Any other
-/// LUT is resampled onto a grid of `size_max` points.
+/// A 3D LUT is used unchanged if it is small enough, and if all channels have one domain that
+/// includes 0 to 1. Any other LUT is resampled onto a grid of `size_max` points.
 ///
 /// # Errors
 /// The input is not a valid `.cube` file.
 pub fn parse(bytes: impl AsRef<[u8]>, name: &str, size_max: u8) -> Result<Lut, Error> {
-    parse_with_range(bytes.as_ref(), name, size_max).map(|(lut, _)| lut)
+    parse_with_range(bytes.as_ref(), name, size_max, FormatLevel::NEWEST).map(|(lut, _)| lut)
 }
 
-/// Like [`parse`], and also returns whether the file's input range goes far above 1, as that of a
-/// shaper for linear light does. The result covers only the inputs up to 1.
+/// Like [`parse`], for a cluster at `level`. Also returns whether the file's input range goes far
+/// above 1, as that of a shaper for linear light does. The result then covers only 0 to 1.
 ///
 /// # Errors
 /// The input is not a valid `.cube` file.
-pub fn parse_with_range(bytes: &[u8], name: &str, size_max: u8) -> Result<(Lut, bool), Error> {
+pub fn parse_with_range(
+    bytes: &[u8],
+    name: &str,
+    size_max: u8,
+    level: FormatLevel,
+) -> Result<(Lut, bool), Error> {
     // A wrongly guessed encoding is harmless, because only titles and comments contain non-ASCII
     // characters.
     let text = text::decode(bytes, Legacy::Windows1252)?;
     text::check_lines(&text, LINES_MAX)?;
     let (title, table) = read(&text)?;
     let name = clean_name(title.as_deref().unwrap_or(name));
-    let domain = table.curves.as_ref().map(|curves| curves.domain);
-    let domain = domain.or_else(|| Some(table.grid.as_ref()?.domain));
-    let is_linear = domain.is_some_and(|it| it.most.iter().any(|most| *most > 2.0));
-    let (size, table) = table.sampled(usize::from(size_max));
+    let is_linear = table.input().is_none();
+    let input = table.input().filter(|_| level.has_lut_inputs());
+    let input = input.unwrap_or_default();
+
+    let (size, table) = table.sampled(usize::from(size_max), input.levels(true).into());
     let lut = Lut {
         name: name.unwrap_or_else(|| "look".to_owned()),
         size: u8::try_from(size).expect("at most size_max"),
+        input,
         table,
     };
     lut.check()?;
@@ -97,6 +105,9 @@ struct Head {
     grid_size: Option<usize>,
     curve_domain: Domain,
     grid_domain: Domain,
+    /// Resolve's flags for a table in which black and white are the code values 64 and 940.
+    has_video_input: bool,
+    has_video_output: bool,
 }
 
 impl Head {
@@ -142,7 +153,9 @@ impl Head {
             }
             "LUT_1D_INPUT_RANGE" => self.curve_domain = range()?,
             "LUT_3D_INPUT_RANGE" => self.grid_domain = range()?,
-            // Skip vendor-specific keywords such as LUT_IN_VIDEO_RANGE, as other readers do.
+            "LUT_IN_VIDEO_RANGE" => self.has_video_input = true,
+            "LUT_OUT_VIDEO_RANGE" => self.has_video_output = true,
+            // Skip other vendor-specific keywords, as other readers do.
             _ => {}
         }
         Ok(())
@@ -186,6 +199,20 @@ fn read(text: &str) -> Result<(Option<String>, Table), Error> {
         let line = text.lines().position(|line| line.contains("DOMAIN_"));
         return Err(Error::Range(line.unwrap_or_default() + 1));
     }
+    if head.has_video_input {
+        let first = match head.curve_size {
+            Some(_) => &mut head.curve_domain,
+            None => &mut head.grid_domain,
+        };
+        (first.least, first.most) = (video_levels(first.least), video_levels(first.most));
+    }
+    if head.has_video_output {
+        let last = head.grid_size.map_or(0, |_| curve_rows);
+        for row in &mut rows[last..] {
+            *row = video_levels(*row);
+        }
+    }
+
     let grid = rows.split_off(curve_rows);
     let table = Table {
         curves: head.curve_size.map(|_| Curves {
@@ -199,6 +226,12 @@ fn read(text: &str) -> Result<(Option<String>, Table), Error> {
         }),
     };
     Ok((head.title, table))
+}
+
+/// Converts limited-range code values, divided by 1023, to levels.
+fn video_levels(codes: Colour) -> Colour {
+    let Domain { least, most } = LutInput::LIMITED_CODES.into();
+    codes.map(|code| least[0] + (most[0] - least[0]) * code)
 }
 
 /// Parses exactly three numbers.

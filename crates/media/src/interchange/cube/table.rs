@@ -1,5 +1,8 @@
 //! Pure: evaluates the colour transform of a `.cube` file and resamples it onto a grid.
 
+use protocol::grade::Decimal;
+use protocol::preset::LutInput;
+
 /// Red, green and blue; 0 to 1 in most files.
 pub(super) type Colour = [f32; 3];
 
@@ -39,6 +42,16 @@ impl Default for Domain {
         Self {
             least: [0.0; 3],
             most: [1.0; 3],
+        }
+    }
+}
+
+impl From<[f64; 2]> for Domain {
+    #[expect(clippy::cast_possible_truncation, reason = "rounding is intended")]
+    fn from([least, most]: [f64; 2]) -> Self {
+        Self {
+            least: [least as f32; 3],
+            most: [most as f32; 3],
         }
     }
 }
@@ -104,12 +117,29 @@ impl Table {
         self.grid.as_ref().map_or(colour, |grid| grid.at(colour))
     }
 
-    /// Samples the transform as a grid of values from 0 to 65535 for inputs from 0 to 1. Also
+    /// The input that covers black, white and the domain of the first table. `None` for a domain as
+    /// large as that of a shaper for linear light, which a uniform grid can't resolve.
+    pub(super) fn input(&self) -> Option<LutInput> {
+        let curves = self.curves.as_ref().map(|curves| curves.domain);
+        let domain = curves.or_else(|| Some(self.grid.as_ref()?.domain))?;
+        let least = domain.least.into_iter().fold(0.0, f32::min).max(-1.0);
+        let most = domain.most.into_iter().fold(1.0, f32::max);
+
+        let ends = [least, most].map(|end| Decimal::try_from(f64::from(end)).ok());
+        match ends {
+            [Some(Decimal::ZERO), Some(Decimal::ONE)] => Some(LutInput::Levels),
+            [Some(first), Some(last)] if most <= 2.0 => Some(LutInput::Range(first, last)),
+            _ => None,
+        }
+    }
+
+    /// Samples the transform as a grid of values from 0 to 65535 for the inputs in `domain`. Also
     /// returns the number of points per axis, which is at most `largest`.
-    pub(super) fn sampled(&self, largest: usize) -> (usize, Vec<u16>) {
-        let as_it_is = self.grid.as_ref().filter(|grid| {
-            self.curves.is_none() && grid.domain == Domain::default() && grid.size <= largest
-        });
+    pub(super) fn sampled(&self, largest: usize, domain: Domain) -> (usize, Vec<u16>) {
+        let as_it_is = self
+            .grid
+            .as_ref()
+            .filter(|grid| self.curves.is_none() && grid.domain == domain && grid.size <= largest);
         if let Some(grid) = as_it_is {
             return (
                 grid.size,
@@ -118,7 +148,10 @@ impl Table {
         }
         let mut table = Vec::with_capacity(3 * largest.pow(3));
         #[expect(clippy::cast_precision_loss, reason = "the numbers are small")]
-        let input = |step: usize| step as f32 / (largest - 1) as f32;
+        let input = |step: usize| {
+            let (least, most) = (domain.least[0], domain.most[0]);
+            least + (most - least) * step as f32 / (largest - 1) as f32
+        };
         for blue in 0..largest {
             for green in 0..largest {
                 for red in 0..largest {

@@ -21,7 +21,7 @@ fn identity(size: usize, head: &str) -> String {
 fn check(file: &str, expected: &[([usize; 3], [u16; 3])]) {
     const SIZE: usize = 33;
     let (_, table) = read(file).unwrap();
-    let (size, table) = table.sampled(SIZE);
+    let (size, table) = table.sampled(SIZE, Domain::default());
     assert_eq!(size, SIZE);
     for (input, output) in expected {
         let [red, green, blue] = input;
@@ -61,7 +61,7 @@ fn the_same_lut_is_read_however_it_was_saved() {
         latin,
         plain.replace(' ', "\t").replace('.', ",").into(),
         plain.to_lowercase().into(),
-        format!("LUT_IN_VIDEO_RANGE\n{plain}\n\n").into(),
+        format!("BMD_TITLE day\n{plain}\n\n").into(),
         // The 1D input range is ignored if there is no 1D LUT.
         format!("LUT_1D_INPUT_RANGE 0.5 2\n{plain}").into(),
         format!("LUT_3D_INPUT_RANGE 0.0 1.0\n{plain}# end\n").into(),
@@ -121,12 +121,42 @@ fn curves_alone_are_a_lut_too() {
     );
 }
 
+#[test]
+fn an_input_range_beyond_black_and_white_is_kept() {
+    let read = |head: &str, level| parse_with_range(identity(2, head).as_bytes(), "x", 5, level);
+    for (head, expected, white) in [
+        ("LUT_3D_INPUT_RANGE 0 1.095\n", [0.0, 1.095], 65_535),
+        ("DOMAIN_MIN -0.1 -0.1 -0.1\n", [-0.1, 1.0], 65_535),
+        ("DOMAIN_MAX 1.5 1.25 1\n", [0.0, 1.5], 65_535),
+        ("LUT_IN_VIDEO_RANGE\n", [-0.073_059, 1.094_749], 65_535),
+        ("LUT_3D_INPUT_RANGE 0.25 0.5\n", [0.0, 1.0], 65_535),
+        ("LUT_3D_INPUT_RANGE 0 16\n", [0.0, 1.0], 4096),
+    ] {
+        let (lut, is_linear) = read(head, FormatLevel::NEWEST).unwrap();
+        let [first, last] = lut.input.levels(true);
+        let error = (first - expected[0]).abs() + (last - expected[1]).abs();
+        assert!(error < 2e-6, "{head}: {first} {last}");
+        assert_eq!((lut.table.last(), is_linear), (Some(&white), white == 4096));
+
+        let (old, _) = read(head, FormatLevel::new(6)).unwrap();
+        assert_eq!(old.input, LutInput::Levels);
+    }
+}
+
+#[test]
+fn resolves_video_range_flags_cancel_out_in_an_identity_lut() {
+    let flags = "LUT_IN_VIDEO_RANGE\nLUT_OUT_VIDEO_RANGE\n";
+    let expected = [([0, 8, 32], [0, 16_384, 65_535])];
+    check(&identity(2, flags), &expected);
+    check(&format!("{flags}LUT_1D_SIZE 2\n0 0 0\n1 1 1"), &expected);
+}
+
 /// Regression test: nearest-neighbour resampling from 64 to 33 points shifted middle grey by 2/255.
 #[test]
 fn a_grid_that_does_not_fit_is_interpolated() {
     for (size, largest) in [(8, 5), (9, 5), (10, 9)] {
         let (_, table) = read(&identity(size, "")).unwrap();
-        let (kept, table) = table.sampled(largest);
+        let (kept, table) = table.sampled(largest, Domain::default());
         assert_eq!(kept, largest);
         let last = largest - 1;
         for step in 0..=last {

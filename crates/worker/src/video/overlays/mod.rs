@@ -11,21 +11,18 @@ mod slate;
 mod subtitles;
 mod text;
 
-use colour::Grade;
-use colour::video::lut::apply_to_line;
+use colour::video::lut::Transform;
 use gst_video::prelude::*;
 use protocol::media::Resolution;
 use protocol::media::probe::{Geometry, VideoTrack};
-use protocol::preset::Lut;
 use protocol::subclip::Clock;
 
 pub(crate) use self::file_name::burn_name;
 pub(crate) use self::painter::Painter;
 
-/// Applies `grade`, and then `lut` with trilinear interpolation, to `frame`, which is 16-bit ARGB.
+/// Applies a grade and a LUT to `frame`, which is 16-bit ARGB.
 pub(crate) fn apply_lut(
-    lut: &Lut,
-    grade: Option<&Grade>,
+    transform: &Transform,
     frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
 ) {
     let (width, height) = (frame.width() as usize, frame.height() as usize);
@@ -36,11 +33,12 @@ pub(crate) fn apply_lut(
     else {
         return;
     };
+    let is_limited = frame.info().colorimetry().range() == gst_video::VideoColorRange::Range16_235;
     let Ok(data) = frame.plane_data_mut(0) else {
         return;
     };
     for line in data.chunks_mut(stride).take(height) {
-        apply_to_line(lut, grade, line, width);
+        transform.apply_to_line(line, width, is_limited);
     }
 }
 

@@ -11,7 +11,7 @@ use super::placeholders::{self, Counters};
 use super::slate::Slate;
 use super::subtitles::Subtitles;
 use crate::pipeline::internal;
-use crate::proxy::pipeline::{Plan, colour_codes};
+use crate::proxy::pipeline::Plan;
 
 type Frame<'a> = gst_video::VideoFrameRef<&'a mut gst::BufferRef>;
 
@@ -36,8 +36,7 @@ impl Painter {
         let logo = overlays.logo.map(|settings| {
             let png = task.logo.as_deref();
             let png = png.ok_or_else(|| internal("the preset's logo is missing from the task"))?;
-            let matrix = colour_codes(&task.format, task.preset.codec).matrix;
-            let logo = Logo::new(png, matrix, &view)?;
+            let logo = Logo::new(png, task.colour.frames.matrix, &view)?;
             let (position, size) = (settings.position, (logo.width, logo.height));
             let rect = rect_at(&view, position, size, text.height_at(position));
             Ok::<_, Failure>((logo, rect, settings.opacity_percent))

@@ -1,9 +1,9 @@
 //! Tests that ProRes 4444 has straight alpha, and that other master codecs show it over black.
 
 use protocol::media::probe::Alpha;
-use protocol::preset::{BurnIn, EditCodec, Preset};
+use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 
-use super::{Source, distance, identity_lut, plane};
+use super::{Source, distance, plane};
 use crate::{first_or_all, is_long_run};
 
 /// The positions of a transparent, a half-transparent and an opaque pixel.
@@ -81,7 +81,7 @@ fn check(name: &str, source: &Source) {
         POSITIONS.map(|at| plane[at])
     };
 
-    let lut = identity_lut();
+    let lut = Lut::identity();
     for lut in first_or_all(1, [None, Some(&lut)]) {
         let file = source.proxy(Preset::master(EditCodec::Prores4444), lut);
         let (alpha, luma) = (samples(&file, 'a'), samples(&file, 'y'));

@@ -1,9 +1,9 @@
 //! Tests the formats of sources and of the files that are encoded from them.
 
 use protocol::media::format::Format;
-use protocol::preset::{EditCodec, Preset};
+use protocol::preset::{EditCodec, Lut, Preset};
 
-use super::{Source, distance, identity_lut, plane, video_facts};
+use super::{Source, distance, plane, video_facts};
 use crate::first_or_all;
 
 const FRAME: &str = "testsrc2=s=256x128:r=25:d=0.04";
@@ -112,7 +112,7 @@ fn an_odd_size_is_kept() {
 fn fields_stay_apart_and_in_order() {
     // Each field has one colour, in which its own chroma rows agree.
     let fields = "geq=lum=60+100*mod(Y\\,2):cb=110+40*mod(Y\\,2):cr=128";
-    let lut = identity_lut();
+    let lut = Lut::identity();
     let cases = [
         ("bff", EditCodec::ProresHq, 4320, None),
         ("tff", EditCodec::DnxhrHqx, 128, None),

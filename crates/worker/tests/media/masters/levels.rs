@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use protocol::preset::{BurnIn, EditCodec, Preset};
+use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 
-use super::{Source, distance, identity_lut, plane};
+use super::{Source, distance, plane};
 use crate::{first_or_all, is_long_run};
 
 const TEN_BIT: [EditCodec; 4] = [
@@ -26,7 +26,7 @@ fn a_10_bit_ramp_keeps_800_levels() {
     let rgb = ramp("gbrp10le", "r=X*1024/W:g=X*1024/W:b=X*1024/W");
     let video = Source::new("ramp.mov", &yuv, "-c:v v210");
     let dpx = Source::new("ramp%d.dpx", &rgb, "");
-    let lut = identity_lut();
+    let lut = Lut::identity();
 
     let paths = [
         ("YUV", &video, None),

@@ -3,8 +3,10 @@
 mod alpha;
 mod formats;
 mod levels;
+mod luts;
 mod quality;
 mod ranges;
+mod tags;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -90,15 +92,6 @@ fn with_tagged_frames(options: &str) -> String {
     match tags.collect::<Vec<_>>().join(":").as_str() {
         "" => options.to_owned(),
         tags => format!("-vf setparams={tags} {options}"),
-    }
-}
-
-fn identity_lut() -> Lut {
-    let corner = |corner: u8| [1, 2, 4].map(|bit| u16::from(corner & bit != 0) * u16::MAX);
-    Lut {
-        name: "identity".to_owned(),
-        size: 2,
-        table: (0..8).flat_map(corner).collect(),
     }
 }
 

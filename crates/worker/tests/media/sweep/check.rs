@@ -41,6 +41,14 @@ pub(super) fn check(case: &Case) -> Vec<String> {
 
     let twin = case.twin.as_deref().map(Rendered::new);
     let mut files = Vec::from(rendered.outputs());
+    // A proxy can keep an unspecified matrix, which FFmpeg takes for BT.601 at any size.
+    let is_bt709 = probe
+        .video
+        .resolved_colour
+        .is_some_and(|it| it.values.matrix == 1);
+    if probe.video.colour.matrix == 0 && is_bt709 && twin.is_none() {
+        files[1].1 = "in_color_matrix=bt709";
+    }
     match &twin {
         Some(twin) => files.extend(twin.outputs()),
         None => files.push((rendered.source.clone(), case.read_as.as_str())),

@@ -18,6 +18,7 @@ async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
         colour_transform: "s-log3".to_owned(),
         chosen_for: None,
         grade: None,
+        source_colour: None,
     };
     assert_eq!(transform().await, Some(of_file.clone()));
 

@@ -148,7 +148,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
             className="menu-action"
             role="menuitem"
             tabIndex={-1}
-            href={cubeUrl(shownLut)}
+            href={cubeUrl(shownLut, look.footage?.source_colour?.full_range)}
             download
             onClick={close}
           >
