@@ -230,6 +230,19 @@ impl Access {
         })
     }
 
+    /// Like [`Self::check`], for a video whose absence no later step would report.
+    pub(crate) fn check_existing(
+        &self,
+        catalog: &Catalog,
+        act: Permission,
+        id: VideoId,
+    ) -> Result<(), Error> {
+        if catalog.video(id).is_none() {
+            return Err(Error::video_not_found(id));
+        }
+        self.check(catalog, act, id)
+    }
+
     /// The project for a new object: `requested`, or else the account's default project.
     pub(crate) fn project(
         &self,

@@ -178,11 +178,7 @@ pub(crate) async fn move_into_folder(
     check_editable(&api, &access, project, folder)?;
     api.catalog.read(|catalog| {
         videos.iter().try_for_each(|id| {
-            if catalog.video(*id).is_none() {
-                return Err(Error::video_not_found(*id));
-            }
-
-            access.check(catalog, Permission::Edit, *id)?;
+            access.check_existing(catalog, Permission::Edit, *id)?;
             check_synced(catalog, *id)
         })
     })?;

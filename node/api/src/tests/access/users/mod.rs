@@ -403,15 +403,14 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
         Some(AccessLevel::Manager),
     ))
     .await;
-    let take = format!(r#"{{"videos":["{video}"]}}"#);
-    node.by(
-        "outsider",
-        "POST",
-        &format!("/api/v1/projects/{own}/videos"),
-        &take,
-    )
-    .await
-    .check_problem(404, "video_not_found");
+    for id in [video, testkit::world::video_id(999)] {
+        let take = format!(r#"{{"videos":["{id}"]}}"#);
+        for route in ["videos", "videos/preview"] {
+            let path = format!("/api/v1/projects/{own}/{route}");
+            let refused = node.by("outsider", "POST", &path, &take).await;
+            refused.check_problem(404, "video_not_found");
+        }
+    }
 }
 
 #[tokio::test]
