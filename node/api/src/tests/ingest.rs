@@ -533,6 +533,15 @@ async fn the_videos_of_a_card_include_its_shots() {
         let page: Value = node.get(&route).await.json();
         assert_eq!(page["total"], total, "{filter}");
     }
+
+    // Rules match only probed videos, so `a.mov` doesn't count.
+    let shot = |all: &Catalog| all.sequences_from_card(id).next().unwrap().id;
+    node.play_shot(node.catalog.read(shot), |_| ()).await;
+    for (card, videos) in [("co*", 1), (id.to_string().as_str(), 1), ("other", 0)] {
+        let rule = json!({"name": card, "filter": {"card": card}, "past": true}).to_string();
+        let rule: Value = node.json(Method::POST, "/api/v1/rules", &rule).await.json();
+        assert_eq!(rule["videos"], videos, "{rule}");
+    }
 }
 
 #[tokio::test]

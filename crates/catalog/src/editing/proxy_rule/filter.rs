@@ -133,11 +133,12 @@ impl Catalog {
                 self.in_bins(&bins)
             }
             "card" => match value.parse::<CardId>() {
-                Ok(card) => with(&Facet::Card(card)),
-                Err(_) => named(&|facet| match facet {
-                    Facet::Card(card) => self.card(*card).map(|card| card.name.clone()),
-                    _ => None,
-                }),
+                Ok(card) => self.positions_on_card(card),
+                Err(_) => self
+                    .cards()
+                    .filter(|card| matches_glob(&card.name, value))
+                    .map(|card| self.positions_on_card(card.id))
+                    .union(),
             },
             "folder" => self.below_folder(value),
             "camera" => named(&|facet| match facet {
@@ -175,6 +176,17 @@ impl Catalog {
 }
 
 impl Catalog {
+    /// The files of a card, and its image sequences, which only its manifest lists.
+    fn positions_on_card(&self, card: CardId) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let shots = self.sequences_from_card(card);
+        let mut found = index.set_of(shots.map(|shot| (shot.created_at, shot.id)));
+        if let Some(files) = index.with(&Facet::Card(card)) {
+            found |= files;
+        }
+        found
+    }
+
     /// The videos whose originals are under a folder on external storage, such as `san/Day 4`.
     fn below_folder(&self, pattern: &str) -> RoaringBitmap {
         let videos = self.folders().flat_map(|storage| {
