@@ -22,6 +22,9 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if self.settings.sign_in != settings.sign_in {
+            if self.level.protects_by_default() {
+                self.revoke_refused_sessions();
+            }
             context.wake(Effect::AccessChanged);
         }
 

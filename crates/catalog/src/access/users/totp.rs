@@ -147,6 +147,18 @@ impl Catalog {
         session.is_sso || session.is_recovery || self.allows_password(user)
     }
 
+    /// Revokes the sessions that the sign-in policy refuses, so that a looser one can't revive them.
+    pub(crate) fn revoke_refused_sessions(&mut self) {
+        let refused: Vec<_> = self
+            .users()
+            .filter(|user| !self.allows_password(user))
+            .map(|user| user.id)
+            .collect();
+        for user in refused {
+            self.revoke_credentials(user, |session| !session.is_sso && !session.is_recovery);
+        }
+    }
+
     /// Refuses a new session that lacks the user's second factor or breaks the policy. The node
     /// checks this first, but its replica may be behind.
     pub(super) fn check_new_session(&self, session: &SignIn) -> Result<(), Rejection> {

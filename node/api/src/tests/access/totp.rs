@@ -332,6 +332,13 @@ async fn the_policy_also_applies_to_existing_sessions() {
         .await
         .check_problem(403, "passwords_disabled");
     assert_eq!(studio.reset_password().await.status, StatusCode::FORBIDDEN);
+
+    studio.set_policy(RequireTotp::None, false).await;
+    for revoked in [enrolled.token, secret("admin").to_string()] {
+        assert!(!studio.works(&revoked).await);
+    }
+    let again = studio.with_code(&enrolled.recovery_codes[0]).await;
+    assert_eq!(again.status, StatusCode::OK);
 }
 
 #[tokio::test]
