@@ -241,7 +241,7 @@ impl Import<'_> {
         }
 
         self.notes.insert(format!(
-            "the import restricts the project {name}, because the archive records it as restricted. Only its members can then see it, and its new uploads aren't backed up until it has its own storage policy; see `reelmesh storage policies create`. To give access, run `reelmesh projects member PROJECT USER manager` or `reelmesh projects unrestrict PROJECT` as its manager, or {LOCALLY}."
+            "the import restricts the project {name}, because the archive records it as restricted. Only its members can then see it, and only its own storage policies apply; check them with `reelmesh storage policies ls`. To give access, run `reelmesh projects member PROJECT USER manager` or `reelmesh projects unrestrict PROJECT` as its manager, or {LOCALLY}."
         ));
         Ok(())
     }
@@ -260,7 +260,7 @@ impl Import<'_> {
         });
         if catalog.read(|all| all.imports_as_restricted(part)) {
             self.notes.insert(format!(
-                "restricted projects that the catalogue has lost come back without members or storage policies, so their new uploads aren't backed up. Run `reelmesh projects ls`, `reelmesh projects member PROJECT USER manager` and `reelmesh storage policies create` {LOCALLY}."
+                "restricted projects that the catalogue has lost come back without their earlier members and storage policies. Run `reelmesh projects ls` and `reelmesh projects member PROJECT USER manager`, and check their backups with `reelmesh storage policies ls`, {LOCALLY}."
             ));
         } else if is_open && !self.hides_project(part) {
             self.notes.insert(format!(

@@ -4,6 +4,7 @@ mod missed_changes;
 
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::archive::import::{ImportFiles, Skip};
+use catalog::archive::policy::{Policy, PolicyCommand};
 use catalog::archive::{ArchiveCommand, Details, Mount, Tier};
 use catalog::deletion::{DeletionCommand, Resume};
 use catalog::library::trash::TrashCommand;
@@ -147,6 +148,27 @@ fn a_restricted_project_is_not_merged_with_another_of_its_name() {
         ("Spring (imported)", true)
     );
     assert_eq!(world.catalog.video(video_id(1)).unwrap().project, project());
+}
+
+#[test]
+fn a_project_that_an_import_restricts_keeps_its_backup_from_format_level_7() {
+    for (level, expected) in [(FormatLevel::FIFTH.next(), 0), (FormatLevel::NEWEST, 1)] {
+        let mut world = cluster_at(level);
+        let admin = commands::create_user(UserId::from_uuid(*video_id(78).as_uuid()), "ana", true);
+        apply(&mut world, Command::Users(admin));
+        let backup = PolicyCommand::Put(Box::new(Policy {
+            name: "Backup".to_owned(),
+            archive: "nas".to_owned(),
+            keep_local: true,
+            ..Default::default()
+        }));
+        apply(&mut world, Command::Policy(backup));
+
+        import(&mut world, &card());
+        let policies = world.catalog.active_storage_policies();
+        let own = policies.filter(|policy| policy.project == Some(project()));
+        assert_eq!(own.count(), expected);
+    }
 }
 
 #[test]

@@ -153,7 +153,7 @@ async fn the_importer_does_not_become_a_member_of_a_restricted_project() {
         }
 
         let result = Box::pin(import(&node, index(upload(2), true), false)).await;
-        check(&result, 0, "without members or storage policies");
+        check(&result, 0, "without their earlier members");
         assert_eq!(project_of(&node, upload(2)), Some(project()));
         let admin = admin_account(&node);
         let permissions = node.catalog.read(|all| all.permissions(&admin));
