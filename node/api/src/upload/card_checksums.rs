@@ -92,7 +92,7 @@ pub(super) async fn gaps(
 fn checksum_files(catalog: &Catalog, card: CardId) -> Vec<Source> {
     catalog
         .files_of_card(card)
-        .filter(|(path, file)| base(Path::new(path)).is_some() && !file.is_only_in_archives())
+        .filter(|(path, file)| base(Path::new(path)).is_some() && !file.is_cold())
         .filter_map(|(path, file)| Some((PathBuf::from(path), file.blob?, file.size_bytes)))
         .collect()
 }

@@ -531,6 +531,20 @@ async fn a_partly_archived_card_says_how_many_files_have_left_the_nodes() {
 }
 
 #[tokio::test]
+async fn a_checksum_file_is_still_read_from_an_online_archive() {
+    for is_cold in [false, true] {
+        let studio = Studio::new(is_cold).await;
+        let body =
+            json!({ "key": "A001/1", "name": "A001", "path": "day.mhl", "video": studio.video });
+        studio.node.succeed("manager", "POST", "/cards", body).await;
+        studio.archive_and_free().await;
+
+        let detail = studio.get("manager", "/cards").await["items"][0]["safety_detail"].to_string();
+        assert_eq!(detail.contains("cannot be used"), !is_cold, "{detail}");
+    }
+}
+
+#[tokio::test]
 async fn a_backup_is_pending_until_an_online_archive_has_the_copy() {
     for is_cold in [false, true] {
         let studio = Studio::new(is_cold).await;
