@@ -126,6 +126,17 @@ class UploadTest(unittest.TestCase):
                     self.assertEqual(client.upload(path, project=PROJECT, grade=grade).grade, corrected)
                     log.warning.assert_called_once()
 
+    def test_the_grade_beside_a_video_or_shot_is_applied(self) -> None:
+        grade = reelmesh.Grade(slope=(1.1, 1, 0.9), saturation=0.8)
+        sources = {"sh110.cdl": copy_of_shot("beside", "sh110_v002"), "beside.cc": copy_of_take("beside.mp4")}
+        for name, path in sources.items():
+            Path(name).write_text("<ColorCorrection")
+            with self.assertLogs("reelmesh", "WARNING"):
+                self.assertIsNone(client.upload(path, project=PROJECT).grade)
+            shutil.copy("grades/sh010.cdl", name)
+            self.assertIsNone(client.upload(path, project=PROJECT, detect="sequences,duplicates").grade)
+            self.assertEqual(client.upload(path, project=PROJECT).grade, grade)
+
     def test_lost_responses_create_nothing_twice(self) -> None:
         send, seen = requests.Session.send, set()
 

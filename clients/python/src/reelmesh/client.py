@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any, Literal, TypeVar, Union, overload
 from urllib.parse import quote
 
-from . import legacy, pull
+from . import grade_file, legacy, pull
 from .download import log_warnings, save
-from .errors import Error, IncompleteError, NotFoundError, UploadError
+from .errors import ApiError, Error, IncompleteError, NotFoundError, UploadError
 from .frames import Pattern, parse_frame_rate
 from .ingest import Ingest, open_shot, warn_if_unattached
 from .listing import Listing, folder_name
@@ -124,8 +124,9 @@ class Client:
         video_id = self._upload_file(path, self._project_id(project), fields or {}, into, detect, progress)
         if fields:
             self.set_fields(video_id, fields)
-        if cdl is not None:
-            self._add_grade(self.get_video(video_id), cdl)
+        sidecar = grade_file.of_video(path)
+        if cdl is not None or sidecar:
+            self._graded(video_id, cdl, sidecar, detect)
         return self.get_video(video_id)
 
     def upload_sequence(
@@ -183,7 +184,7 @@ class Client:
         exceeds_plan = len(listing.files) > PLANNED_FILES and detect is None and not into
         if exceeds_plan or legacy.is_needed(self._http, detect, into):
             opened = self._http.change("POST", "/sequences", body)
-            video = self._graded(opened["video"], cdl)
+            video = self._graded(opened["video"], cdl, grade_file.of_shot(shot), detect)
             is_later_task = frames is not None and not opened["is_new"]
             legacy.send_shot(self._http, shot, video, folder, progress, is_later_task=is_later_task)
             shot.check(expect, set(), partial=partial)
@@ -201,7 +202,7 @@ class Client:
             video_id = self._http.change("POST", "/sequences", {**body, **planned.identity()})["video"]
 
         # Set the grade first, so that the frames are rendered only once.
-        video = self._graded(video_id, cdl)
+        video = self._graded(video_id, cdl, grade_file.of_shot(shot), detect)
         plan = planner.prepare(video.project_id)
         ingest = Ingest(self._http, plan)
         for audio in plan.files:
@@ -656,10 +657,17 @@ class Client:
         if result and result.get("skipped"):
             raise NotFoundError("video_not_found", f"There is no video {_id(video)}.", 404)
 
-    def _graded(self, video_id: str, cdl: Grade | bytes | None) -> Video:
+    def _graded(self, video_id: str, cdl: Grade | bytes | None, sidecar: Path | None, detect: str | None) -> Video:
+        """Applies `cdl`, or else the sidecar file. A problem with that file doesn't fail the upload."""
         video = self.get_video(video_id)
+        detects_grades = not {"all", "grades"}.isdisjoint(map(str.strip, (detect or "all").split(",")))
         if cdl is not None:
             self._add_grade(video, cdl)
+        elif sidecar and detects_grades and video.status != "kept":
+            try:
+                self._add_grade(video, sidecar.read_bytes())
+            except (ApiError, OSError) as error:
+                log.warning("%s was not applied: %s", sidecar, error)
         return video
 
     def _add_grade(self, video: Video, cdl: Grade | bytes) -> None:
