@@ -35,8 +35,6 @@ pub struct VideoDescription<'a> {
     pub colour: Colour,
     /// The `avcC` record of H.264, the `hvcC` record of H.265, or the first frame's header of `DNx`.
     pub record: Option<&'a [u8]>,
-    /// For DNxHD and `DNxHR`, the compression id from the header of the first frame.
-    pub compression: u32,
 }
 
 /// The sample format of an audio track to describe.

@@ -250,7 +250,7 @@ impl Layout<'_> {
     fn header(&self, flags: u32, fields: &[u32], duration: u64) -> Body {
         // The times are never those of the job, so that the output is reproducible.
         let created = self.metadata.map_or(0, |metadata| metadata.created);
-        let is_long = needs_64_bits(duration) || created > u32::MAX.into();
+        let is_long = needs_64_bits(self.brand, duration) || created > u32::MAX.into();
 
         let mut body = Body::full(is_long.into(), flags);
         body.time(created, is_long).time(created, is_long);
@@ -335,7 +335,7 @@ impl Layout<'_> {
             0 => self.cut.duration,
             _ => cut.delay,
         };
-        track.extend(edits(delay, cut.shown, cut.media_time));
+        track.extend(edits(self.brand, delay, cut.shown, cut.media_time));
 
         let duration = cut
             .chunks
@@ -432,7 +432,7 @@ impl Layout<'_> {
         header.zeros(8).u16(0).u16(0).u16(0).u16(0);
         header.bytes(&UPRIGHT).u32(0).u32(0);
         let mut track = header.boxed(*b"tkhd");
-        track.extend(edits(0, self.cut.duration, 0));
+        track.extend(edits(self.brand, 0, self.cut.duration, 0));
 
         let ticks = start.frames.saturating_mul(u64::from(rate.den()));
         let mut mdia = self.media_header(rate.num(), ticks, UNDETERMINED);
@@ -534,17 +534,17 @@ fn mdat_header(bytes: u64) -> Vec<u8> {
     [&1_u32.to_be_bytes()[..], b"mdat", &size[..]].concat()
 }
 
-/// Whether a time needs version 1 of its box. `QuickTime` defines only version 0, whose times some
-/// readers take as signed.
-const fn needs_64_bits(ticks: u64) -> bool {
-    ticks >= 1 << 31
+/// Whether a time gets version 1 of its box, which MP4 defines. `QuickTime` defines only version 0,
+/// whose times some readers take as signed.
+fn needs_64_bits(brand: Brand, ticks: u64) -> bool {
+    brand == Brand::Mp4 || ticks >= 1 << 31
 }
 
 /// Builds an edit list that waits for `delay`, and then plays `shown` ticks from `media_time`.
-fn edits(delay: u64, shown: u64, media_time: u64) -> Vec<u8> {
+fn edits(brand: Brand, delay: u64, shown: u64, media_time: u64) -> Vec<u8> {
     const EMPTY: u64 = u64::MAX;
     const SPEED: u32 = 0x1_0000;
-    let is_long = [delay, shown, media_time].into_iter().any(needs_64_bits);
+    let is_long = needs_64_bits(brand, delay.max(shown).max(media_time));
     let mut entries = vec![(delay, EMPTY), (shown, media_time)];
     entries.retain(|(length, _)| *length > 0);
 
@@ -810,12 +810,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_edit_list_has_64_bits_only_if_it_needs_them() {
+    fn an_edit_list_in_mov_has_64_bits_only_if_it_needs_them() {
         let short = [0, 2, 5, u32::MAX, 0x1_0000, 20, 3, 0x1_0000].map(u32::to_be_bytes);
-        assert_eq!(&edits(5, 20, 3)[16..], short.as_flattened());
+        assert_eq!(&edits(Brand::Mov, 5, 20, 3)[16..], short.as_flattened());
 
         let long = [1 << 24, 1, 0, 1 << 31, 0, 3, 0x1_0000].map(u32::to_be_bytes);
-        assert_eq!(&edits(0, 1 << 31, 3)[16..], long.as_flattened());
+        assert_eq!(&edits(Brand::Mov, 0, 1 << 31, 3)[16..], long.as_flattened());
     }
 
     #[test]

@@ -6,6 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
+use container::mp4::fourcc::compression_id;
 use protocol::preset::EditCodec;
 
 /// The four-character code of each ProRes profile, its `variant` in GStreamer's caps, and its name.
@@ -48,9 +49,4 @@ pub(super) fn of_dnx(frame: &[u8]) -> Option<&'static str> {
         1274 => EditCodec::DnxhrLb.name(),
         _ => return None,
     })
-}
-
-/// The compression id at byte 40 of a frame header (SMPTE ST 2019-1).
-pub(crate) fn compression_id(frame: &[u8]) -> Option<u32> {
-    Some(u32::from_be_bytes(*frame.get(40..)?.first_chunk()?))
 }

@@ -125,7 +125,6 @@ fn indexes(task: &Plan, encoded: &VideoIndex, audio: &Audio) -> Result<Vec<Vec<u
             source: &source,
             colour: task.colour.tags,
             record: encoded.avcc.as_deref(),
-            compression: encoded.compression,
         };
         return Ok(vec![mov_tracks::index(Some(&video), &audio.described())]);
     }

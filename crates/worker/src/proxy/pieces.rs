@@ -57,6 +57,10 @@ pub(super) fn read_video(task: &Plan, pieces: &Pieces) -> Result<EncodedVideo, F
     let mut all = pieces.video::<VideoIndex>()?.into_iter();
     let first = all.next().ok_or_else(|| internal("there is no piece"))?;
     let mut joined = first.index;
+    // Workers of format level 6 don't keep the frame header that Avid's boxes are made from.
+    if joined.compression != 0 && joined.avcc.is_none() {
+        return Err(incompatible("their format"));
+    }
 
     for VideoPiece { offset, index } in all {
         if index.avcc != joined.avcc {

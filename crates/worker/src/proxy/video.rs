@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use crate::pipeline::Pipeline;
 use crate::proxy::pipeline::Plan;
 use colour::video::lut::Transform;
+use container::mp4::fourcc::{compression_id, dnx_header};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::SeamFrame;
@@ -28,7 +29,6 @@ use crate::ladder::decoding::{Access, Decoding, count_buffers};
 use crate::ladder::{is_sync_sample, pad};
 use crate::output::{Output, Stream};
 use crate::pipeline::{Running, internal, sample_time};
-use crate::probe::profile::compression_id;
 use crate::sequence::Precision;
 use crate::shared_decode::frames::FrameReceiver;
 use crate::verify::fingerprint::Fingerprint;
@@ -388,7 +388,7 @@ impl Received {
             self.caps = Some(caps);
             if codec.family() == "dnxhd" {
                 self.compression = compression_id(&data).ok_or_else(no_header)?;
-                self.dnx_header = container::mp4::fourcc::dnx_header(&data).map(<[u8]>::to_vec);
+                self.dnx_header = dnx_header(&data).map(<[u8]>::to_vec);
             }
         }
         let stream = self.stream.as_mut();

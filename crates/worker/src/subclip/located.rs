@@ -195,7 +195,6 @@ fn describe(
             b"AVdh" | b"AVdn" => Some(head),
             _ => record.as_deref(),
         },
-        compression: fourcc::compression_id(head).unwrap_or(0),
     };
     Some(mov_tracks::index(Some(&description), &[]))
 }

@@ -310,7 +310,6 @@ impl Remuxer {
                 source: &task.probe,
                 colour: video.colour,
                 record: Some(&record),
-                compression: 0,
             }),
             &[],
         );
