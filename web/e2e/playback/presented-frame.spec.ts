@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { openBrowser } from "../support/browser.mjs";
 import { findFirefox, openFirefox } from "../support/firefox.mjs";
-import { poll, test } from "../support/fixtures.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
 import { createLink } from "../support/guest.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
 
@@ -57,6 +57,12 @@ function install(shape) {
       const from = counter();
       document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight", bubbles: true }));
       return from;
+    },
+    /** Pauses, and returns the position on which the next key would act. */
+    pause: async () => {
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: " ", code: "Space", bubbles: true }));
+      await null;
+      return { isPaused: isPaused(), counter: counter() };
     },
     waitForImages: async (count) => {
       for (let left = count, last = painted(); left > 0;) {
@@ -124,6 +130,15 @@ async function checkMoves(page, rounds, screenshot) {
   }
 }
 
+/** A mark or a comment can follow a pause before the browser has reported it. */
+async function checkPauseIsImmediate(page) {
+  await perform(page, ["Home", "Space", 2]);
+  const { isPaused, counter } = await page.evaluate(() => globalThis.player.pause());
+
+  expect(isPaused).toBe(true);
+  await expectRestAt(page, counter, "after a pause");
+}
+
 /** Plays beyond both points of a subclip, while the page is too busy to pause in time. */
 async function checkSubclipLink(page, api, video) {
   const clip = await api.post(`/videos/${video.id}/clips`, { in_frame: 60, out_frame: 70 });
@@ -160,6 +175,7 @@ test("every player shows the timecode of the frame on screen", async ({ page, no
     await test.step(name, async () => {
       await openPlayer(page, new URL(await open(api, video), node.url).href, image);
       await checkMoves(page, 10);
+      if (image === "video") await checkPauseIsImmediate(page);
     });
   await test.step("a link to a subclip", () => checkSubclipLink(page, api, video));
 });

@@ -5,7 +5,7 @@ import { firstInteraction } from "../../lib/input/firstInteraction";
 import { useKeys } from "../../playback/player/hooks";
 import type { Action } from "../../playback/shortcuts/keys";
 import { framesPerSecond } from "../../playback/timecode";
-import { useShuttle } from "../../playback/player/useShuttle";
+import { pause as pauseElement, useShuttle } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import type { Cell } from "../cell";
 import { W } from "../i18n";
@@ -123,7 +123,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   };
   const pause = () => {
     shuttle.stop();
-    video.current?.pause();
+    pauseElement(video.current);
   };
   const toggle = () => {
     onMoved();

@@ -31,7 +31,7 @@ import { useAddress } from "../video-page/useAddress";
 import type { Editor } from "../video-page/useEditor";
 import type { StreamSource } from "../streaming/source";
 import { useHls } from "../streaming/useHls";
-import { play, useShuttle } from "./useShuttle";
+import { pause, play, useShuttle } from "./useShuttle";
 import { useTracks } from "../audio/useTracks";
 import { useVideoState } from "./useVideoState";
 import { typedNumber } from "../sequence/numbers";
@@ -137,7 +137,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   /** Pauses, and ends whatever else moves the picture. */
   const halt = () => {
     shuttle.stop();
-    video.current?.pause();
+    pause(video.current);
   };
   /** Pauses at a frame. */
   const show = (at: number) => {
@@ -168,7 +168,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     if (!element) return;
     const wasShuttling = shuttle.speed !== 0;
     shuttle.stop();
-    if (wasShuttling || !element.paused) element.pause();
+    if (wasShuttling || !element.paused) pause(element);
     else {
       if (element.ended) element.currentTime = 0;
       void play(element);
@@ -269,7 +269,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       case "export":
         return editor.exportButton.current?.click();
       case "timecode":
-        element.pause();
+        pause(element);
         return setTimecodeOpen(true);
       case "fullscreen":
         return fullscreen.toggle();

@@ -8,6 +8,17 @@ export async function play(element: HTMLVideoElement) {
   await element.play().catch(() => undefined);
 }
 
+/**
+ * Pauses on the presented frame. The browser's own event comes later, and more frames can appear before it, so the
+ * next key would act on an outdated position.
+ */
+export function pause(element: HTMLVideoElement | null) {
+  if (!element) return;
+  const wasPlaying = !element.paused;
+  element.pause();
+  if (wasPlaying) element.dispatchEvent(new Event("pause"));
+}
+
 /** With K held, a shorter press of J or L moves by exactly one frame, a longer one plays in slow motion. */
 export const TAP_MS = 220;
 
@@ -38,7 +49,7 @@ export function useShuttle(
         element.playbackRate = next.speed;
         void play(element);
       } else {
-        element.pause();
+        pause(element);
         if (next.speed === 0) element.playbackRate = element.defaultPlaybackRate;
       }
     },
