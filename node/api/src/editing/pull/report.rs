@@ -13,6 +13,7 @@ use api_types::editing::pull::{
 };
 use catalog::Catalog;
 use catalog::legacy::wording;
+use catalog::library::video::Video;
 use media::interchange::csv::quoted;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -150,7 +151,7 @@ impl Report {
             self.missing.insert(position, event.missing(*cause, reason));
             return;
         }
-        let lacking = lacking(event, &progress.gaps);
+        let lacking = lacking(event, &file.video, &progress.gaps);
         let status = if lacking.is_some() {
             "incomplete"
         } else {
@@ -289,9 +290,12 @@ fn file_body(
 }
 
 /// Why the file lacks frames that the event shows, if it does.
-fn lacking(event: &Event, gaps: &[u64]) -> Option<String> {
+fn lacking(event: &Event, video: &Video, gaps: &[u64]) -> Option<String> {
+    let outside = event
+        .missing_frames
+        .saturating_sub(held_after(event.frames, video));
     let is_shown = |frame: &&u64| (event.frames.start..event.frames.end).contains(*frame);
-    match (event.missing_frames, gaps.iter().filter(is_shown).count()) {
+    match (outside, gaps.iter().filter(is_shown).count()) {
         (0, 0) => None,
         (0, count) => Some(format!(
             "The image sequence has no file for {count} of the frames that the cut shows. Upload them, and repeat the pull."
@@ -300,6 +304,14 @@ fn lacking(event: &Event, gaps: &[u64]) -> Option<String> {
             "The video ends or starts within the event, so it lacks {count} of the frames that the cut shows. Check that it is the right video."
         )),
     }
+}
+
+/// How many frames after `frames` still show the last image of a shot on twos.
+fn held_after(frames: FrameRange, video: &Video) -> u64 {
+    let contents = video.sequence().and_then(|it| it.contents.as_ref());
+    contents
+        .filter(|it| frames.end >= it.numbers.frame_count())
+        .map_or(0, |it| u64::from(it.step).saturating_sub(1))
 }
 
 /// The frames before and after `frames` that the file has without a gap, up to `handles`.

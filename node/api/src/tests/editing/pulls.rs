@@ -828,6 +828,14 @@ async fn a_shot_on_twos_is_complete_with_the_frames_that_it_holds() {
         assert_eq!((pull.files[0].in_frame + 1001).to_string(), numbers[0]);
     }
 
+    // The last image is held for one more frame, which the video doesn't count.
+    for (missing_frames, is_complete) in [(1, true), (2, false)] {
+        let mut last = event("001", video, 80, 89);
+        last["missing_frames"] = missing_frames.into();
+        let pull = node.pull(&json!({"events": [last]})).await;
+        assert_eq!(pull.missing.is_empty(), is_complete);
+    }
+
     let events = [event("001", video, 10, 20)];
     for preset in [None, Some("prores-hq")] {
         let request = json!({"events": events, "handles": 5, "preset": preset});
