@@ -36,11 +36,12 @@ pub(crate) struct Args {
 enum TokenAction {
     /// List API tokens with their storage usage, pool tokens and unused join tokens.
     ///
-    /// With `--json`, pool tokens and join tokens have a `kind`, which API tokens lack.
-    #[command(after_help = examples!("tokens ls", "tokens ls --json"))]
+    /// Piped output and `--json` have only API tokens, unless you use `reelmesh tokens ls --all`.
+    #[command(after_help = examples!("tokens ls", "tokens ls --all --json"))]
     Ls {
-        /// Has no effect.
-        #[arg(long, hide = true)]
+        /// Also list pool tokens and join tokens in piped output and with `--json`, which otherwise
+        /// have only API tokens.
+        #[arg(long)]
         all: bool,
     },
     /// Create a join token for one new node with `--role`, a pool token with `--pool`, or an API
@@ -190,10 +191,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             Some(pool) => create_for_pool(shared, &client, &pool, args).await,
             None => create(shared, &client, args).await,
         },
-        TokenAction::Ls { .. } => {
+        TokenAction::Ls { all } => {
             list(shared, &client).await?;
-            let pools = pools::all(&client).await?;
-            list_others(shared, &pools, &join_tokens(&client).await?);
+            if all || (table::is_terminal() && !shared.json) {
+                let pools = pools::all(&client).await?;
+                list_others(shared, &pools, &join_tokens(&client).await?);
+            }
             Ok(())
         }
         TokenAction::Quota { name, quota } => {

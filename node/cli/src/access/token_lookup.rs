@@ -81,7 +81,7 @@ fn choose(
     if found.len() > 1 {
         let message = format!("{name:?} matches more than one token or pool");
         return Err(Error::new(Kind::Usage, message).hint(
-            "add --api for the API token, or use the pool token's ID from `reelmesh tokens ls`",
+            "add --api for the API token, or use the pool token's ID from `reelmesh tokens ls --all`",
         ));
     }
     Ok(found.pop().unwrap_or(Target::ApiToken))
