@@ -303,7 +303,8 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
         [read.primaries, stated.transfer, read.matrix]
     };
     let describe = |probe: &Probe| {
-        let [primaries, transfer, matrix] = tags(probe);
+        let stated = probe.video.colour;
+        let [primaries, transfer, matrix] = [stated.primaries, stated.transfer, stated.matrix];
         let gamma = probe.found.gamma.map(|gamma| f64::from(gamma) / 65536.0);
         let gamma = gamma.map_or_else(String::new, |gamma| format!(", gamma {gamma:.2}"));
         format!("{primaries}-{transfer}-{matrix}{gamma}")

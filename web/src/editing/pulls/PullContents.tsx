@@ -135,7 +135,7 @@ function Part<Item>({ title, items, limit, children }: PartProps<Item>) {
 function columnsFor(hasStarted: boolean): Column<PullFile>[] {
   const { file, frames, format, size, status } = PULL.columns;
   const columns: Column<PullFile>[] = [
-    { name: file, cell: (row) => <NameCell detail={rangeOf(row)}>{row.path}</NameCell> },
+    { name: file, cell: (row) => <NameCell detail={startOf(row)}>{row.path}</NameCell> },
     { name: frames, kind: "number", cell: framesOf },
     { name: format, cell: (row) => row.format?.description },
     { name: size, kind: "number", cell: ({ size_bytes }) => bytes(size_bytes) },
@@ -143,8 +143,8 @@ function columnsFor(hasStarted: boolean): Column<PullFile>[] {
   return hasStarted ? [...columns, { name: status, kind: "number", cell: statusChip }] : columns;
 }
 
-function rangeOf(file: PullFile) {
-  return file.in && file.status !== "failed" && `${file.in} – ${file.out}`;
+function startOf(file: PullFile) {
+  return file.in && file.status !== "failed" && PULL.startsAt(file.in);
 }
 
 function framesOf({ kind, status, in_frame, out_frame, has_whole_gops }: PullFile) {

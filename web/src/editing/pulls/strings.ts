@@ -26,6 +26,7 @@ export const PULL = texts("PULL", {
   warnings: (number: number) => count(number, "warning"),
   files: "Files",
   columns: { file: "File", frames: "Frames", format: "Format", size: "Size", status: "Status" },
+  startsAt: (timecode: string) => `Starts at ${timecode}`,
   allFrames: "All",
   aboutFrames: (frames: string) => `about ${frames}`,
   wholeGops:

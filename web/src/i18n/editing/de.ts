@@ -321,6 +321,7 @@ export default {
     files: "Dateien",
     columns: { file: "Datei", frames: "Frames", format: "Format", size: "Größe", status: "Status" },
     allFrames: "Alle",
+    startsAt: (timecode) => `Beginnt bei ${timecode}`,
     aboutFrames: (frames) => `ca. ${frames}`,
     wholeGops:
       "Long-GOP-Video wird von Keyframe zu Keyframe kopiert, daher kann eine Datei früher beginnen und später enden. Wählen Sie für einen exakten Bereich ein anderes Format.",

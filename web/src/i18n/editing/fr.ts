@@ -302,6 +302,7 @@ export default {
     files: "Fichiers",
     columns: { file: "Fichier", frames: "Images", format: "Format", size: "Taille", status: "État" },
     allFrames: "Toutes",
+    startsAt: (timecode) => `Commence à ${timecode}`,
     aboutFrames: (frames) => `env. ${frames}`,
     wholeGops:
       "La vidéo Long GOP est copiée d’une image clé à l’autre, donc un fichier peut commencer plus tôt et finir plus tard. Pour une plage exacte, choisissez un autre format.",
