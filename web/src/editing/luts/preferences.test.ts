@@ -2,11 +2,11 @@ import { expect, it } from "vitest";
 import { parseMemory, recall, remember, withChoice } from "./preferences";
 
 it("remembers a choice until everybody gets another look", () => {
-  const before = { look: "s-log3", chosen_for: null, grade: null };
+  const before = { look: "s-log3", chosen_for: null, grade: null, source_colour: null };
   remember("a", before, "off");
   expect(recall("a", before)).toBe("off");
   expect(recall("b", before)).toBeNull();
-  expect(recall("a", { look: "v-log", chosen_for: "camera", grade: null })).toBeNull();
+  expect(recall("a", { ...before, look: "v-log", chosen_for: "camera" })).toBeNull();
   expect(recall("a", null)).toBeNull();
   remember("a", before, null);
   expect(recall("a", before)).toBeNull();

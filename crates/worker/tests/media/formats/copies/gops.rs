@@ -176,7 +176,7 @@ fn avc_intra_needs_its_parameter_sets_only_in_the_first_frame() {
 #[test]
 fn parameter_sets_stay_in_the_samples_only_if_they_change() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let x265 = "-c:v libx265 -preset ultrafast -x265-params log-level=error:bframes=0:info=0:";
+    let x265 = "-c:v libx265 -preset ultrafast -x265-params frame-threads=1:log-level=error:bframes=0:info=0:";
     let codecs = [
         (
             "-c:v libx264 -bf 0 -x264-params ",
