@@ -61,7 +61,10 @@ function* differences(then, now, path = "") {
       const hasTooFewCopies = key === "safe_to_erase" && value && (now.is_single_copy || now.shortfall);
       // Up to 0.4.0, a card's size left out its frames.
       const lacksFrames = key === "size_bytes" && now.image_sequences > 0 && now.size_bytes > value;
-      if (!isText && !hasTooFewCopies && !lacksFrames) yield* differences(value, now[key], `${path}.${key}`);
+      // The tests set `archive_copies = 1`, which now accepts an original that is only in one archive.
+      const isInOneArchive = key === "is_single_copy" && value && (now.archive || /archive/i.test(now.detail));
+      if (isText || hasTooFewCopies || lacksFrames || isInOneArchive) continue;
+      yield* differences(value, now[key], `${path}.${key}`);
     }
   } else if (typeof then === "function") {
     if (!then(now)) yield `${path}: ${JSON.stringify(now)} is not accepted`;
