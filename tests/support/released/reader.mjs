@@ -38,9 +38,15 @@ const ITEM_PATHS = {
 /** Snapshots have URLs without their playback grants. */
 export const withoutGrants = (text) => text.replaceAll(/\/hls\/s\/[^/]+\//g, "/hls/");
 
-/** Corrects a released relink report: guessed colour tags differ, and different audio doesn't stop Resolve. */
-function corrected(then) {
+/** Corrects a value that a release recorded. */
+function corrected(then, now, path) {
+  // In a relink report, guessed colour tags differ.
   if (then.rule === "colour" && then.original === "0-0-0") return { rule: "colour", holds: false };
+  // Up to 0.4.0, a restore discarded the renders of string-outs.
+  if (then.status === "virtual" && now.status === "ready" && /stringout/.test(path)) {
+    return { ...then, status: "ready", progress_permille: 1000 };
+  }
+  // Different audio doesn't stop Resolve from linking a proxy.
   if (then.editor !== "DaVinci Resolve" || !then.blocked_by.includes("audio")) return then;
 
   const blocking = then.blocked_by.filter((rule) => rule !== "audio");
@@ -55,7 +61,7 @@ function* differences(then, now, path = "") {
     if (then.length !== entries.length) yield `${path}: ${then.length} entries were ${entries.length}`;
     for (const [at, entry] of then.entries()) yield* differences(entry, entries[at], `${path}[${at}]`);
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
-    for (const [key, value] of Object.entries(corrected(then))) {
+    for (const [key, value] of Object.entries(corrected(then, now, path))) {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       // Up to 0.4.0, a card with too few copies was safe to erase.
       const hasTooFewCopies = key === "safe_to_erase" && value && (now.is_single_copy || now.shortfall);
