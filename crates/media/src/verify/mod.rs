@@ -453,14 +453,15 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     outline(folder, &found.object)
 }
 
-/// Checks that the file consists of exactly the boxes `ftyp`, `moov` and `mdat`.
+/// Checks that the file consists of exactly the boxes `ftyp`, `moov` and `mdat`. A copy can also
+/// have the camera's XML in a `meta` box.
 fn outline(folder: &Path, found: &Object) -> Result<(), Error> {
     let path = folder.join(&found.name);
     let failed = |source| io_error(&path, source);
     let mut file = File::open(&path).map_err(failed)?;
     let mut kinds = Vec::new();
     let mut at = 0;
-    // A valid file has three boxes; the limit only bounds the loop.
+    // A valid file has at most four boxes; the limit only bounds the loop.
     while at < found.size_bytes && kinds.len() < 8 {
         let Some(header) = Header::read(&mut file, at, found.size_bytes).map_err(failed)? else {
             break;
@@ -471,7 +472,7 @@ fn outline(folder: &Path, found: &Object) -> Result<(), Error> {
     Error::unless_equal(
         "the list of boxes",
         &"ftyp moov mdat".to_owned(),
-        &kinds.join(" "),
+        &kinds.join(" ").replacen("moov meta", "moov", 1),
     )?;
     Error::unless_equal("the end of the last box", &found.size_bytes, &at)
 }
