@@ -10,12 +10,12 @@ mod describe;
 mod history;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use describe::describe;
 pub use describe::{message_of, remedy_for};
 use history::History;
+use parking_lot::Mutex;
 use protocol::cluster::node_status::{NodeProblem, ProblemKind};
 use tokio::time::Instant;
 use tracing::{info, warn};
@@ -63,7 +63,7 @@ pub fn report_local_error(name: &str, error: impl Into<anyhow::Error>) {
 
 fn record(name: &str, result: anyhow::Result<()>) {
     let now = Instant::now();
-    let mut tasks = lock(&TASKS);
+    let mut tasks = TASKS.lock();
     let history = tasks.entry(name.to_owned()).or_default();
     let was_failing = history.problem(now).is_some();
 
@@ -97,7 +97,7 @@ where
 /// It is shown at once, and until a later test passes.
 pub fn report_ability(kind: ProblemKind, name: &str, problem: Option<String>) {
     let key = (kind, name.to_owned());
-    let mut abilities = lock(&ABILITIES);
+    let mut abilities = ABILITIES.lock();
 
     match problem {
         Some(problem) if abilities.get(&key) == Some(&problem) => {}
@@ -118,7 +118,7 @@ pub fn report_ability(kind: ProblemKind, name: &str, problem: Option<String>) {
 /// Call it during an outage of the majority or the origin. Most tasks fail then, and the outage has
 /// an alert of its own.
 pub fn excuse_outage() {
-    lock(&TASKS).values_mut().for_each(History::excuse);
+    TASKS.lock().values_mut().for_each(History::excuse);
 }
 
 /// The current problems, with those of abilities first.
@@ -130,11 +130,12 @@ pub fn problems() -> Vec<NodeProblem> {
         text: text.to_owned(),
     };
 
-    let mut problems: Vec<NodeProblem> = lock(&ABILITIES)
+    let mut problems: Vec<NodeProblem> = ABILITIES
+        .lock()
         .iter()
         .map(|((kind, name), text)| problem(*kind, name, text))
         .collect();
-    for (name, history) in &*lock(&TASKS) {
+    for (name, history) in &*TASKS.lock() {
         let text = history.problem(now);
         problems.extend(text.map(|text| problem(ProblemKind::Task, name, text)));
     }
@@ -145,7 +146,8 @@ pub fn problems() -> Vec<NodeProblem> {
 pub fn tasks() -> Vec<Task> {
     let now = Instant::now();
 
-    lock(&TASKS)
+    TASKS
+        .lock()
         .iter()
         .map(|(name, history)| Task {
             name: name.clone(),
@@ -153,10 +155,6 @@ pub fn tasks() -> Vec<Task> {
             is_failing: history.problem(now).is_some(),
         })
         .collect()
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::crypto::{CryptoError, HmacKey};
 use quinn::{
@@ -124,7 +125,7 @@ impl Outgoing {
     /// # Errors
     /// No UDP socket can be opened.
     pub fn endpoint(&self, target: SocketAddr) -> Result<Option<Endpoint>, Error> {
-        let mut opened = self.opened.lock().expect("no holder panics");
+        let mut opened = self.opened.lock();
         let kind = (target.is_ipv4(), target.ip().is_loopback());
         if !opened.contains_key(&kind) && (target.is_ipv4() || has_ipv6()) {
             opened.insert(kind, bind_client(target, self.tls.clone())?);
@@ -134,7 +135,7 @@ impl Outgoing {
 
     /// Waits until all connections are closed, and have told their peers.
     pub async fn wait_idle(&self) {
-        let opened = self.opened.lock().expect("no holder panics").clone();
+        let opened = self.opened.lock().clone();
         futures::future::join_all(opened.values().map(Endpoint::wait_idle)).await;
     }
 }

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
+use parking_lot::Mutex;
 use protocol::legacy::refusal::Refusal;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, VarInt};
@@ -149,7 +150,7 @@ impl Pool {
     pub async fn connection(&self, address: &str, name: &str) -> Result<Connection, DialError> {
         let key = (address.to_owned(), name.to_owned());
         let dialling = {
-            let mut slots = self.inner.slots.lock().expect("never poisoned");
+            let mut slots = self.inner.slots.lock();
             match slots.get(&key) {
                 Some(Slot::Up(connection)) => match connection.close_reason() {
                     None => return Ok(connection.clone()),
@@ -160,7 +161,7 @@ impl Pool {
             }
         };
         let dialled = dialling.await;
-        let mut slots = self.inner.slots.lock().expect("never poisoned");
+        let mut slots = self.inner.slots.lock();
         match &dialled {
             Ok(connection) => {
                 slots.insert(key, Slot::Up(connection.clone()));

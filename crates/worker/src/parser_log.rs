@@ -6,11 +6,9 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io;
-use std::sync::Mutex;
 
 use container::Error;
-
-use crate::audio::lock;
+use parking_lot::Mutex;
 
 /// The fallbacks that several parsers share.
 pub(crate) const VIDEO_FROM_START: &str = "Reading the video from its start with GStreamer";
@@ -49,7 +47,7 @@ impl<T> OrFallBack<T> for Result<T, Error> {
 pub(crate) fn fell_back(fallback: &str, reason: &dyn Display) {
     let line = format!("{fallback}: {reason}.");
 
-    let mut written = lock(&WRITTEN);
+    let mut written = WRITTEN.lock();
     if written.len() < LINES_MAX && !written.contains(&line) {
         crate::log(&line);
         written.insert(line);
@@ -64,5 +62,5 @@ pub(crate) fn skipped(error: Error) {
 
 /// Starts a new task, whose log must be complete by itself.
 pub(crate) fn reset() {
-    lock(&WRITTEN).clear();
+    WRITTEN.lock().clear();
 }

@@ -1,8 +1,8 @@
 //! Builds and runs GStreamer pipelines, and links the selected tracks of their demuxers.
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use colour::video::full_range::{convert_plane, convert_widened_plane};
 use container::mp4::demux_patch::{self, Patch};
@@ -11,9 +11,10 @@ use container::mp4::layout::Layout;
 use container::mp4::moov::Moov;
 use container::mp4::movie::Movie;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 
-use super::audio::{bluray_pcm, lock};
+use super::audio::bluray_pcm;
 use super::codec::VideoCodec;
 use super::input::fed;
 use crate::input::audio_reader::PacketFeed;
@@ -166,13 +167,13 @@ pub(super) struct FailureSlot(Arc<Mutex<Option<Failure>>>);
 impl FailureSlot {
     /// Keeps the first failure, and returns the error for the callback.
     pub(super) fn set(&self, failure: Failure) -> gst::FlowError {
-        let mut failure_slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failure_slot = self.0.lock();
         failure_slot.get_or_insert(failure);
         gst::FlowError::Error
     }
 
     fn take(&self) -> Option<Failure> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 }
 
@@ -225,7 +226,7 @@ impl Running {
     pub(super) fn with_feed(description: &Pipeline, feed: SampleFeed) -> Result<Self, Failure> {
         let mut running = Self::build(&fed(description))?;
         running.decoder_check = Some(feed.check_frames(&running)?);
-        *lock(&running.feed) = Some(Feed::Samples(feed));
+        *running.feed.lock() = Some(Feed::Samples(feed));
         Ok(running)
     }
 
@@ -233,7 +234,7 @@ impl Running {
     pub(super) fn with_pcm_feed(description: &Pipeline, feed: PcmFeed) -> Result<Self, Failure> {
         let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
         let running = Self::with_sources(description, &sources)?;
-        *lock(&running.feed) = Some(Feed::Pcm(feed));
+        *running.feed.lock() = Some(Feed::Pcm(feed));
         Ok(running)
     }
 
@@ -244,7 +245,7 @@ impl Running {
     ) -> Result<Self, Failure> {
         let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
         let running = Self::with_sources(description, &sources)?;
-        *lock(&running.feed) = Some(Feed::Packets(feed));
+        *running.feed.lock() = Some(Feed::Packets(feed));
         Ok(running)
     }
 
@@ -254,7 +255,7 @@ impl Running {
         frames: FrameReceiver,
     ) -> Result<Self, Failure> {
         let running = Self::build(description)?;
-        *lock(&running.feed) = Some(Feed::Frames(frames));
+        *running.feed.lock() = Some(Feed::Frames(frames));
         Ok(running)
     }
 
@@ -334,17 +335,17 @@ impl Running {
         }
         demux.connect_pad_added(move |_, pad| {
             matroska_time::correct(pad);
-            lock(&adder.exposed).push(pad.clone());
+            adder.exposed.lock().push(pad.clone());
             if at_once {
                 adder.link(pad);
             }
         });
         demux.connect_no_more_pads(move |_| {
             if !at_once {
-                let mut pads = std::mem::take(&mut *lock(&linker.exposed));
+                let mut pads = std::mem::take(&mut *linker.exposed.lock());
                 pads.sort_by_key(track_number);
                 for pad in pads {
-                    lock(&linker.exposed).push(pad.clone());
+                    linker.exposed.lock().push(pad.clone());
                     linker.link(&pad);
                 }
             }
@@ -408,7 +409,7 @@ impl Running {
             self.drain_bus()?;
             return Err(internal(&error.to_string()));
         }
-        match lock(&self.feed).take() {
+        match self.feed.lock().take() {
             Some(Feed::Samples(feed)) => feed.start(self),
             Some(Feed::Pcm(feed)) => feed.start(self.failure_slot()),
             Some(Feed::Packets(feed)) => feed.start(self.failure_slot()),
@@ -602,7 +603,7 @@ impl Linker {
                 if !is_audio(pad) {
                     return None;
                 }
-                let exposed = lock(&self.exposed);
+                let exposed = self.exposed.lock();
                 let position = exposed
                     .iter()
                     .filter(|pad| is_audio(pad))

@@ -277,7 +277,7 @@ pub struct Transient {
     pub(super) mp4_layouts: Arc<mp4::Layouts>,
     pub(super) speech_downloads: Arc<crate::transcript::model_download::Downloads>,
     pub(super) verifications: Arc<crate::storage::verify::Runs>,
-    pub(super) alerts: Arc<std::sync::Mutex<Monitor>>,
+    pub(super) alerts: Arc<parking_lot::Mutex<Monitor>>,
     pub(super) outlook: Arc<crate::render::estimate::Cache>,
     pub(super) load_history: Arc<crate::cluster::load::History>,
 }

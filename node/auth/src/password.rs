@@ -2,13 +2,14 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError, mpsc};
+use std::sync::{Arc, LazyLock, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use argon2::{Algorithm, Argon2, Params, Version};
 use catalog::access::users::Totp;
+use parking_lot::Mutex;
 use protocol::cluster::node_status::{StatusReport, WrongPasswords};
 use protocol::id::{NodeId, UserId};
 use protocol::name::folded;
@@ -92,13 +93,13 @@ impl Passwords {
 
     /// This node's highest failure counts, to report to the other nodes.
     pub fn wrong(&self) -> Vec<WrongPasswords> {
-        let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        let wrong = self.wrong.lock();
         let recent = wrong
             .iter()
             .filter(|(_, (_, at))| at.elapsed() < FORGOTTEN_AFTER);
         let counts = recent.map(|(&of, &(count, _))| WrongPasswords { of, count });
         let mut counts: Vec<_> = counts.collect();
-        let codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
+        let codes = self.codes.lock();
         counts.extend(codes.report(Instant::now()));
         counts.sort_by_key(|one| Reverse(one.count));
         counts.truncate(REPORTED_MAX);
@@ -124,7 +125,7 @@ impl Passwords {
         let key = hashed(&user.to_string(), &state);
 
         let elsewhere = self.counted_elsewhere(key);
-        let mut codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut codes = self.codes.lock();
         codes.count(user, key, elsewhere, Instant::now())
     }
 
@@ -161,10 +162,7 @@ impl Passwords {
         let attempt = move || {
             passwords.count_attempt(key, Instant::now())?;
             let is_correct = verify(&password, stored.as_deref());
-            let mut wrong = passwords
-                .wrong
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
+            let mut wrong = passwords.wrong.lock();
             if is_correct {
                 wrong.remove(&key);
             } else if let Some((_, at)) = wrong.get_mut(&key) {
@@ -178,7 +176,7 @@ impl Passwords {
     /// Checks the limit and counts an attempt as failed, in one atomic step.
     fn count_attempt(&self, key: u64, now: Instant) -> Result<(), Error> {
         let elsewhere = self.counted_elsewhere(key);
-        let mut wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut wrong = self.wrong.lock();
         Self::backoff(&wrong, key, elsewhere, now)?;
         wrong.retain(|_, (_, at)| now.duration_since(*at) < FORGOTTEN_AFTER);
         if wrong.len() >= COUNTS_MAX && !wrong.contains_key(&key) {
@@ -195,7 +193,7 @@ impl Passwords {
 
     fn check_wait(&self, key: u64, now: Instant) -> Result<(), Error> {
         let elsewhere = self.counted_elsewhere(key);
-        let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        let wrong = self.wrong.lock();
         Self::backoff(&wrong, key, elsewhere, now)
     }
 
@@ -244,7 +242,7 @@ static THREADS: LazyLock<mpsc::Sender<Task>> = LazyLock::new(|| {
     for _ in 0..AT_ONCE {
         let tasks = Arc::clone(&tasks);
         std::thread::spawn(move || {
-            let next = || tasks.lock().unwrap_or_else(PoisonError::into_inner).recv();
+            let next = || tasks.lock().recv();
             while let Ok(task) = next() {
                 task();
             }
@@ -326,7 +324,7 @@ mod tests {
         let now = Instant::now();
         let key = |address: &str| hashed("ana", address);
         let wait = |count, after_s| {
-            let mut wrong = passwords.wrong.lock().unwrap();
+            let mut wrong = passwords.wrong.lock();
             wrong.insert(key("10.0.0.1"), (count, now));
             drop(wrong);
             passwords.check_wait(key("10.0.0.1"), now + Duration::from_secs(after_s))
@@ -381,7 +379,7 @@ mod tests {
         // With a count this high, the backoff outlasts the test even on a slow machine.
         let long_ago = Instant::now().checked_sub(WAIT_MAX).unwrap();
         let key = hashed("ana", "::1");
-        passwords.wrong.lock().unwrap().insert(key, (40, long_ago));
+        passwords.wrong.lock().insert(key, (40, long_ago));
         let attempts = (0..20).map(|_| passwords.verify("ana", "::1", "wrong".to_owned(), None));
         let results = futures::future::join_all(attempts).await;
         assert_eq!(results.iter().filter(|result| result.is_ok()).count(), 1);

@@ -4,11 +4,12 @@
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use node_base::authority::provider;
 use node_base::config::Node;
+use parking_lot::RwLock;
 use protocol::time::Timestamp;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::{self, PemObject as _};
@@ -181,12 +182,12 @@ impl Inner {
     }
 
     fn current(&self) -> Option<Arc<CertifiedKey>> {
-        let current = self.current.read().unwrap_or_else(PoisonError::into_inner);
+        let current = self.current.read();
         current.clone()
     }
 
     fn set(&self, key: CertifiedKey) {
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(key));
+        *self.current.write() = Some(Arc::new(key));
     }
 }
 

@@ -11,8 +11,8 @@ use std::os::unix::fs::{
 };
 use std::os::unix::net::UnixStream as StdStream;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use rustix::process::geteuid;
 use tokio::net::{UnixListener, UnixStream};
 use tracing::debug;
@@ -161,7 +161,7 @@ pub fn own(folder: &Path) -> io::Result<()> {
 pub fn find(addresses: &[SocketAddr]) -> Option<PathBuf> {
     static LAST_FOUND: Mutex<Option<Listener>> = Mutex::new(None);
 
-    let mut last_found = LAST_FOUND.lock().expect("no holder panics");
+    let mut last_found = LAST_FOUND.lock();
     find_in(addresses, folders, &mut last_found)
 }
 

@@ -3,10 +3,11 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use serde_json::{Value, json};
 
@@ -108,7 +109,7 @@ impl Bars {
     /// Call this after each poll of `subject`. It prints the node's `reasons` once `progress` hasn't
     /// changed for ten seconds, and again when they change.
     pub fn waiting(&self, subject: &str, progress: impl Into<u64>, reasons: &[String]) {
-        let mut stall = self.stall.lock().expect("no holder panics");
+        let mut stall = self.stall.lock();
         let line = stall.observe(subject, progress.into(), reasons, self.began.elapsed());
 
         if let Some(line) = line {
@@ -249,7 +250,7 @@ impl Progress {
     }
 
     fn update_state(&self, change: impl FnOnce(&mut State)) {
-        let mut state = self.state.lock().expect("no holder panics");
+        let mut state = self.state.lock();
         change(&mut state);
         let mut message = String::new();
         if !state.node.is_empty() {
@@ -272,7 +273,7 @@ impl Progress {
     /// Adds bytes that are durable on the node, and returns their total.
     pub(crate) fn advance(&self, bytes: u64) -> u64 {
         self.bar.inc(bytes);
-        let mut state = self.state.lock().expect("no holder panics");
+        let mut state = self.state.lock();
         // The rate is estimated at a tick, so it lags behind the position.
         if !state.has_rate && self.bar.per_sec() >= 1.0 {
             state.has_rate = true;
@@ -314,7 +315,7 @@ impl Progress {
     /// Prints a JSON line, if the output is JSON.
     pub(crate) fn event(&self, event: &str, fields: Value) {
         if self.is_json
-            && let Some(fields) = self.events().add(event, fields)
+            && let Some(fields) = self.events.lock().add(event, fields)
         {
             self.bars.file_event(&self.path, event, fields);
         }
@@ -322,19 +323,15 @@ impl Progress {
 
     /// Sets the video that the events of the file's upload name, until [`Self::end_upload`].
     pub(crate) fn begin_upload(&self, expected: ExpectedVideo) {
-        *self.events() = UploadEvents::new(expected);
+        *self.events.lock() = UploadEvents::new(expected);
     }
 
     /// Prints the events that were held back. `video` is `None` if the upload has failed.
     pub(crate) fn end_upload(&self, video: Option<VideoId>) {
-        let held = std::mem::take(&mut *self.events()).finish(video);
+        let held = std::mem::take(&mut *self.events.lock()).finish(video);
         for (event, fields) in held {
             self.bars.file_event(&self.path, &event, fields);
         }
-    }
-
-    fn events(&self) -> MutexGuard<'_, UploadEvents> {
-        self.events.lock().expect("no holder panics")
     }
 
     /// Like [`Self::event`], for frequent events: prints at most one line per [`LINE_EVERY`].
@@ -344,7 +341,7 @@ impl Progress {
         }
         let now = Instant::now();
         {
-            let mut last = self.last_line.lock().expect("no holder panics");
+            let mut last = self.last_line.lock();
             if last.is_some_and(|last| now.duration_since(last) < LINE_EVERY) {
                 return;
             }

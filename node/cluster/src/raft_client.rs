@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft::{CallError, Network, Peer};
 use futures::future::{BoxFuture, Either, select};
 use node_base::authority::Identity;
+use parking_lot::Mutex;
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
 use protocol::cluster::raft::{Answer, MESSAGE_MAX, Request};
 use protocol::id::{ClusterId, NodeId};
@@ -67,13 +68,13 @@ impl Client {
     /// otherwise never elect one. A wrong address is harmless, because the certificate names the
     /// node.
     pub fn set_configured_addresses(&self, addresses: BTreeMap<NodeId, String>) {
-        *self.configured.lock().expect("never poisoned") = addresses;
+        *self.configured.lock() = addresses;
     }
 
     /// Dials both addresses at once, because a vote times out before a dial to a silent address.
     async fn connect(&self, peer: &Peer, name: &str) -> Result<Connection, DialError> {
         let configured = {
-            let addresses = self.configured.lock().expect("never poisoned");
+            let addresses = self.configured.lock();
             let address = addresses.get(&peer.node);
             address.filter(|address| **address != peer.address).cloned()
         };

@@ -4,7 +4,7 @@
 //! objects.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -16,6 +16,7 @@ use object_store::{
     CopyOptions, Error, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta,
     ObjectStore, ObjectStoreExt, PutMultipartOptions, PutOptions, PutPayload, PutResult, Result,
 };
+use parking_lot::Mutex;
 
 use media::hls::names::Kind;
 
@@ -54,7 +55,7 @@ pub(super) struct Faulty {
 impl Faulty {
     /// Makes call number `at` and all later ones fail.
     pub(super) fn fail_at(&self, at: usize, fault: Fault) {
-        let mut state = self.state.lock().unwrap();
+        let mut state = self.state.lock();
         state.calls = 0;
         state.fails_at = Some((at, fault));
     }
@@ -64,20 +65,20 @@ impl Faulty {
     }
 
     pub(super) fn delay(&self, part_of_key: &str, delay: Duration) {
-        self.state.lock().unwrap().delayed = Some((part_of_key.to_owned(), delay));
+        self.state.lock().delayed = Some((part_of_key.to_owned(), delay));
     }
 
     pub(super) fn silence(&self) {
-        self.state.lock().unwrap().is_silent = true;
+        self.state.lock().is_silent = true;
     }
 
     pub(super) fn limit_size(&self, size_bytes: Option<usize>) {
-        self.state.lock().unwrap().size_limit = size_bytes;
+        self.state.lock().size_limit = size_bytes;
     }
 
     /// Stops injecting failures. Returns whether any call failed.
     pub(super) fn heal(&self) -> bool {
-        let mut state = self.state.lock().unwrap();
+        let mut state = self.state.lock();
         let failed = matches!(state.fails_at, Some((at, _)) if state.calls > at);
         state.fails_at = None;
         failed
@@ -85,12 +86,12 @@ impl Faulty {
 
     /// One message for each time that a playlist referred to a missing object.
     pub(super) fn broken(&self) -> Vec<String> {
-        self.state.lock().unwrap().broken.clone()
+        self.state.lock().broken.clone()
     }
 
     /// Counts a call and returns the failure to inject, if any.
     fn call(&self) -> Option<Fault> {
-        let mut state = self.state.lock().unwrap();
+        let mut state = self.state.lock();
         let number = state.calls;
         state.calls += 1;
         match state.fails_at {
@@ -116,7 +117,7 @@ impl Faulty {
                 let folder = key.rsplit_once('/').unwrap().0;
                 let target = format!("{folder}/{name}");
                 if !there.contains(&target) {
-                    let mut state = self.state.lock().unwrap();
+                    let mut state = self.state.lock();
                     state
                         .broken
                         .push(format!("after {after}, {key} names {name}"));
@@ -164,7 +165,7 @@ impl ObjectStore for Faulty {
         opts: PutOptions,
     ) -> Result<PutResult> {
         let (delayed, size_limit) = {
-            let state = self.state.lock().unwrap();
+            let state = self.state.lock();
             (state.delayed.clone(), state.size_limit)
         };
         if let Some((part, delay)) = delayed
@@ -204,7 +205,7 @@ impl ObjectStore for Faulty {
     }
 
     async fn get_opts(&self, location: &Path, options: GetOptions) -> Result<GetResult> {
-        if self.state.lock().unwrap().is_silent {
+        if self.state.lock().is_silent {
             std::future::pending::<()>().await;
         }
         if self.call().is_some() {

@@ -130,14 +130,14 @@ async fn recognised_speech_is_published_without_playlists() {
 async fn published_files_are_added_to_the_viewer_cache() {
     let setup = setup().await;
     let mut service = setup.service();
-    let kept: std::sync::Arc<std::sync::Mutex<Vec<String>>> = std::sync::Arc::default();
+    let kept: std::sync::Arc<parking_lot::Mutex<Vec<String>>> = std::sync::Arc::default();
     let heard = std::sync::Arc::clone(&kept);
     service.context.options.keep = OnWritten::new(move |key, bytes| {
         assert!(!bytes.is_empty());
-        heard.lock().unwrap().push(key.to_owned());
+        heard.lock().push(key.to_owned());
     });
     service.reconcile().await;
-    let kept = kept.lock().unwrap();
+    let kept = kept.lock();
     let base = names::folder(setup.video, setup.generation);
     let first = format!("{base}/1080p/000000-");
     assert!(kept.iter().any(|key| key.starts_with(&first)));

@@ -1,8 +1,9 @@
 //! Gives each attempt on this node its budget, and keeps account of the memory of their threads.
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use catalog::render::budget::{Budget, Footprint, Machine, Share};
+use parking_lot::{Mutex, MutexGuard};
 
 /// Shared by all services that run workers. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -43,7 +44,7 @@ impl Allocator {
     }
 
     fn spare_bytes(&self) -> MutexGuard<'_, u64> {
-        self.spare_bytes.lock().expect("no holder panics")
+        self.spare_bytes.lock()
     }
 }
 

@@ -5,12 +5,13 @@
 //! workers can't be dialled, so they send their logs to a voter or learner.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use coordinator::raft;
 use futures::future::{BoxFuture, join_all};
 use node_base::runtime::now;
+use parking_lot::Mutex;
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::LogQuery;
 use protocol::id::{ClusterId, JobId, NodeId};
@@ -62,20 +63,20 @@ impl Logs {
 
     /// Empties the log of `job` for a new attempt.
     pub(crate) fn clear(&self, job: JobId) {
-        let mut kept = self.kept.lock().expect("no holder panics");
+        let mut kept = self.kept.lock();
         if let Some(lines) = kept.jobs.get_mut(&job) {
             lines.clear();
         }
     }
 
     pub(crate) fn remove(&self, job: JobId) {
-        let mut kept = self.kept.lock().expect("no holder panics");
+        let mut kept = self.kept.lock();
         kept.jobs.remove(&job);
         kept.order.retain(|other| *other != job);
     }
 
     fn log_line_at(&self, job: JobId, text: &str, at: Timestamp) {
-        let mut kept = self.kept.lock().expect("no holder panics");
+        let mut kept = self.kept.lock();
         let kept = &mut *kept;
         if !kept.jobs.contains_key(&job) {
             kept.order.push_back(job);
@@ -99,7 +100,7 @@ impl Logs {
 
     /// The log of `job`, oldest line first.
     pub fn lines(&self, job: JobId) -> Vec<LogLine> {
-        let kept = self.kept.lock().expect("no holder panics");
+        let kept = self.kept.lock();
         let lines = kept.jobs.get(&job);
         lines.map_or_else(Vec::new, |lines| lines.iter().cloned().collect())
     }
@@ -111,7 +112,7 @@ impl Logs {
         for line in &mut lines {
             line.text = printable(&line.text);
         }
-        let mut kept = self.kept.lock().expect("no holder panics");
+        let mut kept = self.kept.lock();
         let received = &mut kept.received;
         let index = received.iter().position(|(key, _)| *key == (job, worker));
         if let Some((_, known)) = index.and_then(|index| received.remove(index))
@@ -129,7 +130,7 @@ impl Logs {
         let Some(worker) = query.worker else {
             return self.lines(query.job);
         };
-        let kept = self.kept.lock().expect("no holder panics");
+        let kept = self.kept.lock();
         let found = kept
             .received
             .iter()

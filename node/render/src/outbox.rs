@@ -7,11 +7,12 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use catalog::command::UnitTotals;
 use durable::sync;
 use media::verify;
+use parking_lot::Mutex;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -133,7 +134,7 @@ impl Outbox {
         let (shelf, to) = (self.generation(generation), self.unit(generation, unit));
         let old = folder.with_extension("old");
         remove(&old)?;
-        let moving = self.moving.lock().expect("no holder panics");
+        let moving = self.moving.lock();
         if !shelf.exists() {
             fs::create_dir_all(&shelf)?;
             sync_folder(&self.finished)?;

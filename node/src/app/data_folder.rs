@@ -4,10 +4,11 @@ use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
+use parking_lot::Mutex;
 use protocol::format_level::FormatLevel;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -104,7 +105,7 @@ impl DataFolder {
     /// Durably records that the folder may contain data of format level `level` from now on. Does
     /// blocking disk I/O.
     pub(crate) fn support(&self, level: FormatLevel) -> io::Result<()> {
-        let mut locks = self.locks.lock().expect("never poisoned");
+        let mut locks = self.locks.lock();
         if self.level()? < level {
             write(&self.path, level)?;
         }

@@ -197,7 +197,8 @@ impl<E: Into<anyhow::Error>> ServiceResult for Result<(), E> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, Mutex};
+    use parking_lot::Mutex;
+    use std::sync::Arc;
 
     use super::*;
 
@@ -209,11 +210,11 @@ mod tests {
             let order = Arc::clone(&order);
             parts.add(name, |token| async move {
                 token.cancelled().await;
-                order.lock().unwrap().push(name);
+                order.lock().push(name);
             });
         }
         parts.run(async {}, || false).await.unwrap();
-        assert_eq!(*order.lock().unwrap(), ["http", "ingest", "store"]);
+        assert_eq!(*order.lock(), ["http", "ingest", "store"]);
     }
 
     #[tokio::test(start_paused = true)]

@@ -6,10 +6,11 @@
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak, mpsc};
+use std::sync::{Arc, OnceLock, Weak, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, oneshot};
 use tracing::warn;
 
@@ -111,7 +112,7 @@ impl Mount {
 
     /// Whether the file system has stopped responding. Does not block.
     pub fn is_hung(&self) -> bool {
-        let since = *lock(&self.inner.probing_since);
+        let since = *self.inner.probing_since.lock();
         since.is_some_and(|since| since.elapsed() >= self.time_limit(HUNG_AFTER))
     }
 
@@ -201,7 +202,7 @@ impl Mount {
     /// Queues a job that holds a permit, and starts a thread if all others are busy.
     fn submit(&self, job: Job) -> io::Result<()> {
         let inner = &self.inner;
-        let mut threads = lock(&inner.threads);
+        let mut threads = inner.threads.lock();
         while *threads < THREADS - inner.permits.available_permits() {
             let queue = Arc::clone(&inner.queue);
             let thread = thread::Builder::new().name("mount-io".to_owned());
@@ -222,7 +223,7 @@ impl Mount {
     #[cfg(test)]
     pub(crate) fn set_hung(&self, is_hung: bool) {
         let since = Instant::now().checked_sub(HUNG_AFTER);
-        *lock(&self.inner.probing_since) = since.filter(|_| is_hung);
+        *self.inner.probing_since.lock() = since.filter(|_| is_hung);
     }
 }
 
@@ -256,7 +257,7 @@ impl<T: Send + 'static> Drop for Guarded<T> {
 
 fn run_jobs(queue: &Mutex<mpsc::Receiver<Job>>) {
     loop {
-        let Ok(job) = lock(queue).recv() else {
+        let Ok(job) = queue.lock().recv() else {
             return;
         };
         job();
@@ -265,23 +266,19 @@ fn run_jobs(queue: &Mutex<mpsc::Receiver<Job>>) {
 
 fn probe_until_dropped(mount: &Weak<Inner>) {
     while let Some(inner) = mount.upgrade() {
-        *lock(&inner.probing_since) = Some(Instant::now());
+        *inner.probing_since.lock() = Some(Instant::now());
         // Unlike `stat`, `statvfs` is never answered from the client's cache. An error is a
         // response too.
         let _ = rustix::fs::statvfs(&inner.path);
-        *lock(&inner.probing_since) = None;
+        *inner.probing_since.lock() = None;
         drop(inner);
         thread::sleep(PROBE_EVERY);
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 #[cfg(test)]
 mod tests {
-    use std::sync::RwLock;
+    use parking_lot::RwLock;
 
     use super::*;
 
@@ -294,7 +291,7 @@ mod tests {
         let blocked = Arc::new(Mutex::new(blocked));
         let calls = (0..THREADS * 3).map(|_| {
             let blocked = Arc::clone(&blocked);
-            mount.run(TIMEOUT, move || lock(&blocked).recv().is_ok())
+            mount.run(TIMEOUT, move || blocked.lock().recv().is_ok())
         });
         let hang = async {
             tokio::task::yield_now().await;
@@ -305,7 +302,7 @@ mod tests {
             let error = result.unwrap_err();
             assert_eq!(error.to_string(), "/mnt/nas is not responding");
         }
-        assert!(*lock(&mount.inner.threads) <= THREADS);
+        assert!(*mount.inner.threads.lock() <= THREADS);
 
         let refused = futures::poll!(Box::pin(mount.run(TIMEOUT, || ())));
         assert!(matches!(refused, std::task::Poll::Ready(Err(_))));
@@ -348,13 +345,13 @@ mod tests {
             for (is_hung, count) in [(false, 1), (true, 2), (false, 1)] {
                 mount.set_hung(is_hung);
                 tokio::time::sleep(Duration::from_secs(1)).await;
-                assert_eq!(warnings.read().unwrap().len(), count);
+                assert_eq!(warnings.read().len(), count);
             }
         };
         tokio::select! {
-            () = mount.warn_while_hung(|change| change(&mut warnings.write().unwrap())) => {}
+            () = mount.warn_while_hung(|change| change(&mut warnings.write())) => {}
             () = script => {}
         }
-        assert_eq!(*warnings.read().unwrap(), ["Another warning."]);
+        assert_eq!(*warnings.read(), ["Another warning."]);
     }
 }

@@ -3,7 +3,6 @@
 //! Labels must have low cardinality, so an id or a path is never a label.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
 use api_types::cluster::node::Node;
@@ -15,6 +14,7 @@ use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+use parking_lot::Mutex;
 use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::StatusReport;
 use protocol::format_level::FormatLevel;
@@ -560,7 +560,7 @@ type Series = (&'static str, &'static str, String);
 /// Records the demand of all pools, and which of the workers among `nodes` can't publish.
 pub fn farm(pools: &[Pool], nodes: &[Node]) {
     static PREVIOUS: Mutex<BTreeSet<Series>> = Mutex::new(BTreeSet::new());
-    let mut previous = PREVIOUS.lock().expect("never poisoned");
+    let mut previous = PREVIOUS.lock();
     let mut current = BTreeSet::new();
     let mut set = |metric: &'static str, label: &'static str, name: &str, value: u32| {
         gauge!(metric, label => name.to_owned()).set(value);

@@ -1,7 +1,6 @@
 //! The metrics that this process reads back to check its own alerts.
 
-use std::sync::{Mutex, PoisonError};
-
+use parking_lot::Mutex;
 use protocol::time::Timestamp;
 
 /// Counters start with the process.
@@ -23,11 +22,11 @@ pub struct Readings {
 static READINGS: Mutex<Option<Readings>> = Mutex::new(None);
 
 pub fn current() -> Readings {
-    let readings = READINGS.lock().unwrap_or_else(PoisonError::into_inner);
+    let readings = READINGS.lock();
     readings.unwrap_or_default()
 }
 
 pub fn update(change: impl FnOnce(&mut Readings)) {
-    let mut readings = READINGS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut readings = READINGS.lock();
     change(readings.get_or_insert_default());
 }

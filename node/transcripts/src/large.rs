@@ -2,9 +2,10 @@
 //!
 //! Otherwise the index and every step of a request would each parse and hold their own copy.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::handle::{Text, TextKey};
@@ -24,7 +25,7 @@ struct Entry {
 
 impl LargeText {
     pub(crate) fn get(&self, key: TextKey) -> Option<Arc<Text>> {
-        let mut slot = self.lock();
+        let mut slot = self.0.lock();
         let entry = slot.as_mut().filter(|entry| entry.key == key)?;
         entry.used_at = Instant::now();
         Some(Arc::clone(&entry.text))
@@ -32,15 +33,12 @@ impl LargeText {
 
     pub(crate) fn set(&self, key: TextKey, text: Arc<Text>) {
         let used_at = Instant::now();
-        *self.lock() = Some(Entry { key, text, used_at });
+        *self.0.lock() = Some(Entry { key, text, used_at });
     }
 
     pub(crate) fn release_if_idle(&self) {
-        self.lock()
+        self.0
+            .lock()
             .take_if(|entry| entry.used_at.elapsed() >= IDLE_TIME);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Entry>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -3,11 +3,12 @@
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::str::FromStr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use api_types::transcript::{SpokenMatch, frame_at};
 use catalog::library::query::SpokenTerms;
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 use protocol::subclip::Clock;
@@ -61,14 +62,11 @@ pub(crate) struct Published {
 
 impl Published {
     pub(crate) fn snapshot(&self) -> Option<Arc<Snapshot<Key>>> {
-        self.snapshot
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        self.snapshot.lock().clone()
     }
 
     pub(crate) fn set(&self, snapshot: Option<Arc<Snapshot<Key>>>) {
-        *self.snapshot.lock().unwrap_or_else(PoisonError::into_inner) = snapshot;
+        *self.snapshot.lock() = snapshot;
     }
 
     pub(crate) fn take_failure(&self) -> bool {

@@ -92,14 +92,13 @@ fn decode(mut data: &[u8]) -> Option<(Format, Vec<u8>)> {
 }
 
 mod imp {
-    use std::sync::Mutex;
+    use parking_lot::Mutex;
 
     use gst::glib;
     use gst_audio::prelude::*;
     use gst_audio::subclass::prelude::*;
 
     use super::{Format, decode};
-    use crate::audio::lock;
     use crate::subclass::describe_element;
 
     #[derive(Debug, Default)]
@@ -141,7 +140,7 @@ mod imp {
             let Some((format, samples)) = decode(&data) else {
                 return decoder.finish_frame(None, 1);
             };
-            if lock(&self.format).replace(format) != Some(format) {
+            if self.format.lock().replace(format) != Some(format) {
                 let info = format.info().map_err(|_| gst::FlowError::NotNegotiated)?;
                 decoder.set_output_format(&info)?;
             }

@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::worker::{PCM_FILE, PCM_SAMPLE_RATE};
 
-use super::lock;
 use super::pipeline::{CHANNELS, SAMPLE_RATE};
 use crate::input::coded_samples;
 use crate::ladder::fragments;
@@ -39,10 +39,10 @@ pub(crate) fn run(input: &str, output: &str) -> Result<(), Failure> {
     let in_sink = Arc::clone(&decoded);
     coded_samples::decode_each(&decoder, &caps, samples.collect(), move |sample| {
         let read = sample.buffer()?.map_readable().ok()?;
-        lock(&in_sink).extend_from_slice(&read);
+        in_sink.lock().extend_from_slice(&read);
         Some(())
     })?;
-    let decoded = std::mem::take(&mut *lock(&decoded));
+    let decoded = std::mem::take(&mut *decoded.lock());
     fs::write(Path::new(output).join(PCM_FILE), decoded)
         .map_err(|error| internal(&error.to_string()))
 }

@@ -1,11 +1,12 @@
 //! Routes the decoded audio tracks to the encoders of the renditions that contain them.
 
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::audio_clock::AudioClock;
 use container::mp4::channels::{self, Speaker};
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::Peaks;
 use protocol::media::probe::AudioTrack;
@@ -13,7 +14,7 @@ use protocol::worker::{AudioOutput, AudioTask};
 
 use super::downmix::{Downmix, can_clip};
 use super::mix::{Limiter, Mixer};
-use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline, lock};
+use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline};
 use crate::audio::waveform::PeakBuilder;
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal, sample_time, wake};
@@ -335,7 +336,7 @@ pub(super) fn connect(
             let channels = channels.and_then(|channels| usize::try_from(channels).ok());
             let channels = channels.unwrap_or(1).max(1);
             let count = (samples.len() / channels) as u64;
-            let mut mix_graph = lock(&mix_graph);
+            let mut mix_graph = mix_graph.lock();
             for part in clock.parts(sample_time(&sample), count, SAMPLE_RATE) {
                 let offset = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
                 let from = offset(part.skip);

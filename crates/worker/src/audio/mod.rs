@@ -32,10 +32,11 @@ mod track;
 pub mod waveform;
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::Manifest;
 use protocol::worker::AudioTask;
@@ -104,7 +105,7 @@ pub(super) fn run(
     decode_into(&mix_graph, task, input, &mut || {
         progress(done(&encoders), frames);
     })?;
-    let peaks = lock(&mix_graph).finish(task, output)?;
+    let peaks = mix_graph.lock().finish(task, output)?;
 
     let mut manifest = Manifest::default();
     if task.is_last() {
@@ -161,7 +162,7 @@ fn decode_into(
     let mut run = |decode: Running| {
         decode.run(|| {
             tick();
-            !lock(mix_graph).is_full()
+            !mix_graph.lock().is_full()
         })
     };
     let reader = task.is_independent.then(|| AudioReader::of(input, &tracks));
@@ -180,7 +181,7 @@ fn decode_into(
     };
     for span in [samples.start..switch, switch..samples.end] {
         if !span.is_empty() {
-            lock(mix_graph).restart(span.end);
+            mix_graph.lock().restart(span.end);
             run(reader.play(&description, &span, connect)?)?;
         }
     }
@@ -247,8 +248,4 @@ pub(super) fn origin(input: Input<'_>) -> Result<i64, Failure> {
     running.run(|| !found.load(Ordering::Acquire))?;
     let earliest = earliest.load(Ordering::Relaxed);
     Ok(if earliest == i64::MAX { 0 } else { earliest })
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

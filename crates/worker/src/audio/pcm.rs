@@ -5,16 +5,17 @@
 
 use std::borrow::Cow;
 use std::fs::File;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use crate::proxy::pipeline::PcmTrackPlan;
 use container::audio_clock::AudioClock;
 use container::mp4::cut::{Chunk, Span};
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::fallback::RenderPath;
 use protocol::media::probe::AudioTrack;
 
-use super::{Timeline, lock};
+use super::Timeline;
 use crate::input::Input;
 use crate::input::audio_reader::AudioReader;
 use crate::output::{Output, Stream};
@@ -154,7 +155,7 @@ pub(crate) fn decode_excerpt(
                 .map_readable()
                 .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
             let pcm = widened(&pcm, &sample, channels);
-            let mut writer = lock(&sink);
+            let mut writer = sink.lock();
             let frame_bytes = writer.frame_bytes;
             let count = (pcm.len() / frame_bytes) as u64;
             for part in clock.parts(sample_time(&sample), count, rate) {
@@ -169,11 +170,11 @@ pub(crate) fn decode_excerpt(
         .build();
     decode.sink(0)?.set_callbacks(callbacks);
     decode.run(|| {
-        let writer = lock(&writer);
+        let writer = writer.lock();
         !writer.timeline.is_full() && !writer.has_clipped
     })?;
     drop(decode);
-    let mut writer = lock(&writer);
+    let mut writer = writer.lock();
     if writer.has_clipped {
         writer.stream = None;
         let folder = folder.subfolder("float")?;

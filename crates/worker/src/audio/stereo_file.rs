@@ -2,11 +2,12 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::mp4::channels::{self, Speaker};
 use container::mp4::cut::{Chunk, Span};
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::probe::{AudioTrack, Probe};
 use protocol::worker::AudioOutput;
@@ -16,7 +17,7 @@ use super::downmix::{Downmix, can_clip};
 use super::file_tracks::ExportAudio;
 use super::mix::Limiter;
 use super::mix_graph::push;
-use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, lock, pipeline};
+use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, pipeline};
 use crate::ladder::cmaf::Media;
 use crate::output::{Output, Stream};
 use crate::pipeline::{Pipeline, Running, internal};
@@ -91,7 +92,7 @@ impl StereoTrack {
         let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             // Let the pipeline run on after a failure, because `push` would otherwise block.
-            if let Err(failure) = lock(&sink_side).take(&sample) {
+            if let Err(failure) = sink_side.lock().take(&sample) {
                 let _ = failure_slot.set(failure);
             }
             Ok(gst::FlowSuccess::Ok)
@@ -121,7 +122,7 @@ impl StereoTrack {
         ended.map_err(|error| internal(&error.to_string()))?;
         running.run(|| true)?;
 
-        let mut received = lock(&received);
+        let mut received = received.lock();
         let frames = (Self::PRIMING + silence + length).div_ceil(FRAME);
         let frames = usize::try_from(frames).unwrap_or(usize::MAX);
         let sizes = received.sizes.get(..frames).map(<[u32]>::to_vec);

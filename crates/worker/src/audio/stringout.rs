@@ -5,9 +5,10 @@
 use std::fs::File;
 use std::io::Read as _;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Object};
@@ -16,7 +17,7 @@ use protocol::worker::{AudioTask, StringoutAudioTask, StringoutPieceTask, Urgenc
 use super::file_tracks::sample_at;
 use super::mix_graph::{MixGraph, push};
 use super::track::AacTrack;
-use super::{FRAME, PRIMING_FRAMES, SAMPLE_RATE, decode_into, encoded_samples, lock, pipeline};
+use super::{FRAME, PRIMING_FRAMES, SAMPLE_RATE, decode_into, encoded_samples, pipeline};
 use crate::input::Input;
 use crate::input::sample_reader::unreadable;
 use crate::output::Output;
@@ -105,9 +106,9 @@ pub(super) fn default_mix(
     let mix_graph = MixGraph::new(&task, std::iter::once(&quantiser), &decoded)?;
     let mix_graph = Arc::new(Mutex::new(mix_graph));
     decode_into(&mix_graph, &task, input, &mut || {
-        progress(lock(&mix_graph).decoded);
+        progress(mix_graph.lock().decoded);
     })?;
-    lock(&mix_graph).finish(&task, output)?;
+    mix_graph.lock().finish(&task, output)?;
     quantiser.run(|| true)?;
 
     let (sink, mut pcm) = (quantiser.sink(0)?, Vec::new());

@@ -1,14 +1,15 @@
 //! Collects the AAC frames of one audio rendition and writes them as segments.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::TrackKind;
 use protocol::worker::{AudioOutput, AudioTask, StringoutAudioTask};
 
-use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, lock};
+use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE};
 use crate::encode::gop::SegmentGrid;
 use crate::input::original::is_arriving;
 use crate::ladder::cmaf::{Media, Sample};
@@ -118,7 +119,7 @@ impl AacTrack {
     }
 
     fn take(&self, sample: &gst::Sample) -> Result<(), Failure> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let state = state
             .as_mut()
             .ok_or_else(|| internal("an AAC frame arrived after the end"))?;
@@ -173,7 +174,7 @@ impl AacTrack {
     }
 
     pub(super) fn finish(&self) -> Result<protocol::media::manifest::Track, Failure> {
-        let state = lock(&self.state).take();
+        let state = self.state.lock().take();
         let mut state = state.ok_or_else(|| internal("an audio track was finished twice"))?;
         let done = self.first_encoded + self.done.load(Ordering::Relaxed);
         if done != self.frames.end {

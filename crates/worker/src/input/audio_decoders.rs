@@ -1,10 +1,9 @@
 //! Makes audio decoders skip the packets that they can't decode, without failing or losing sync.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gst::prelude::*;
-
-use crate::audio::lock;
+use parking_lot::Mutex;
 
 /// The libav decoders that output the samples of each packet before they get the next one.
 const IMMEDIATE_DECODERS: [&str; 7] = [
@@ -41,12 +40,14 @@ pub(crate) fn keep_in_sync(pipeline: &gst::Pipeline) {
             let at_sink = Arc::new(Mutex::new(Lag::default()));
             let at_source = Arc::clone(&at_sink);
             sink.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-                lock(&at_sink).start_packet(info.buffer().and_then(|buffer| buffer.pts()));
+                at_sink
+                    .lock()
+                    .start_packet(info.buffer().and_then(|buffer| buffer.pts()));
                 gst::PadProbeReturn::Ok
             });
             source.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
                 if let Some(buffer) = info.buffer_mut() {
-                    lock(&at_source).correct(buffer);
+                    at_source.lock().correct(buffer);
                 }
                 gst::PadProbeReturn::Ok
             });

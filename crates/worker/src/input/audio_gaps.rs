@@ -7,12 +7,9 @@
 //! A lost packet is a gap even within the tolerance. Unlike jitter, a loss follows regular
 //! timestamps and lasts a whole number of packets.
 
-use std::sync::Mutex;
-
 use container::audio_clock::{SYNC_TOLERANCE_NS, is_jitter, samples_in};
 use gst::prelude::*;
-
-use crate::audio::lock;
+use parking_lot::Mutex;
 
 /// Matroska and FLV round timestamps to milliseconds.
 const ROUNDING_NS: u64 = 1_500_000;
@@ -36,7 +33,7 @@ pub(crate) fn install(pipeline: &gst::Pipeline) {
                 let caps = pad.current_caps();
                 let format = caps.and_then(|caps| gst_audio::AudioInfo::from_caps(&caps).ok());
                 if let Some((buffer, format)) = info.buffer_mut().zip(format) {
-                    retime(&mut lock(&detector), &format, buffer.make_mut());
+                    retime(&mut detector.lock(), &format, buffer.make_mut());
                 }
                 gst::PadProbeReturn::Ok
             });

@@ -1,11 +1,12 @@
 //! Makes a demuxed video track yield the frames that the probe has counted, at their times.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 
 use container::coded_frames::Counter;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::fallback::RenderPath;
 use protocol::media::probe::Probe;
@@ -13,7 +14,6 @@ use protocol::media::programme::Programme;
 
 use super::avi_clock::AviClock;
 use super::numbering::{Method, Numbering};
-use crate::audio::lock;
 use crate::pipeline::{Pipeline, Running, internal};
 use crate::probe::codec::is_packetised;
 use crate::verify::decoder_check::DecoderCheck;
@@ -171,11 +171,11 @@ fn time_by_chunks(entry: &gst::Pad, coded: &gst::Pad, decoded: &gst::Pad, probe:
     let state = Mutex::new(None);
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_FLUSH;
     coded.add_probe(types, move |_, info| {
-        let mut state = lock(&state);
+        let mut state = state.lock();
         let Some(buffer) = info.buffer() else {
             // A seek discards the frames in the decoder.
             *state = None;
-            lock(&queued).clear();
+            queued.lock().clear();
             return gst::PadProbeReturn::Ok;
         };
         if state.is_none() {
@@ -186,13 +186,13 @@ fn time_by_chunks(entry: &gst::Pad, coded: &gst::Pad, decoded: &gst::Pad, probe:
             && !is_hidden(buffer)
             && counter.shown(&bytes) > 0
         {
-            lock(&queued).push_back(clock.time(buffer).max(start_ns));
+            queued.lock().push_back(clock.time(buffer).max(start_ns));
         }
         gst::PadProbeReturn::Ok
     });
     decoded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
         // libav repeats the last frame if the stream ends with a VOP that is not coded.
-        let Some((time, buffer)) = lock(&times).pop_front().zip(info.buffer_mut()) else {
+        let Some((time, buffer)) = times.lock().pop_front().zip(info.buffer_mut()) else {
             return gst::PadProbeReturn::Handled;
         };
         let buffer = buffer.make_mut();

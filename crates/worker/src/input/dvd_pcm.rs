@@ -3,11 +3,8 @@
 //! At 20 and 24 bits, a group has the upper 16 bits of four samples, followed by their lower bits.
 //! Muxers can split a group between packets, but the decoder unpacks each packet separately.
 
-use std::sync::Mutex;
-
 use gst::prelude::*;
-
-use crate::audio::lock;
+use parking_lot::Mutex;
 
 /// The offset of the first audio frame in two bytes, and the format in three.
 const HEADER_BYTES: usize = 5;
@@ -30,7 +27,7 @@ pub(crate) fn align_groups(pipeline: &gst::Pipeline) {
             let Some(buffer) = info.buffer_mut() else {
                 return gst::PadProbeReturn::Ok;
             };
-            let mut rest = lock(&rest);
+            let mut rest = rest.lock();
             if buffer.flags().contains(gst::BufferFlags::DISCONT) {
                 rest.clear();
             }

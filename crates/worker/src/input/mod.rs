@@ -34,7 +34,6 @@ pub(crate) mod window;
 
 use std::io;
 use std::path::Path;
-use std::sync::Mutex;
 
 use container::Error;
 use container::audio_clock::AudioClock;
@@ -49,6 +48,7 @@ use container::mp4::samples::Presentation;
 use container::mxf_op_atom::Atom;
 use container::seek::ts_end;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::fallback::RenderPath;
@@ -561,7 +561,7 @@ fn time_pcm(entry: &gst::Pad) {
             return gst::PadProbeReturn::Ok;
         };
         if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data {
-            let mut arrived = audio::lock(&arrived);
+            let mut arrived = arrived.lock();
             let ns = u128::from(*arrived) * 1_000_000_000 / u128::from(format.rate().max(1));
             *arrived += buffer.size() as u64 / u64::from(format.bpf().max(1));
             let time = gst::ClockTime::from_nseconds(u64::try_from(ns).unwrap_or(0));

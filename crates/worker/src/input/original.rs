@@ -12,10 +12,11 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use container::join::recipe::Source;
 use gst::prelude::*;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use protocol::blob::Pages;
 use protocol::failure::Failure;
 use protocol::upload::CHUNK_SIZE;
@@ -151,7 +152,7 @@ impl Partial {
     }
 
     fn lock(&self) -> MutexGuard<'_, Chunks> {
-        self.chunks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.chunks.lock()
     }
 
     fn has(&self, range: &Range<u64>) -> bool {
@@ -205,8 +206,7 @@ impl Partial {
                     "the node stopped supplying data for this file",
                 ));
             }
-            let waited = self.arrived.wait(chunks);
-            chunks = waited.unwrap_or_else(PoisonError::into_inner);
+            self.arrived.wait(&mut chunks);
         }
         Ok(())
     }

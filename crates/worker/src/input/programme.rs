@@ -2,19 +2,18 @@
 
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
-use std::sync::Mutex;
 
 use container::first_packets::FirstPackets;
 use container::programme::clock::Clock;
 use container::programme::packets::SYNC_BYTES;
 use container::programme::{Plan, Rewrite};
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 
 use super::original::Original;
 use super::sample_reader::unreadable;
 use super::{preamble, wait_until_complete};
-use crate::audio::lock;
 use crate::parser_log;
 use crate::pipeline::{Pipeline, Running, internal};
 
@@ -110,7 +109,7 @@ fn rewrite_packets(pad: &gst::Pad, file: Original, rewrite: Option<Rewrite>, clo
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::PULL | gst::PadProbeType::PUSH;
     pad.add_probe(mask, move |pad, info| {
         if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data
-            && let Err(error) = replace(buffer.make_mut(), &apply, &mut lock(&file))
+            && let Err(error) = replace(buffer.make_mut(), &apply, &mut file.lock())
             && let Some(source) = pad.parent_element()
         {
             gst::element_error!(source, gst::ResourceError::Read, ["{}", error]);

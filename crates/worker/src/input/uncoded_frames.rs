@@ -4,14 +4,14 @@
 //! `qtrle` outputs it with the previous frame's timestamp.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::probe::Probe;
 
 use super::demuxed_video::mpeg4_counter;
-use crate::audio::lock;
 use crate::ladder::pad;
 use crate::pipeline::{Pipeline, Running};
 
@@ -29,11 +29,11 @@ pub(super) fn repeat_mpeg4(running: &Running, probe: &Probe) -> Result<(), Failu
         if let Some((buffer, caps)) = info.buffer().zip(pad.current_caps())
             && let Ok(bytes) = buffer.map_readable()
         {
-            let mut counter = lock(&counter);
+            let mut counter = counter.lock();
             let counter = counter.get_or_insert_with(|| mpeg4_counter("mpeg4", &caps));
             // The placeholder of a packed B-frame stands for a frame that is decoded.
             if counter.shown(&bytes) == 0 && !counter.is_packed() {
-                lock(&found).extend(buffer.pts());
+                found.lock().extend(buffer.pts());
             }
         }
         gst::PadProbeReturn::Ok
@@ -49,9 +49,9 @@ pub(super) fn repeat_mpeg4(running: &Running, probe: &Probe) -> Result<(), Failu
         let Some(next) = next.or_else(|| is_end.then_some(gst::ClockTime::MAX)) else {
             return gst::PadProbeReturn::Ok;
         };
-        let held = std::mem::replace(&mut *lock(&previous), info.buffer().cloned());
+        let held = std::mem::replace(&mut *previous.lock(), info.buffer().cloned());
         let due = {
-            let mut uncoded = lock(&uncoded);
+            let mut uncoded = uncoded.lock();
             uncoded.remove(&next);
             let later = uncoded.split_off(&next);
             std::mem::replace(&mut *uncoded, later)
@@ -80,7 +80,7 @@ pub(super) fn repeat_qtrle(running: &Running, probe: &Probe) -> Result<(), Failu
     pad(running, Pipeline::DECODED, "sink")?.add_probe(
         gst::PadProbeType::BUFFER,
         move |_, info| {
-            *lock(&at_output) = info.buffer().cloned();
+            *at_output.lock() = info.buffer().cloned();
             gst::PadProbeReturn::Ok
         },
     );
@@ -90,11 +90,11 @@ pub(super) fn repeat_qtrle(running: &Running, probe: &Probe) -> Result<(), Failu
     pad(running, Pipeline::ENTRY, "src")?.add_probe(types, move |_, info| {
         let Some(coded) = info.buffer() else {
             if info.event().map(|event| event.type_()) == Some(gst::EventType::Segment) {
-                *lock(&latest) = None;
+                *latest.lock() = None;
             }
             return gst::PadProbeReturn::Ok;
         };
-        let held = lock(&latest).clone();
+        let held = latest.lock().clone();
         let Some(mut copy) = held.filter(|_| coded.size() < QTRLE_CHANGE_MIN_BYTES) else {
             return gst::PadProbeReturn::Ok;
         };

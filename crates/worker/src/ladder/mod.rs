@@ -8,11 +8,12 @@ pub(crate) mod passthrough;
 pub mod pipeline;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use container::av1;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Sheet, Track, TrackKind};
@@ -318,7 +319,7 @@ fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
         };
         let frame = clock.rate.ns_to_frame(pts.nseconds());
         let gop = clock.grid.gop(frame);
-        let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = open.lock();
         let first = match *open {
             Some((same, first)) if same == gop => first,
             _ => frame,
@@ -380,8 +381,7 @@ impl Rung {
     }
 
     fn continue_from(&mut self, track: &Track) {
-        let state = self.state.get_mut();
-        if let Some(state) = state.unwrap_or_else(PoisonError::into_inner) {
+        if let Some(state) = self.state.get_mut() {
             state.writer.continue_from(track);
         }
     }
@@ -429,7 +429,7 @@ impl Rung {
             VideoCodec::Av1 => av1::sample(&data),
         };
         let sync = is_sync_sample(sample, self.rendition.codec);
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let state = state
             .as_mut()
             .ok_or_else(|| internal("a frame arrived after the end"))?;
@@ -500,11 +500,7 @@ impl Rung {
         &self,
         captions: &mut BTreeMap<String, Vec<String>>,
     ) -> Result<Track, Failure> {
-        let state = self
-            .state
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let state = self.state.lock().take();
         let mut state = state.ok_or_else(|| internal("a rendition was finished twice"))?;
         let codec = state.codec.take().ok_or_else(no_frames)?;
         // If frames were skipped, the last encoded frame lasts until the end of the range.

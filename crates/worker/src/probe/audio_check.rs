@@ -3,16 +3,17 @@
 //! Tracks are opened as for rendering, so the result can't differ from what a render finds.
 
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::audio_clock::AudioClock;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::{AudioTrack, Probe};
 use protocol::worker::AudioOutput;
 
 use super::audio::decoded_bits;
-use crate::audio::{lock, pipeline};
+use crate::audio::pipeline;
 use crate::elements::is_audio_decodable;
 use crate::input::Input;
 use crate::input::audio_reader::{AudioReader, indexed_extents};
@@ -194,7 +195,7 @@ impl Trial {
         entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
             // Headers have no timestamp.
             if let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) {
-                let mut trial = lock(&at_entry);
+                let mut trial = at_entry.lock();
                 trial.packets += 1;
                 let duration = info.buffer().and_then(|buffer| buffer.duration());
                 let duration_ns = duration.map_or(0, gst::ClockTime::nseconds);
@@ -211,7 +212,7 @@ impl Trial {
         let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             let duration = sample.buffer().and_then(gst::BufferRef::duration);
-            let mut trial = lock(&at_sink);
+            let mut trial = at_sink.lock();
             if trial.caps.is_none() {
                 trial.caps = sample.caps_owned();
                 trial.sample_bits = decoder_caps(sink).as_ref().map_or(0, decoded_bits);
@@ -224,11 +225,11 @@ impl Trial {
             Ok(gst::FlowSuccess::Ok)
         });
         running.sink(0)?.set_callbacks(callbacks.build());
-        let result = running.run(|| !lock(&trial).has_enough(track));
+        let result = running.run(|| !trial.lock().has_enough(track));
         drop(running);
         match result {
             Err(failure) if failure.class != FailureClass::Input => Err(failure),
-            _ => Ok(lock(&trial).clone()),
+            _ => Ok(trial.lock().clone()),
         }
     }
 }

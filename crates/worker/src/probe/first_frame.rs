@@ -3,19 +3,19 @@
 //! This verifies that the file can be decoded, and reveals its actual frame format.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use container::image_metadata::{FieldOrder, ImageMetadata};
 use gst::prelude::*;
 use gst_video::prelude::VideoBufferExt as _;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::probe::Colour;
 
 use super::codec::Container;
 use super::profile;
 use super::video_format::colour_of_caps;
-use crate::audio::lock;
 use crate::codec::VideoCodec;
 use crate::cpu_wait::Timeout;
 use crate::elements::{entry, single_frame_decoder, source};
@@ -75,7 +75,7 @@ pub(super) fn first_frame(
     let coded = Arc::new(Mutex::new(CodedStart::default()));
     let in_probe = Arc::clone(&coded);
     entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        let mut coded = lock(&in_probe);
+        let mut coded = in_probe.lock();
         if let Some(buffer) = info.buffer() {
             coded.add(pad, buffer);
             coded.find_headers(codec.name, buffer);
@@ -85,7 +85,7 @@ pub(super) fn first_frame(
     check_format(&decoding, codec, Arc::clone(&coded))?;
     let sample = decoding.play().and_then(|()| decoding.next_frame());
 
-    let coded_format = lock(&coded).format;
+    let coded_format = coded.lock().format;
     if let Some(format) = coded_format.filter(|format| !can_decode(codec, *format)) {
         if codec.name == "jpeg2000" && matches!(format.model, Model::Rgb | Model::Xyz) {
             return first_frame(path, container, with_openjpeg(codec), feed);
@@ -106,7 +106,7 @@ pub(super) fn first_frame(
 
     Ok(sample.and_then(|sample| {
         let frame = describe(&sample).ok_or("the first frame has no format")?;
-        let coded = lock(&coded);
+        let coded = coded.lock();
         Ok(FirstFrame {
             coded_format,
             bit_depth: coded_format
@@ -134,8 +134,8 @@ fn check_format(
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, _| {
         let format = pad
             .current_caps()
-            .and_then(|caps| PixelFormat::read(&caps, &lock(&coded).data));
-        lock(&coded).format = format;
+            .and_then(|caps| PixelFormat::read(&caps, &coded.lock().data));
+        coded.lock().format = format;
         if format.is_none_or(|format| can_decode(codec, format)) {
             return gst::PadProbeReturn::Remove;
         }

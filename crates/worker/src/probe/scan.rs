@@ -3,7 +3,7 @@
 //! Finds its streams, their headers and the timestamp of every frame.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use container::coded_frames::{self, Counter};
@@ -15,6 +15,7 @@ use container::mp4::demux_patch::Patch;
 use container::mp4::samples::MAX_FRAMES;
 use container::timing::Timing;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureCode};
 
 use super::codec::{Container, audio_parser, s302m_caps};
@@ -193,10 +194,6 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 type Shared = Arc<Mutex<Scan>>;
 
-fn lock(scan: &Shared) -> MutexGuard<'_, Scan> {
-    scan.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Scans `path`, whose type was detected as `container`. The demuxer reads it with `patches`.
 pub(super) fn scan(
     path: &Path,
@@ -213,7 +210,7 @@ pub(super) fn scan(
     let demuxer = make(container.demuxer)?;
     if matches!(container.name, "flv" | "ps" | "ts") && depth == Depth::Everything {
         let extent = programme::Extent::Whole;
-        lock(&shared).is_rewritten = programme::stabilise(&source, &demuxer, path, extent)?;
+        shared.lock().is_rewritten = programme::stabilise(&source, &demuxer, path, extent)?;
     }
     patch(&source, patches)?;
     pipeline
@@ -224,7 +221,7 @@ pub(super) fn scan(
 
     if let Some(pad) = demuxer.static_pad("src") {
         attach(&pipeline.0, &pad, &shared, container, depth);
-        lock(&shared).complete = true;
+        shared.lock().complete = true;
     }
     // Use a weak reference to avoid a cycle, because the pipeline owns the closures.
     let weak = pipeline.0.downgrade();
@@ -241,7 +238,7 @@ pub(super) fn scan(
         .ok_or_else(|| internal("the pipeline has no bus"))?;
     watch_damage(&bus, &shared);
     demuxer.connect_no_more_pads(move |demuxer| {
-        lock(&on_complete).complete = true;
+        on_complete.lock().complete = true;
         wake(demuxer);
     });
     // Ignore the result, because an error also arrives as a bus message with more details.
@@ -252,25 +249,25 @@ pub(super) fn scan(
         let message = bus.timed_pop(gst::ClockTime::from_mseconds(100));
         match message.as_deref().map(gst::MessageRef::view) {
             Some(gst::MessageView::Eos(_)) => {
-                lock(&shared).is_at_end = true;
+                shared.lock().is_at_end = true;
                 break;
             }
             Some(gst::MessageView::Error(error)) => {
                 check_readable(error)?;
                 let text = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
-                lock(&shared).error = Some(text);
+                shared.lock().error = Some(text);
                 break;
             }
             Some(gst::MessageView::Tag(tag)) => {
                 let tags = tag.tags();
                 if tags.scope() == gst::TagScope::Global {
-                    lock(&shared).tags.push(tags);
+                    shared.lock().tags.push(tags);
                 }
             }
             _ => {}
         }
         let now = {
-            let state = lock(&shared);
+            let state = shared.lock();
             let videos = state.of_kind(Kind::Video).count();
             crate::input::check::check_tracks(state.streams.len(), videos)?;
             if state.streams.iter().any(|s| s.starts.len() >= MAX_FRAMES) {
@@ -284,13 +281,13 @@ pub(super) fn scan(
         if now != moved {
             (moved, timeout) = (now, Timeout::after(STALL_TIMEOUT));
         } else if timeout.has_expired() {
-            lock(&shared).error = Some("reading has stalled".to_owned());
+            shared.lock().error = Some("reading has stalled".to_owned());
             break;
         }
     }
     let stated = demuxer.query_duration::<gst::ClockTime>();
     drop(pipeline);
-    let mut scan = std::mem::take(&mut *lock(&shared));
+    let mut scan = std::mem::take(&mut *shared.lock());
     if let Some(end) = stated.filter(|_| container.demuxer == "matroskademux") {
         scan.count_last_blocks(end.nseconds());
     }
@@ -309,7 +306,7 @@ fn watch_damage(bus: &gst::Bus, shared: &Shared) {
         if let gst::MessageView::Warning(warning) = message.view()
             && warning.error().matches(gst::StreamError::Demux)
         {
-            let mut scan = lock(&shared);
+            let mut scan = shared.lock();
             let frames = scan.of_kind(Kind::Video).next().map(|it| it.starts.len());
             scan.frames_before_damage = scan.frames_before_damage.or(frames);
         }
@@ -397,7 +394,7 @@ fn attach(
         .then(|| VideoCodec::of(&caps))
         .flatten();
     let index = {
-        let mut scan = lock(shared);
+        let mut scan = shared.lock();
         let counter = counter(codec, &caps, container);
         scan.streams.push(Stream {
             track: track_id(pad),
@@ -451,7 +448,7 @@ fn watch_start(pad: &gst::Pad, shared: &Shared, index: usize) {
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         let time = info.buffer().and_then(|it| it.pts().or_else(|| it.dts()));
         let time = segment_of(pad).and_then(|segment| stream_time(&segment, time));
-        let mut scan = lock(&shared);
+        let mut scan = shared.lock();
         let Some(stream) = scan.streams.get_mut(index) else {
             return gst::PadProbeReturn::Remove;
         };
@@ -480,7 +477,7 @@ fn skip_empty_frames(pad: &gst::Pad, shared: &Shared, index: usize) {
         if info.buffer().is_none_or(|buffer| buffer.size() > 0) {
             return gst::PadProbeReturn::Ok;
         }
-        if let Some(stream) = lock(&shared).streams.get_mut(index) {
+        if let Some(stream) = shared.lock().streams.get_mut(index) {
             stream.has_empty_frames = true;
         }
         gst::PadProbeReturn::Handled
@@ -507,7 +504,7 @@ fn watch_frames(
     let shared_scan = shared.clone();
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     sink.add_probe(mask, move |pad, info| {
-        let mut scan = lock(&shared_scan);
+        let mut scan = shared_scan.lock();
         let had_reached = scan.has_reached(depth);
         if let Some(stream) = scan.streams.get_mut(index) {
             match &info.data {
@@ -531,7 +528,7 @@ fn watch_frames(
     });
     let shared_scan = shared.clone();
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
-        if let Some(stream) = lock(&shared_scan).streams.get_mut(index)
+        if let Some(stream) = shared_scan.lock().streams.get_mut(index)
             && has_frames(stream)
             && let Some(buffer) = info.buffer()
         {

@@ -2,14 +2,14 @@
 //!
 //! Decoding runs alongside encoding, so it uses the cores that the source's decoder leaves idle.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::FrameRate;
 use serde::{Deserialize, Serialize};
 
-use crate::audio::lock;
 use crate::pipeline::{Pipeline, Running, internal, sample_time};
 use crate::verify::fingerprint::Fingerprint;
 
@@ -57,7 +57,7 @@ impl Readback {
                 })?;
                 let at = sample_time(&sample).and_then(|ns| u64::try_from(ns).ok());
                 let number = at.map_or(u64::MAX, |at| rate.ns_to_frame(at));
-                lock(&found).push((number, fingerprint));
+                found.lock().push((number, fingerprint));
                 Ok(gst::FlowSuccess::Ok)
             })
             .build();
@@ -84,7 +84,7 @@ impl Readback {
         // If the decoder has stopped, `run` reports the reason.
         let _ended = self.feed.source.end_of_stream();
         self.running.run(|| true)?;
-        Ok(std::mem::take(&mut *lock(&self.decoded)))
+        Ok(std::mem::take(&mut *self.decoded.lock()))
     }
 }
 

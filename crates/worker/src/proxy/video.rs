@@ -3,14 +3,15 @@
 //! Frames are decoded and scaled once, then distributed round-robin to several encoders.
 
 use std::fs::File;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use crate::pipeline::Pipeline;
 use crate::proxy::pipeline::Plan;
 use colour::video::lut::Transform;
 use container::mp4::fourcc::{compression_id, dnx_header};
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::SeamFrame;
 use protocol::media::probe::Colour;
@@ -23,7 +24,6 @@ use serde::{Deserialize, Serialize};
 use super::prores::Prores;
 use super::verify::{self, Comparison, Feed, Readback};
 use super::{encoder, frame_header, master};
-use crate::audio::lock;
 use crate::input::Input;
 use crate::ladder::decoding::{Access, Decoding, count_buffers};
 use crate::ladder::{is_sync_sample, pad};
@@ -140,7 +140,7 @@ pub(super) fn run(
                     None => encoded(&sample, codec, colour),
                 };
                 encoded
-                    .and_then(|(data, caps)| lock(&received).take(&sample, data, caps, codec))
+                    .and_then(|(data, caps)| received.lock().take(&sample, data, caps, codec))
                     .map_err(|failure| failure_slot.set(failure))?;
                 done.fetch_add(1, Ordering::Relaxed);
                 Ok(gst::FlowSuccess::Ok)
@@ -158,8 +158,8 @@ pub(super) fn run(
     reading_back?;
     let seams = decoding.seams();
     drop(running);
-    let mut received = lock(&received);
-    let fingerprints = std::mem::take(&mut *lock(&fingerprints));
+    let mut received = received.lock();
+    let fingerprints = std::mem::take(&mut *fingerprints.lock());
     // Skip the check for black frames if there is a LUT or a mask, which can legitimately turn
     // frames black.
     let has_mask = task
@@ -291,7 +291,7 @@ fn install_overlays(
         let record = |buffer: &gst::BufferRef| {
             let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &of);
             match frame.ok().and_then(|frame| Fingerprint::of(&frame)) {
-                Some(fingerprint) => lock(&fingerprints).push(fingerprint),
+                Some(fingerprint) => fingerprints.lock().push(fingerprint),
                 None => {
                     let _ = failure_slot.set(internal("a frame cannot be fingerprinted"));
                 }
@@ -300,7 +300,7 @@ fn install_overlays(
         let at_ns = buffer.pts().map_or(0, gst::ClockTime::nseconds);
         if has_slate && let (Some(painter), Some(peer)) = (&painter, pad.peer()) {
             let slate_length = gst::ClockTime::from_nseconds(rate.frame_to_ns(1));
-            if lock(&fingerprints).is_empty() {
+            if fingerprints.lock().is_empty() {
                 let mut slate = buffer.copy();
                 draw(&mut slate, &of, |frame| painter.draw_slate(frame));
                 slate.make_mut().set_pts(gst::ClockTime::ZERO);

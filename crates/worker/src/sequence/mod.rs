@@ -13,9 +13,10 @@ mod typical;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use colour::Converter;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::FrameRange;
 use protocol::preset::Lut;
@@ -28,7 +29,6 @@ use self::decode::Decoder;
 pub(crate) use self::playback::{Precision, open_video};
 pub(crate) use self::source::Pipe;
 pub use self::source::{Error, Folder, Source};
-use crate::audio::lock;
 use crate::input::check::Refusal;
 use crate::pipeline::internal;
 
@@ -55,7 +55,7 @@ pub struct Mount(String);
 
 impl Drop for Mount {
     fn drop(&mut self) {
-        lock(&MOUNTED).remove(&self.0);
+        MOUNTED.lock().remove(&self.0);
     }
 }
 
@@ -73,13 +73,13 @@ pub fn mount(path: &str, source: impl Source, lut: Option<Lut>) -> Result<Mount,
         lut,
         state: Mutex::default(),
     };
-    lock(&MOUNTED).insert(path.to_owned(), Arc::new(sequence));
+    MOUNTED.lock().insert(path.to_owned(), Arc::new(sequence));
     Ok(Mount(path.to_owned()))
 }
 
 /// The sequence whose frame list is at `path`.
 pub(crate) fn mounted(path: &str) -> Option<Arc<Sequence>> {
-    lock(&MOUNTED).get(path).cloned()
+    MOUNTED.lock().get(path).cloned()
 }
 
 /// A mounted sequence.
@@ -116,7 +116,7 @@ impl Sequence {
             Task::StringoutPiece(task) => task.piece.item.map(|item| item.source),
             _ => None,
         };
-        *lock(&self.state) = TaskState {
+        *self.state.lock() = TaskState {
             bounds,
             reports_missing: matches!(
                 task,
@@ -133,7 +133,7 @@ impl Sequence {
         if matches!(task, Task::Stills(_)) {
             return Vec::new();
         }
-        let bad_frames = std::mem::take(&mut lock(&self.state).bad_frames);
+        let bad_frames = std::mem::take(&mut self.state.lock().bad_frames);
         let describe = |(number, reason)| BadFrame {
             number,
             filename: self.list.pattern.filename(number),
@@ -143,7 +143,7 @@ impl Sequence {
     }
 
     fn report(&self, number: FrameNumber, reason: String) {
-        let bad_frames = &mut lock(&self.state).bad_frames;
+        let bad_frames = &mut self.state.lock().bad_frames;
         if bad_frames.len() < REPORTED_MAX {
             bad_frames.insert(number, reason);
         }
@@ -151,7 +151,7 @@ impl Sequence {
 
     /// Reports the missing frames of `range`, whose index 0 has the number `first`.
     fn report_missing(&self, first: FrameNumber, range: FrameRange) {
-        if !lock(&self.state).reports_missing {
+        if !self.state.lock().reports_missing {
             return;
         }
 
@@ -170,7 +170,7 @@ impl Sequence {
     }
 
     fn decoder(&self, transform: Transform, layer: Option<String>) -> Result<Decoder, Failure> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let converter = match state.converter.take() {
             Some(converter) => converter,
             None => Converter::new(transform, self.lut.as_ref())

@@ -1,9 +1,8 @@
 //! Reads and decodes frames on several threads, and returns them in order.
 
 use std::sync::mpsc;
-use std::sync::{Condvar, Mutex, PoisonError};
 
-use crate::audio::lock;
+use parking_lot::{Condvar, Mutex};
 
 /// Number of files that are read ahead while all decoders are busy.
 const READ_AHEAD: usize = 2;
@@ -40,10 +39,13 @@ pub(super) fn map<T: Sync, F, R: Send, C>(
     let (free, freed) = (Mutex::new(limits.decoders), Condvar::new());
     let work = &|item: &T| {
         let file = read(item);
-        let waited = freed.wait_while(lock(&free), |free| *free == 0);
-        *waited.unwrap_or_else(PoisonError::into_inner) -= 1;
+        let mut left = free.lock();
+        freed.wait_while(&mut left, |left| *left == 0);
+        *left -= 1;
+        drop(left);
+
         let result = decode(file);
-        *lock(&free) += 1;
+        *free.lock() += 1;
         freed.notify_one();
         result
     };

@@ -12,7 +12,6 @@ use protocol::sequence::list::Frame;
 use super::decode::Decoder;
 use super::parallel::{self, Limits};
 use super::{Error, SEARCH_FILES, Sequence, guarded, mounted, no_readable_frame};
-use crate::audio::lock;
 use crate::image::feed::{self, Sender};
 use crate::pipeline::{Pipeline, Running, internal};
 
@@ -79,7 +78,7 @@ impl Playback {
             all.partition_point(|frame| frame.number < number)
         };
         let (start, end) = (position(self.range.start), position(self.range.end));
-        let bounds = lock(&self.sequence.state).bounds;
+        let bounds = self.sequence.state.lock().bounds;
         let first = bounds.map_or(0, |it| position(it.start).min(start));
         let last = bounds.map_or(all.len(), |it| position(it.end).max(end));
         [&all[first..start], &all[start..end], &all[end..last]]
@@ -97,7 +96,7 @@ impl Playback {
         };
         let frame_bytes = u64::from(size.width) * u64::from(size.height) * pixel_bytes;
         let frame_bytes = frame_bytes.saturating_add(largest_bytes.unwrap_or(0));
-        let limits = Limits::new(lock(&self.sequence.state).threads, frame_bytes);
+        let limits = Limits::new(self.sequence.state.lock().threads, frame_bytes);
         parallel::map(
             frames,
             limits,

@@ -4,15 +4,14 @@ use std::fmt::Debug;
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
-use std::sync::{Condvar, Mutex, PoisonError};
 
+use parking_lot::{Condvar, Mutex};
 use protocol::failure::Failure;
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::worker::{self, Event, FrameReply};
 
 use super::REASON_MAX;
-use crate::audio::lock;
 use crate::input::check::Refusal;
 
 /// Why there is no image for a frame.
@@ -80,15 +79,15 @@ impl<W: Write, R: Read> Pipe<W, R> {
 
     fn exchange(&self, number: FrameNumber) -> Result<Result<Vec<u8>, Error>, worker::Error> {
         let ticket = {
-            let (events, next) = &mut *lock(&self.requests);
+            let (events, next) = &mut *self.requests.lock();
             worker::write_frame(events, &Event::NeedFrame(number))?;
             *next += 1;
             *next - 1
         };
-        let waited = self
-            .turn
-            .wait_while(lock(&self.replies), |(_, next)| *next != ticket);
-        let (replies, next) = &mut *waited.unwrap_or_else(PoisonError::into_inner);
+        let mut waited = self.replies.lock();
+        self.turn
+            .wait_while(&mut waited, |(_, next)| *next != ticket);
+        let (replies, next) = &mut *waited;
         *next += 1;
         self.turn.notify_all();
         let mut pipe = replies.take().ok_or_else(ended)?;

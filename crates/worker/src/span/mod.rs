@@ -9,16 +9,16 @@ pub(crate) mod source;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::join::recipe::Recipe;
 use container::join::{DIFFERENT_FORMATS, Error, mp4, op_atom, op1a, ts, wave};
 use container::mxf;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::worker::{Request, Task};
 
 pub(crate) use self::probe::complete_probe;
-use crate::audio::lock;
 use crate::input::check::{Magic, Refusal};
 use crate::input::original::{DiskFile, Original};
 use crate::parser_log;
@@ -45,7 +45,7 @@ pub(crate) struct Mount(PathBuf);
 
 impl Drop for Mount {
     fn drop(&mut self) {
-        lock(&MOUNTED).remove(&self.0);
+        MOUNTED.lock().remove(&self.0);
     }
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn mount(request: &Request) -> Result<Vec<Mount>, Failure> {
     for (input, parts) in all.filter(|(_, parts)| !parts.is_empty()) {
         let paths: Vec<&Path> = std::iter::once(input).chain(parts).map(Path::new).collect();
         let recording = Recording::join(&paths, is_probe).map_err(failure)?;
-        lock(&MOUNTED).insert(input.into(), recording);
+        MOUNTED.lock().insert(input.into(), recording);
         mounts.push(Mount(input.into()));
     }
     Ok(mounts)
@@ -72,7 +72,7 @@ pub(crate) fn mount(request: &Request) -> Result<Vec<Mount>, Failure> {
 
 /// The recording whose first file is at `path`.
 pub(crate) fn mounted(path: &Path) -> Option<Recording> {
-    lock(&MOUNTED).get(path).cloned()
+    MOUNTED.lock().get(path).cloned()
 }
 
 /// Makes the recording at `path` readable by a demuxer.
@@ -80,7 +80,7 @@ fn prepare_for_demuxer(path: &Path) -> Result<(), Failure> {
     if let Some(mut recording) = mounted(path).filter(|it| it.needs_patches) {
         let recipe = op1a::join(&mut readers(&recording.files)).map_err(failure)?;
         (recording.recipe, recording.needs_patches) = (Arc::new(recipe), false);
-        lock(&MOUNTED).insert(path.to_owned(), recording);
+        MOUNTED.lock().insert(path.to_owned(), recording);
     }
     Ok(())
 }

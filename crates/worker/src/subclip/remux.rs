@@ -5,7 +5,7 @@
 //! with the length of the video.
 
 use std::fs::File;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use container::image_metadata::{CodecSetup, StaticHdr};
 use container::mp4::cut::{self, Cut, TrackCut};
@@ -15,6 +15,7 @@ use container::mp4::movie::Movie;
 use container::mp4::random_access::FrameIndex;
 use container::mp4::samples::{MAX_FRAMES, Sample};
 use container::mp4::write::{Brand, FileLayout};
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::worker::SubclipTask;
@@ -69,7 +70,7 @@ pub(super) fn video(
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |appsink| {
             let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            lock(&sink)
+            sink.lock()
                 .take(&sample)
                 .map_err(|failure| failure_slot.set(failure))?;
             Ok(gst::FlowSuccess::Ok)
@@ -78,7 +79,7 @@ pub(super) fn video(
     running.sink(0)?.set_callbacks(callbacks);
     let mut reached_end = true;
     running.run(|| {
-        let remuxer = lock(&remuxer);
+        let remuxer = remuxer.lock();
         // Report zero progress while reading. Progress counts the frames that are encoded later,
         // which takes most of the time.
         progress(0, task.frames.len());
@@ -86,7 +87,7 @@ pub(super) fn video(
         reached_end
     })?;
     drop(running);
-    let mut remuxer = lock(&remuxer);
+    let mut remuxer = remuxer.lock();
     remuxer.finish(task, reached_end)
 }
 
@@ -141,10 +142,6 @@ struct Remuxer {
     record: Option<Vec<u8>>,
     can_copy: bool,
     is_done: bool,
-}
-
-fn lock(remuxer: &Mutex<Remuxer>) -> MutexGuard<'_, Remuxer> {
-    remuxer.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Remuxer {

@@ -8,13 +8,14 @@ pub mod pipeline;
 pub mod text;
 
 use std::io::{self, Read as _};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use container::mp4::movie::Movie;
 use container::mp4::timed_text;
 use container::mxf;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::SUBTITLE_SEGMENT_MS;
 use protocol::media::manifest::{Manifest, Subtitles, TextSegment};
@@ -79,7 +80,7 @@ pub(super) fn run(
         let all_cues = read_with_demuxer(task, input, origin_ns, progress)?;
         let taken = all_cues
             .iter()
-            .map(|shared_cues| std::mem::take(&mut *lock(shared_cues)));
+            .map(|shared_cues| std::mem::take(&mut *shared_cues.lock()));
         taken.collect()
     };
     all_cues.truncate(texts.len());
@@ -309,7 +310,7 @@ fn store_tags(pad: &gst::Pad, shared_cues: &SharedCues) {
         if let Some(gst::PadProbeData::Event(event)) = &info.data
             && let gst::EventView::Tag(tag) = event.view()
         {
-            let mut found = lock(&shared_cues);
+            let mut found = shared_cues.lock();
             let (tags, short) = (tag.tag(), |text: &str| text.chars().take(200).collect());
             if let Some(language) = tags.get::<gst::tags::LanguageCode>() {
                 found.language = Some(short(language.get()));
@@ -346,7 +347,7 @@ fn sink(
             };
             let text = text::cue_text(form, &String::from_utf8_lossy(&data));
             let size = text.len() as u64;
-            let mut found = lock(&shared_cues);
+            let mut found = shared_cues.lock();
             let room = bytes.load(Ordering::Relaxed).saturating_add(size) <= TEXT_MAX_BYTES;
             if !text.is_empty() && room && found.cues.len() < CUES_MAX {
                 let shown = buffer.duration().map(gst::ClockTime::mseconds);
@@ -396,8 +397,4 @@ fn write(
             })
         })
         .collect()
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

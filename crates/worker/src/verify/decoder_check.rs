@@ -4,10 +4,11 @@
 //! damaged there.
 
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::fallback::index_mismatch;
 use protocol::media::manifest::SeamFrame;
@@ -17,7 +18,6 @@ use super::decoder_errors;
 use super::evidence::{Cause, Coded, Evidence};
 use super::fingerprint::Fingerprint;
 use super::frame_order::{Expected, FrameOrder, Mismatch, Start};
-use crate::audio::lock;
 use crate::fallback::{self, Threads};
 use crate::input::check::Refusal;
 use crate::input::numbering::Numbering;
@@ -110,7 +110,7 @@ impl DecoderCheck {
         let (shared, failure_slot) = (check.clone(), running.failure_slot());
         let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
         pad.add_probe(types, move |pad, info| {
-            let mut state = lock(&shared.0);
+            let mut state = shared.0.lock();
             match &mut info.data {
                 Some(gst::PadProbeData::Buffer(buffer)) => match state.take(pad, buffer) {
                     Ok(true) => return gst::PadProbeReturn::Ok,
@@ -134,20 +134,20 @@ impl DecoderCheck {
     /// Records the frames at the seams of a piece that ends before source frame `end`. Later frames
     /// are decoded only for that.
     pub(crate) fn record_seams(&self, end: u64) {
-        let mut state = lock(&self.0);
+        let mut state = self.0.lock();
         state.has_seams = true;
         state.order.expected.frames.end = end;
     }
 
     /// Whether the decoder can still output frames that the seam needs.
     pub(crate) fn awaits_seam(&self) -> bool {
-        let state = lock(&self.0);
+        let state = self.0.lock();
         state.has_seams && !state.has_ended
     }
 
     /// Checks that no frame was lost before the gate ended the stream.
     pub(crate) fn finish(&self) -> Result<(), Failure> {
-        let state = lock(&self.0);
+        let state = self.0.lock();
         // Counting shows a loss only at the end of the video, which a subclip needn't reach.
         if let Some(frame) = state.miscounted.filter(|_| !state.order.is_complete()) {
             return Err(state.failure(Mismatch::Lost(frame)));
@@ -160,12 +160,12 @@ impl DecoderCheck {
     }
 
     pub(crate) fn seams(&self) -> Vec<SeamFrame> {
-        std::mem::take(&mut lock(&self.0).seams)
+        std::mem::take(&mut self.0.lock().seams)
     }
 
     /// The frames that were repeated or concealed, or that can refer to such a frame.
     pub(crate) fn damage(&self) -> Vec<FrameRange> {
-        lock(&self.0).damage.clone()
+        self.0.lock().damage.clone()
     }
 }
 
@@ -180,7 +180,9 @@ fn watch_input(coded: &gst::Pad) -> Arc<Mutex<Evidence>> {
                 let discarded = decoder_errors::discarded();
                 Coded::Key { discarded }
             };
-            lock(&shared).input(buffer.pts().map(gst::ClockTime::nseconds), frame);
+            shared
+                .lock()
+                .input(buffer.pts().map(gst::ClockTime::nseconds), frame);
         }
         gst::PadProbeReturn::Ok
     });
@@ -208,7 +210,7 @@ impl State {
     fn take(&mut self, pad: &gst::Pad, buffer: &mut gst::Buffer) -> Result<bool, Mismatch> {
         let pts = buffer.pts().map(gst::ClockTime::nseconds);
         let is_corrupt = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
-        let coded = lock(&self.evidence).output(pts);
+        let coded = self.evidence.lock().output(pts);
         if !is_corrupt && let Some(Coded::Key { discarded }) = coded {
             self.discarded = discarded;
             self.has_intact_keyframe = true;
@@ -234,7 +236,7 @@ impl State {
         self.check_cause(frame, &step.lost, is_corrupt);
         let is_key = matches!(coded, Some(Coded::Key { .. }));
         if !step.lost.is_empty() && !is_key {
-            lock(&self.evidence).mark_gop();
+            self.evidence.lock().mark_gop();
         }
         self.fill(pad, step.lost, Some(buffer));
         self.record_seam(pad, buffer, frame);
@@ -243,9 +245,9 @@ impl State {
             self.is_in_lead_in = false;
             if is_corrupt {
                 self.order.expected.is_damaged = true;
-                lock(&self.evidence).mark_gop();
+                self.evidence.lock().mark_gop();
             }
-            if lock(&self.evidence).is_damaged() {
+            if self.evidence.lock().is_damaged() {
                 self.record_damage(frame..frame + 1);
                 if self.numbering.is_exact() && self.numbering.first_gap() == Some(frame) {
                     self.miscounted = Some(frame);
@@ -267,7 +269,7 @@ impl State {
             gst::EventType::Eos if !std::mem::replace(&mut self.has_ended, true) => {
                 if !self.is_gate_closed.load(Ordering::Relaxed) {
                     let lost = self.order.end()?;
-                    lock(&self.evidence).output(Some(u64::MAX));
+                    self.evidence.lock().output(Some(u64::MAX));
                     self.check_cause(lost.start, &lost, false);
                     self.order.check_losses()?;
                     self.check_count()?;
@@ -293,10 +295,10 @@ impl State {
 
         if has_bad_data || has_error && !self.is_in_lead_in {
             self.order.expected.is_damaged = true;
-            lock(&self.evidence).mark_pending();
+            self.evidence.lock().mark_pending();
         } else if has_error && self.has_intact_keyframe && coded == Some(Coded::Delta) {
             // A seek causes errors in the first open GOP of H.264, so any keyframe ends these.
-            lock(&self.evidence).mark_gop();
+            self.evidence.lock().mark_gop();
         }
     }
 
@@ -306,7 +308,10 @@ impl State {
         let before = self.complaints.replace(complaints);
         let has_error = before.is_some_and(|before| before < complaints);
         let count = lost.end - lost.start;
-        let cause = lock(&self.evidence).cause(frame, count, has_error || is_corrupt);
+        let cause = self
+            .evidence
+            .lock()
+            .cause(frame, count, has_error || is_corrupt);
 
         if count > 0 && self.numbering.is_exact() && !cause.is_damage(self.can_race()) {
             self.order.reject_loss(lost.start);

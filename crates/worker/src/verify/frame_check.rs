@@ -3,10 +3,11 @@
 //! Raw frames are fingerprinted before encoding, and encoded frames are decoded again once they are
 //! written.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use container::mp4::movie::Movie;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::manifest::Track;
 
@@ -59,7 +60,7 @@ impl FrameCheck {
     }
 
     fn record_frame(&self, pad: &gst::Pad, buffer: &gst::BufferRef, at_ns: u64, gop: u64) {
-        let mut recorded = self.recorded();
+        let mut recorded = self.recorded.lock();
         let starts_gop = recorded.gop.replace(gop) != Some(gop);
         if !starts_gop && !self.all {
             return;
@@ -80,7 +81,7 @@ impl FrameCheck {
 
     /// Fingerprints of all frames in their order, if they were requested.
     pub(crate) fn fingerprints(&self) -> Vec<Fingerprint> {
-        std::mem::take(&mut self.recorded().fingerprints)
+        std::mem::take(&mut self.recorded.lock().fingerprints)
     }
 
     /// Decodes, in each of `tracks`, the keyframe that was encoded from the brightest frame, and
@@ -94,7 +95,7 @@ impl FrameCheck {
         ticks: impl Fn(u64) -> u64,
         output: &Output,
     ) -> Result<(), Failure> {
-        let Some((at_ns, fingerprint)) = self.recorded().brightest else {
+        let Some((at_ns, fingerprint)) = self.recorded.lock().brightest else {
             return Ok(());
         };
         for track in tracks {
@@ -116,10 +117,6 @@ impl FrameCheck {
             }
         }
         Ok(())
-    }
-
-    fn recorded(&self) -> MutexGuard<'_, Recorded> {
-        self.recorded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -195,11 +192,11 @@ fn fingerprints(
     let collected = Arc::clone(&fingerprints);
     decode(Box::new(move |sample| {
         let fingerprint = Fingerprint::of_sample(sample)?;
-        let mut collected = collected.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut collected = collected.lock();
         collected.push((sample_time(sample), fingerprint));
         Some(())
     }))?;
-    let mut fingerprints = fingerprints.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut fingerprints = fingerprints.lock();
     fingerprints.sort_by_key(|(at, _)| *at);
     Ok(fingerprints
         .drain(..)

@@ -3,9 +3,10 @@
 //! A frame is repeated until the next one is due, and dropped if two are due at once.
 
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::media::{FrameRange, FrameRate};
 
 use super::frame_map::FrameMapper;
@@ -42,7 +43,7 @@ pub(crate) fn install(pad: &gst::Pad, rate: FrameRate, frames: FrameRange) -> Fr
     let schedule = FrameSchedule(Arc::clone(&state));
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(types, move |pad, info| {
-        let mut state = state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = state.lock();
         match &info.data {
             Some(gst::PadProbeData::Event(event)) => {
                 if event.type_() == gst::EventType::Eos && !state.ended {
@@ -111,7 +112,7 @@ impl State {
 
 impl FrameSchedule {
     pub(crate) fn map(&self) -> Vec<u32> {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         std::mem::take(&mut state.map)
     }
 }

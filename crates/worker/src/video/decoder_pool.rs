@@ -5,13 +5,14 @@
 //! writing, so it copies the frame. The buffers of this pool take only a read lock instead.
 
 use std::ffi::{c_int, c_uint};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 use gst::glib;
 use gst::prelude::*;
 use gst::subclass::prelude::*;
 use gst_video::prelude::*;
 use gst_video::{VideoInfo, VideoMeta};
+use parking_lot::Mutex;
 
 /// Decoders that never write to a frame after they have output it.
 const DECODERS: [&str; 2] = ["avdec_h264", "avdec_h265"];
@@ -90,7 +91,7 @@ impl BufferPoolImpl for Pool {
         let Some(layout) = configure(config) else {
             return false;
         };
-        *self.layout.lock().unwrap_or_else(PoisonError::into_inner) = Some(layout);
+        *self.layout.lock() = Some(layout);
         self.parent_set_config(config)
     }
 
@@ -98,7 +99,7 @@ impl BufferPoolImpl for Pool {
         &self,
         params: Option<&gst::BufferPoolAcquireParams>,
     ) -> Result<gst::Buffer, gst::FlowError> {
-        let layout = self.layout.lock().unwrap_or_else(PoisonError::into_inner);
+        let layout = self.layout.lock();
         let layout = layout.as_ref().ok_or(gst::FlowError::NotNegotiated)?;
         let mut buffer = self.parent_alloc_buffer(params)?;
         let mut meta = VideoMeta::add_full(

@@ -4,13 +4,11 @@
 //! parts can pass for still ones. That frame therefore waits for the second one. Where the two differ,
 //! its discarded field is replaced by the kept one; still parts keep both fields.
 
-use std::sync::Mutex;
-
 use gst::prelude::*;
 use gst_video::prelude::*;
 use gst_video::{VideoFrameRef, VideoInfo};
+use parking_lot::Mutex;
 
-use crate::audio::lock;
 use crate::pipeline::Pipeline;
 
 /// A sample that changes by more than this is moving, and not only noisy.
@@ -41,7 +39,7 @@ pub(crate) fn install(pipeline: &gst::Pipeline) -> Option<()> {
             return gst::PadProbeReturn::Ok;
         }
 
-        let mut state = lock(&state);
+        let mut state = state.lock();
         match (std::mem::replace(&mut *state, State::Done), info.buffer()) {
             (State::BeforeFirst, None) => *state = State::BeforeFirst,
             (State::BeforeFirst, Some(first)) => {

@@ -1,8 +1,7 @@
 //! Counts decoded frames, retimes them from 0, and passes only the requested range.
 
-use std::sync::{Mutex, PoisonError};
-
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::media::{FrameRange, FrameRate};
 
 use crate::pipeline::stream_time;
@@ -77,7 +76,7 @@ pub(crate) fn install(pad: &gst::Pad, timing: Timing) {
     });
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(types, move |pad, info| {
-        let mut gate = gate.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut gate = gate.lock();
         match &mut info.data {
             Some(gst::PadProbeData::Event(event)) => {
                 if let gst::EventView::Segment(segment) = event.view() {

@@ -3,8 +3,6 @@
 //! It converts 10-bit 4:2:0 to 8-bit 4:2:0 in BT.709; see [`tone_mapping`]. Planar frames stay
 //! planar, and P010 from a GPU becomes NV12.
 
-use std::sync::{Mutex, PoisonError};
-
 use colour::video::hdr_to_sdr::{self, Layout, Plane};
 use colour::video::tone_mapping::{self, Lut3d, Matrix, Primaries, Source, Transfer};
 use gst::glib;
@@ -13,6 +11,7 @@ use gst_video::VideoFormat;
 use gst_video::gst_base::subclass::BaseTransformMode;
 use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 
 use crate::pipeline::Pipeline;
@@ -114,7 +113,7 @@ impl VideoFilterImpl for Filter {
         _out_info: &gst_video::VideoInfo,
     ) -> Result<(), gst::LoggableError> {
         let lut = Lut3d::new(source(incaps, in_info));
-        *self.lut.lock().unwrap_or_else(PoisonError::into_inner) = Some(lut);
+        *self.lut.lock() = Some(lut);
         Ok(())
     }
 
@@ -123,7 +122,7 @@ impl VideoFilterImpl for Filter {
         from: &gst_video::VideoFrameRef<&gst::BufferRef>,
         to: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
-        let lut = self.lut.lock().unwrap_or_else(PoisonError::into_inner);
+        let lut = self.lut.lock();
         let lut = lut.as_ref().ok_or(gst::FlowError::NotNegotiated)?;
         convert(lut, from, to).ok_or(gst::FlowError::Error)?;
         Ok(gst::FlowSuccess::Ok)

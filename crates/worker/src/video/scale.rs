@@ -4,8 +4,8 @@
 //! It replaces `videoscale`, which in GStreamer 1.22 loads each sample separately for each filter
 //! tap, and `videoconvert`, which unpacks and repacks every frame at its full size.
 
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{LazyLock, Mutex, PoisonError};
 
 use gst::glib;
 use gst::prelude::*;
@@ -13,6 +13,7 @@ use gst_video::gst_base::subclass::BaseTransformMode;
 use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
 use gst_video::{VideoChromaSite, VideoFormat};
+use parking_lot::Mutex;
 use pixels::{Axis, Format, Scaler, Shape, Siting};
 use protocol::failure::Failure;
 
@@ -158,7 +159,7 @@ impl VideoFilterImpl for Filter {
         to: &gst_video::VideoInfo,
     ) -> Result<(), gst::LoggableError> {
         // Start with a new scaler, so that it keeps no filters for earlier sizes.
-        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = State {
+        *self.state.lock() = State {
             scaler: Scaler::default(),
             from: plane_formats(from_caps, from).to_vec(),
             to: plane_formats(to_caps, to).to_vec(),
@@ -171,7 +172,7 @@ impl VideoFilterImpl for Filter {
         from: &gst_video::VideoFrameRef<&gst::BufferRef>,
         to: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         let has_fields = self.has_fields.load(Ordering::Relaxed);
         for plane in 0..to.n_planes() {
             let done = match plane {

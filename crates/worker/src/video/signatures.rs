@@ -2,9 +2,10 @@
 //!
 //! The lowest rendition is enough: it decodes much faster than the original, and every node can read it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use gst_video::prelude::*;
+use parking_lot::Mutex;
 use pixels::signature::Reader;
 use protocol::failure::Failure;
 use protocol::worker::Signatures;
@@ -27,10 +28,10 @@ pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     let reader: Arc<Mutex<Option<Reader>>> = Arc::default();
     let in_sink = Arc::clone(&reader);
     decode_each(&parameter_sets(input)?, samples, move |sample| {
-        let mut reader = in_sink.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reader = in_sink.lock();
         read(&mut reader, sample)
     })?;
-    let reader = reader.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let reader = reader.lock().take();
     let read = reader.map(Reader::finish).unwrap_or_default();
     if read.frames.len() != count {
         let detail = format!("{} of {count} frames were decoded", read.frames.len());

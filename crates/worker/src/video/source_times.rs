@@ -4,11 +4,11 @@
 //! frame would be early, and the frame after a gap would fill it.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 
-use crate::audio::lock;
 use crate::pipeline::Pipeline;
 
 /// Gives the frames that reach the element of `gate` the timestamps that they had after decoding,
@@ -21,12 +21,14 @@ pub(crate) fn restore(gate: &gst::Pad) -> Option<()> {
     let times = Arc::new(Mutex::new(VecDeque::new()));
     let queued = Arc::clone(&times);
     decoded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        lock(&queued).extend(info.buffer().map(|buffer| buffer.pts()));
+        queued
+            .lock()
+            .extend(info.buffer().map(|buffer| buffer.pts()));
         gst::PadProbeReturn::Ok
     });
     let deinterlaced = gate.static_pad("sink")?;
     deinterlaced.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        if let Some((pts, buffer)) = lock(&times).pop_front().zip(info.buffer_mut()) {
+        if let Some((pts, buffer)) = times.lock().pop_front().zip(info.buffer_mut()) {
             buffer.make_mut().set_pts(pts);
         }
         gst::PadProbeReturn::Ok

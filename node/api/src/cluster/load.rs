@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api_types::Page;
 use api_types::estimate::LoadSample;
 use axum::extract::State;
 use node_base::runtime::now;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::time::Span;
 use tokio_util::sync::CancellationToken;
 
@@ -34,7 +34,7 @@ impl History {
     }
 
     fn samples(&self) -> MutexGuard<'_, VecDeque<LoadSample>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

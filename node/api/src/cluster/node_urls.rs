@@ -1,7 +1,7 @@
 //! The web UI's address on each node, so that browsers and players can fail over.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, header};
@@ -9,6 +9,7 @@ use catalog::Catalog;
 use catalog::cluster::node::Role;
 use coordinator::raft::Handle;
 use node_base::config::PublicUrl;
+use parking_lot::RwLock;
 use protocol::id::NodeId;
 use tokio_util::sync::CancellationToken;
 
@@ -105,12 +106,12 @@ impl Pages {
 
     fn set(&self, by_node: BTreeMap<String, String>) {
         if by_node != self.urls().by_node {
-            *self.current.write().expect("never poisoned") = Arc::new(Urls::new(by_node));
+            *self.current.write() = Arc::new(Urls::new(by_node));
         }
     }
 
     fn urls(&self) -> Arc<Urls> {
-        Arc::clone(&self.current.read().expect("never poisoned"))
+        Arc::clone(&self.current.read())
     }
 
     /// Sets the public address of a reverse proxy in front of the web UI.

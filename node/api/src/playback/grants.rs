@@ -1,7 +1,7 @@
 //! Playback: signed grants, their signing keys, and render priority hints from viewers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api_types::playback::{FrameHint, Grant, SigningKey};
@@ -19,6 +19,7 @@ use node_auth::signed_url::grant::{self, Holder, Key, Refusal, Scheme};
 pub use node_auth::signed_url::key_derivation::{Announced, Options};
 use node_base::authority;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::id::{GenerationId, ReviewLinkId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
@@ -398,7 +399,7 @@ impl HintTimes {
     /// Whether the rate limit allows another hint now. Seeks and playback are limited separately.
     fn try_acquire(&self, generation: GenerationId, seek: bool) -> bool {
         let now = Instant::now();
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         last.retain(|_, at| now.duration_since(*at) < HINT_INTERVAL);
         if last.len() >= HINTS_MAX || last.contains_key(&(generation, seek)) {
             return false;

@@ -173,7 +173,7 @@ mod tests {
     #[derive(Debug)]
     struct Counted {
         inner: DuplexStream,
-        records: Arc<std::sync::Mutex<Vec<usize>>>,
+        records: Arc<parking_lot::Mutex<Vec<usize>>>,
     }
 
     impl AsyncRead for Counted {
@@ -229,7 +229,7 @@ mod tests {
             let mut rest = &bytes[..];
             while let [_, _, _, high, low, after @ ..] = rest {
                 let size = usize::from(*high) << 8 | usize::from(*low);
-                self.records.lock().unwrap().push(size);
+                self.records.lock().push(size);
                 rest = &after[size..];
             }
             Poll::Ready(Ok(written))
@@ -241,7 +241,7 @@ mod tests {
     ) -> (
         Corked<Counted>,
         client::TlsStream<DuplexStream>,
-        Arc<std::sync::Mutex<Vec<usize>>>,
+        Arc<parking_lot::Mutex<Vec<usize>>>,
     ) {
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         let certificate = made.cert.der().clone();
@@ -261,7 +261,7 @@ mod tests {
             .with_root_certificates(roots)
             .with_no_client_auth();
         let (near, far) = tokio::io::duplex(8 << 20);
-        let records = Arc::new(std::sync::Mutex::new(Vec::new()));
+        let records = Arc::new(parking_lot::Mutex::new(Vec::new()));
         let near = Counted {
             inner: near,
             records: Arc::clone(&records),
@@ -272,7 +272,7 @@ mod tests {
             TlsConnector::from(Arc::new(client)).connect(name, far),
         );
         let corked = Corked::new(near.unwrap(), frames);
-        records.lock().unwrap().clear();
+        records.lock().clear();
         (corked, far.unwrap(), records)
     }
 
@@ -295,7 +295,6 @@ mod tests {
         assert!(read.chunks(frame.len()).all(|part| part == frame));
         let small = records
             .lock()
-            .unwrap()
             .iter()
             .filter(|size| **size < RECORD_BYTES)
             .count();

@@ -1,13 +1,14 @@
 //! Collects the videos that were played or downloaded, and records their use in batches.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::archive::FILES_AT_ONCE;
 use catalog::archive::policy::PolicyCommand;
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
@@ -24,13 +25,13 @@ pub(crate) struct Uses(Arc<Mutex<BTreeSet<VideoId>>>);
 
 impl Uses {
     pub(crate) fn add(&self, videos: impl IntoIterator<Item = VideoId>) {
-        let mut unwritten = self.0.lock().expect("never poisoned");
+        let mut unwritten = self.0.lock();
         let room = UNWRITTEN_MAX.saturating_sub(unwritten.len());
         unwritten.extend(videos.into_iter().take(room));
     }
 
     fn take(&self) -> BTreeSet<VideoId> {
-        std::mem::take(&mut *self.0.lock().expect("never poisoned"))
+        std::mem::take(&mut *self.0.lock())
     }
 }
 

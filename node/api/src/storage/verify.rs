@@ -4,7 +4,6 @@
 //! damage is recorded in the catalogue, and each node stores the times of its own copies.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::Mutex;
 
 use api_types::problem::Problem;
 use api_types::storage::verify::{Verification, VerifyOriginals};
@@ -15,6 +14,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::video::Video;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, VideoId};
 use tokio::sync::watch;
 use uuid::Uuid;
@@ -47,7 +47,7 @@ struct Entry {
 
 impl Runs {
     fn add(&self, entry: Entry) -> Result<(), Error> {
-        let mut runs = self.0.lock().expect("no holder panics");
+        let mut runs = self.0.lock();
         let is_finished = |entry: &Entry| entry.state.borrow().is_finished;
         if runs.iter().filter(|it| !is_finished(it)).count() >= RUNNING_MAX {
             let detail = "This node is running too many verifications. Try again later.";
@@ -101,12 +101,7 @@ pub(crate) async fn show(
     access: Access,
     Id(id): Id<Uuid>,
 ) -> Result<Json<Verification>, Error> {
-    let runs = api
-        .transient
-        .verifications
-        .0
-        .lock()
-        .expect("no holder panics");
+    let runs = api.transient.verifications.0.lock();
     let own = runs
         .iter()
         .find(|it| it.id == id && it.account == access.0.account);

@@ -5,7 +5,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_types::problem::Problem;
@@ -24,6 +24,7 @@ use futures::future::BoxFuture;
 use node_base::runtime::{blocking, spawn, try_blocking};
 use node_base::speech::hub;
 use node_ingest::upload::{self, generated::GeneratedFile};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, VideoId};
 use tokio_util::io::ReaderStream;
@@ -68,7 +69,7 @@ impl Downloads {
     }
 
     fn latest(&self) -> MutexGuard<'_, Option<Arc<Run>>> {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner)
+        self.latest.lock()
     }
 }
 
@@ -91,7 +92,7 @@ pub(crate) struct Run {
 
 impl Run {
     fn status(&self) -> MutexGuard<'_, SpeechDownload> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+        self.status.lock()
     }
 }
 

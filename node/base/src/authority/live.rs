@@ -2,8 +2,9 @@
 //! runs.
 
 use std::fmt;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{ResolvesClientCert, WebPkiServerVerifier};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -55,12 +56,12 @@ impl Live {
     }
 
     pub(super) fn get(&self) -> Arc<Prepared> {
-        let current = self.current.read().unwrap_or_else(PoisonError::into_inner);
+        let current = self.current.read();
         Arc::clone(&current)
     }
 
     pub(super) fn set(&self, prepared: Prepared) {
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(prepared);
+        *self.current.write() = Arc::new(prepared);
     }
 }
 

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use protocol::time::Timestamp;
 
 /// Maximum number of files that a notice names.
@@ -75,7 +76,7 @@ impl Backlog {
 
     /// Replaces the shots that are held back in `folder`.
     pub(super) fn set_shots(&self, folder: &str, paths: Vec<String>) {
-        let mut shots = self.state.shots.lock().expect("no holder panics");
+        let mut shots = self.state.shots.lock();
         if paths.is_empty() {
             shots.remove(folder);
         } else {
@@ -85,7 +86,7 @@ impl Backlog {
 
     /// Lists the held shots and the held `files`, in full sentences that follow the folder's name.
     pub fn notice(&self, files: &[String]) -> Option<String> {
-        let shots = self.state.shots.lock().expect("no holder panics");
+        let shots = self.state.shots.lock();
         let all = shots.values().flatten().chain(files);
         let named: Vec<&str> = all.clone().take(NAMED_MAX).map(String::as_str).collect();
         let advice = if self.has_detect {

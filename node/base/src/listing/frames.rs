@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::{fs, io};
 
+use parking_lot::{Mutex, MutexGuard};
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
 use protocol::upload::card::camera_root;
@@ -32,7 +33,7 @@ struct Imported {
 
 impl FrameFilter {
     fn lock(&self) -> MutexGuard<'_, Imported> {
-        self.imported.lock().expect("no holder panics")
+        self.imported.lock()
     }
 
     /// Sets the relative paths of the files that were imported as ordinary files.

@@ -4,11 +4,12 @@ use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::UNIX_EPOCH;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::media::isobmff::{IndexLocation, find_index};
@@ -74,7 +75,7 @@ struct Buffer {
 
 impl Buffers {
     fn take(self: &Arc<Self>, length: usize) -> Buffer {
-        let spare = self.0.lock().expect("no holder panics").pop();
+        let spare = self.0.lock().pop();
         let mut bytes = spare.unwrap_or_default();
         bytes.resize(length, 0);
         Buffer {
@@ -92,7 +93,7 @@ impl AsRef<[u8]> for Buffer {
 
 impl Drop for Buffer {
     fn drop(&mut self) {
-        let mut spare = self.home.0.lock().expect("no holder panics");
+        let mut spare = self.home.0.lock();
         if spare.len() < STREAMS {
             spare.push(std::mem::take(&mut self.bytes));
         }
@@ -335,7 +336,7 @@ impl Source {
     }
 
     fn record(&self, index: u32, hash: ChunkHash) {
-        let mut hashes = self.hashes.lock().expect("no holder panics");
+        let mut hashes = self.hashes.lock();
         if let Some(slot) = hashes.get_mut(index as usize) {
             *slot = Some(hash);
         }
@@ -352,7 +353,7 @@ impl Source {
 
     /// The hash of the first chunk.
     pub fn first(&self) -> Option<ChunkHash> {
-        self.hashes.lock().expect("no holder panics")[0]
+        self.hashes.lock()[0]
     }
 
     /// The key by which a node finds an earlier upload of this file.
@@ -369,7 +370,7 @@ impl Source {
                 if index >= self.layout.chunks() {
                     return Ok::<(), Error>(());
                 }
-                let known = self.hashes.lock().expect("no holder panics")[index as usize];
+                let known = self.hashes.lock()[index as usize];
                 if known.is_none() {
                     self.chunk(index)?;
                 }
@@ -421,7 +422,7 @@ impl Source {
     pub fn root(&self) -> Result<BlobHash, Error> {
         self.hash_all(&|_| ())?;
         self.check_unchanged()?;
-        let hashes = self.hashes.lock().expect("no holder panics");
+        let hashes = self.hashes.lock();
         let hashes: Vec<ChunkHash> = hashes.iter().copied().flatten().collect();
         self.layout
             .root(&hashes)

@@ -681,7 +681,8 @@ fn unserved(mut errors: Vec<Error>) -> Error {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, Mutex};
+    use parking_lot::Mutex;
+    use std::sync::Arc;
 
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -720,7 +721,7 @@ mod tests {
                         stream.write_all(HEALTHY.as_bytes()).await.unwrap();
                         continue;
                     }
-                    seen.lock().unwrap().push(request);
+                    seen.lock().push(request);
                     let answer = first.next().unwrap_or(answer);
                     stream.write_all(answer.as_bytes()).await.unwrap();
                 }
@@ -737,7 +738,7 @@ mod tests {
         }
 
         fn requests(&self) -> Vec<String> {
-            self.requests.lock().unwrap().clone()
+            self.requests.lock().clone()
         }
     }
 

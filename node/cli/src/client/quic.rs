@@ -4,7 +4,7 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_types::upload::quic::Quic;
@@ -13,6 +13,7 @@ use futures::future::select_ok;
 use futures::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use node_base::authority;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::cluster::alpn;
 use protocol::download::{BLOCK_BYTES, BLOCKS_AT_ONCE, Head, MESSAGE_MAX, Request};
 use quinn::{Connection, VarInt};
@@ -75,7 +76,7 @@ impl Downloads {
 
     /// Sends `request` for the API path `path`. Returns `None` if the node doesn't respond.
     pub(super) async fn send(&self, path: &str, request: &reqwest::Request) -> Option<Response> {
-        let idle = self.idle.lock().expect("no holder panics").pop();
+        let idle = self.idle.lock().pop();
         let connection = match idle.filter(|it| it.close_reason().is_none()) {
             Some(connection) => connection,
             None => self.dial(&self.address).await?,
@@ -95,7 +96,7 @@ impl Downloads {
         let body = if (200..300).contains(&head.status) {
             reqwest::Body::wrap_stream(body(connection, Arc::clone(&self.idle)))
         } else {
-            self.idle.lock().expect("no holder panics").push(connection);
+            self.idle.lock().push(connection);
             reqwest::Body::default()
         };
         Some(response.body(body).ok()?.into())
@@ -143,7 +144,7 @@ fn body(
         .buffered(BLOCKS_AT_ONCE)
         .try_take_while(move |block| {
             if block.is_empty() {
-                let mut idle = idle.lock().expect("no holder panics");
+                let mut idle = idle.lock();
                 idle.push(connection.clone());
             }
             std::future::ready(Ok(!block.is_empty()))

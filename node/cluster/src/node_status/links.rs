@@ -3,13 +3,14 @@
 //! As a side effect, nodes know each other's status even while there is no leader.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::cluster::node::Role;
 use coordinator::raft;
 use futures::future::join_all;
 use node_base::runtime::now;
+use parking_lot::Mutex;
 use protocol::cluster::node_status::{Link, StatusReport};
 use protocol::id::{ClusterId, NodeId};
 use tokio_util::sync::CancellationToken;
@@ -48,8 +49,8 @@ impl Links {
 
     /// Returns the latest measurement of each link, for this node's status report.
     pub(super) fn all(&self) -> Vec<Link> {
-        let speeds = self.speeds.lock().expect("no holder panics");
-        let trips = self.trips.lock().expect("no holder panics");
+        let speeds = self.speeds.lock();
+        let trips = self.trips.lock();
         let link = |(&to, &rtt_us): (&NodeId, &Option<u32>)| Link {
             to,
             rtt_us,
@@ -106,7 +107,7 @@ impl Links {
             };
             pause = PERIOD;
             let now: BTreeMap<_, _> = trips.into_iter().collect();
-            let mut known = self.trips.lock().expect("no holder panics");
+            let mut known = self.trips.lock();
             for (node, answers) in reachability_changes(&known, &now) {
                 let record = catalog.read(|catalog| catalog.node(node).cloned());
                 let is_worker = record.as_ref().is_some_and(|it| it.role == Role::Worker);

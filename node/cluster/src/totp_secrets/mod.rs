@@ -5,11 +5,11 @@
 pub mod replicate;
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::{fs, io};
 
 use catalog::access::users::TotpSecret;
 use coordinator::raft::{Backup, Handle};
+use parking_lot::Mutex;
 use protocol::id::BlobHash;
 use tracing::warn;
 
@@ -38,7 +38,7 @@ impl Store {
 
     /// Stores `secrets` durably.
     pub fn put(&self, secrets: &[TotpSecret]) -> io::Result<()> {
-        let _writing = WRITING.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = WRITING.lock();
         for secret in secrets {
             durable::create_dir_all(&self.dir, 0o700)?;
             let path = self.dir.join(secret.id().to_string());

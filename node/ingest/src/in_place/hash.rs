@@ -9,7 +9,7 @@ use std::num::NonZeroU64;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -23,6 +23,7 @@ use node_base::runtime::{blocking, now};
 use node_storage::blob::Store;
 use node_storage::blob::file_hash::FileHasher;
 use node_storage::blob::in_place::state;
+use parking_lot::Mutex;
 use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::time::Backoff;
@@ -177,10 +178,10 @@ impl Hasher {
         let mut read = Vec::new();
         let mut reported_at = Instant::now();
         loop {
-            let question = self.questions.lock().expect("no holder panics").next();
+            let question = self.questions.lock().next();
             if let Some((path, state, previous_bytes)) = question {
                 let content = self.read(&path, state, previous_bytes).await;
-                let mut questions = self.questions.lock().expect("no holder panics");
+                let mut questions = self.questions.lock();
                 questions.answer(path, state, content.map(|content| content.fingerprint));
                 continue;
             }
@@ -208,7 +209,7 @@ impl Hasher {
         let (before, until) = (queued(), Instant::now() + IDLE);
         while Instant::now() < until {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let request = self.questions.lock().expect("no holder panics").next();
+            let request = self.questions.lock().next();
             if request.is_some() || (queued() > before && !self.turn.has_renderer(now())) {
                 return;
             }

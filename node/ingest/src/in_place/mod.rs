@@ -22,7 +22,7 @@ mod work_sharing;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 pub use bucket::{Bucket, FileTotals, videos};
@@ -42,6 +42,7 @@ use node_cluster::node_status::Table;
 use node_storage::blob::{Fetcher, Store};
 use node_storage::mount;
 use node_storage::origin;
+use parking_lot::Mutex;
 use plan::Plan;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
@@ -263,12 +264,7 @@ impl Service {
 
     /// Does the work that is due and updates the warnings.
     pub async fn step(&mut self, now: Timestamp) {
-        if self
-            .questions
-            .lock()
-            .expect("no holder panics")
-            .take_finished()
-        {
+        if self.questions.lock().take_finished() {
             self.due = None;
         }
         let is_listed = self.is_due();
@@ -385,7 +381,7 @@ impl Service {
         }
         let (mut listing, known) = self.list_files(now, known).await?;
         if let Some(objects) = listing.sequences.take() {
-            let mut shared = self.shared.lock().expect("no holder panics");
+            let mut shared = self.shared.lock();
             shared.video_bytes = listing.files.values().map(|it| it.state.size_bytes).sum();
             shared.objects = Some(objects);
         }
@@ -397,7 +393,7 @@ impl Service {
         self.hash_first(&mut changes, &listing).await;
         let unsure = self.open_files(std::mem::take(&mut changes.unsure)).await;
         {
-            let mut questions = self.questions.lock().expect("no holder panics");
+            let mut questions = self.questions.lock();
             let requests = unsure.into_iter().map(|(path, state)| {
                 let previous_bytes = known.get(&path).map(|one| one.state.size_bytes);
                 (path, (state, previous_bytes))
@@ -421,7 +417,7 @@ impl Service {
             known = self.known().await;
         }
         if let Source::Bucket(bucket) = &self.options.source {
-            let questions = self.questions.lock().expect("no holder panics");
+            let questions = self.questions.lock();
             known.retain(|path, _| !questions.archived.contains_key(path));
             self.question = bucket::question(bucket, &known);
         }
@@ -526,7 +522,7 @@ impl Service {
         self.plan = plan;
         self.backlog = held;
 
-        let questions = self.questions.lock().expect("no holder panics");
+        let questions = self.questions.lock();
         listing.read.clone_from(&questions.answers);
         Ok((listing, known))
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::io::{self, Read, Seek};
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -20,6 +20,7 @@ use coordinator::raft::{self, Handle};
 use node_base::runtime::{blocking, now};
 use node_storage::blob::Pin;
 use node_storage::blob::bucket::Object;
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::upload::FileState;
 use tokio::time::Instant;
@@ -96,7 +97,7 @@ impl Reader {
     /// Downloads one file. Returns whether to continue without a pause.
     pub(super) async fn step(&mut self) -> Result<bool, raft::Error> {
         let question = {
-            let mut questions = self.questions.lock().expect("no holder panics");
+            let mut questions = self.questions.lock();
             questions
                 .archived
                 .retain(|_, checked| checked.elapsed() < ARCHIVED_FOR);
@@ -106,7 +107,7 @@ impl Reader {
             // Only the hash is needed, so the file isn't kept.
             let read = self.read(&path, state, previous_bytes).await;
             let fingerprint = read.map(|(fingerprint, _pin)| fingerprint);
-            let mut questions = self.questions.lock().expect("no holder panics");
+            let mut questions = self.questions.lock();
             questions.answer(path, state, fingerprint);
             return Ok(fingerprint.is_some());
         }
@@ -179,7 +180,7 @@ impl Reader {
     }
 
     fn is_archived(&self, path: &str) -> bool {
-        let questions = self.questions.lock().expect("no holder panics");
+        let questions = self.questions.lock();
         questions.archived.contains_key(path)
     }
 
@@ -213,7 +214,7 @@ impl Reader {
             }
             Err(error) => {
                 if object.is_archived().await {
-                    let mut questions = self.questions.lock().expect("no holder panics");
+                    let mut questions = self.questions.lock();
                     questions.archived.insert(path.to_owned(), Instant::now());
                 } else {
                     warn!(path, %error, "cannot read a video from a bucket");
@@ -225,7 +226,7 @@ impl Reader {
 
     async fn work(&self) -> Work {
         let archived: BTreeSet<String> = {
-            let questions = self.questions.lock().expect("no holder panics");
+            let questions = self.questions.lock();
             questions.archived.keys().cloned().collect()
         };
         let mut work = Work::default();

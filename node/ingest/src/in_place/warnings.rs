@@ -24,7 +24,7 @@ impl Service {
             ));
         }
         {
-            let requests = self.questions.lock().expect("no holder panics");
+            let requests = self.questions.lock();
             if let Some(first) = requests.archived.keys().next() {
                 let count = requests.archived.len();
                 warnings.push(format!(
@@ -32,7 +32,7 @@ impl Service {
                 ));
             }
         }
-        warnings.extend_from_slice(&self.shared.lock().expect("no holder panics").warnings);
+        warnings.extend_from_slice(&self.shared.lock().warnings);
         let (configured, own) = (&self.options.configured, &self.options.name);
         let former = self
             .catalog

@@ -1,11 +1,12 @@
 //! One upload in memory: its session, its writer lock, and the task that makes chunks durable.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 
 use node_base::runtime::{blocking, now, spawn};
 use node_storage::blob::Store;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::{ChunkHash, Layout};
 use tokio::sync::{OwnedRwLockReadGuard, RwLock, mpsc, oneshot, watch};
@@ -118,7 +119,7 @@ impl ActiveUpload {
     }
 
     pub fn video(&self) -> VideoId {
-        self.state.meta.lock().expect("no holder panics").video
+        self.state.meta.lock().video
     }
 
     pub const fn layout(&self) -> Layout {
@@ -134,11 +135,11 @@ impl ActiveUpload {
     }
 
     pub fn session(&self) -> MutexGuard<'_, Session> {
-        self.state.session.lock().expect("no holder panics")
+        self.state.session.lock()
     }
 
     pub fn meta(&self) -> Meta {
-        self.state.meta.lock().expect("no holder panics").clone()
+        self.state.meta.lock().clone()
     }
 
     /// Stores the stage on disk first, then in memory.
@@ -148,7 +149,7 @@ impl ActiveUpload {
 
     /// Stores a change on disk first, then in memory.
     pub(super) fn change_meta(&self, change: impl FnOnce(&mut Meta)) -> Result<(), Error> {
-        let mut meta = self.state.meta.lock().expect("no holder panics");
+        let mut meta = self.state.meta.lock();
         let mut next = meta.clone();
         change(&mut next);
         self.state.folder.write_meta(&next)?;
@@ -158,12 +159,12 @@ impl ActiveUpload {
 
     /// Length of the whole file, once it is known.
     pub fn length(&self) -> Option<u64> {
-        self.state.meta.lock().expect("no holder panics").length()
+        self.state.meta.lock().length()
     }
 
     /// Whether the upload is local to this node, i.e. not registered in the catalogue.
     pub fn is_private(&self) -> bool {
-        let meta = self.state.meta.lock().expect("no holder panics");
+        let meta = self.state.meta.lock();
         meta.shape.is_private()
     }
 
@@ -236,7 +237,7 @@ impl ActiveUpload {
 
     /// Reserves chunk `index` for one stream.
     pub(super) fn claim(self: &Arc<Self>, index: u32) -> Result<Claim, Error> {
-        let mut busy = self.busy.lock().expect("no holder panics");
+        let mut busy = self.busy.lock();
         if !busy.insert(index) {
             return Err(Error::Busy { index });
         }
@@ -344,7 +345,7 @@ async fn commit_loop(state: Arc<State>, mut waiting: mpsc::Receiver<Commit>, cha
         match result {
             Ok(()) => {
                 let received_bytes = {
-                    let mut session = state.session.lock().expect("no holder panics");
+                    let mut session = state.session.lock();
                     session.touch(now());
                     for commit in &batch {
                         session.apply(commit.record);
@@ -383,7 +384,7 @@ pub(super) struct Claim {
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        let mut busy = self.live.busy.lock().expect("no holder panics");
+        let mut busy = self.live.busy.lock();
         busy.remove(&self.index);
     }
 }
@@ -426,7 +427,7 @@ struct Holder {
 impl WriterLock {
     async fn take_over(&self) -> Result<WriterToken, Error> {
         let ticket = {
-            let mut holder = self.holder.lock().expect("no holder panics");
+            let mut holder = self.holder.lock();
             if holder.closed {
                 return Err(Error::Superseded);
             }
@@ -451,7 +452,7 @@ impl WriterLock {
 
     async fn enter_beside(&self) -> Result<OwnedRwLockReadGuard<()>, Error> {
         let guard = Arc::clone(&self.ops).read_owned().await;
-        if self.holder.lock().expect("no holder panics").closed {
+        if self.holder.lock().closed {
             return Err(Error::Superseded);
         }
         Ok(guard)
@@ -459,7 +460,7 @@ impl WriterLock {
 
     async fn close(&self) {
         {
-            let mut holder = self.holder.lock().expect("no holder panics");
+            let mut holder = self.holder.lock();
             holder.closed = true;
             holder.number += 1;
             holder.superseded.cancel();
@@ -468,7 +469,7 @@ impl WriterLock {
     }
 
     fn check(&self, ticket: &WriterToken) -> Result<(), Error> {
-        let holder = self.holder.lock().expect("no holder panics");
+        let holder = self.holder.lock();
         if holder.number == ticket.number {
             Ok(())
         } else {

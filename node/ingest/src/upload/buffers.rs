@@ -3,10 +3,11 @@
 //! A writer that has to wait for its sender flushes and returns its buffer, so slow senders do not
 //! starve fast ones.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
@@ -52,7 +53,7 @@ impl Buffers {
     /// Returns an empty buffer; waits until one is free.
     pub(super) async fn take(self: &Arc<Self>) -> Buffer {
         let slot = Arc::clone(&self.slots).acquire_owned().await;
-        let spare = self.spare.lock().expect("no holder panics").pop();
+        let spare = self.spare.lock().pop();
         Buffer {
             bytes: spare.unwrap_or_else(|| BytesMut::with_capacity(BUFFER_BYTES)),
             taken_at: Instant::now(),
@@ -103,7 +104,7 @@ impl Drop for Buffer {
     fn drop(&mut self) {
         let mut bytes = std::mem::take(&mut self.bytes);
         bytes.clear();
-        let mut spare = self.home.spare.lock().expect("no holder panics");
+        let mut spare = self.home.spare.lock();
         if spare.len() < SPARE_MAX {
             spare.push(bytes);
         }
@@ -135,6 +136,6 @@ mod tests {
         assert!(one.is_empty() && !one.is_due());
         taken.clear();
         drop(one);
-        assert_eq!(buffers.spare.lock().expect("mine").len(), SPARE_MAX);
+        assert_eq!(buffers.spare.lock().len(), SPARE_MAX);
     }
 }

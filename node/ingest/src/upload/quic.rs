@@ -1,14 +1,15 @@
 //! Server side of the upload protocol over QUIC.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
@@ -191,7 +192,7 @@ impl Peer {
         let opened = opened.await?;
         let live = opened.live;
         if let Some(ticket) = opened.ticket {
-            let mut uploads = self.uploads.lock().expect("no holder panics");
+            let mut uploads = self.uploads.lock();
             if uploads.len() >= UPLOADS_MAX && !uploads.contains_key(&live.upload()) {
                 return Err(Error::Invalid(format!(
                     "a connection can have at most {UPLOADS_MAX} open uploads"
@@ -291,7 +292,7 @@ impl Peer {
         let video = live.video();
         self.handle.wait_for_copies(video).await;
         let storage = self.handle.storage(video);
-        let mut uploads = self.uploads.lock().expect("no holder panics");
+        let mut uploads = self.uploads.lock();
         uploads.remove(&finish.upload);
         Ok(Answer::Finished {
             video,
@@ -301,7 +302,7 @@ impl Peer {
     }
 
     fn opened(&self, upload: UploadId) -> Result<(Arc<ActiveUpload>, WriterToken), Error> {
-        let uploads = self.uploads.lock().expect("no holder panics");
+        let uploads = self.uploads.lock();
         let found = uploads.get(&upload).ok_or(Error::NotFound(upload))?;
         Ok((Arc::clone(&found.0), found.1.clone()))
     }

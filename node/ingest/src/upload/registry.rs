@@ -3,13 +3,14 @@
 mod eviction;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use catalog::access::caller::Caller;
 use catalog::{Command, Rejection};
 use node_base::runtime::{blocking, spawn};
 use node_cluster::node_status;
 use node_storage::blob;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::FileKey;
 use tokio::sync::{Semaphore, watch};
@@ -489,7 +490,7 @@ impl Handle {
     }
 
     fn uploads(&self) -> MutexGuard<'_, Uploads> {
-        self.inner.uploads.lock().expect("no holder panics")
+        self.inner.uploads.lock()
     }
 }
 

@@ -3,12 +3,13 @@
 //! It stores replicas of their chunks, and sends chunks to the node that an upload has moved to.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use node_base::runtime::blocking;
+use parking_lot::Mutex;
 use protocol::id::{NodeId, UploadId};
 use protocol::upload::spool::{Answer, LISTED_MAX, REQUEST_MAX, Request};
 use protocol::upload::{ChunkHash, Put, Refused};
@@ -170,11 +171,11 @@ impl PeerSession {
 
     async fn session(&self, upload: UploadId) -> Result<(Arc<ActiveUpload>, WriterToken), Error> {
         let known = |all: &BTreeMap<_, (Arc<ActiveUpload>, WriterToken)>| all.get(&upload).cloned();
-        if let Some(known) = known(&self.tickets.lock().expect("no holder panics")) {
+        if let Some(known) = known(&self.tickets.lock()) {
             return Ok(known);
         }
         let _one_at_a_time = self.opening.lock().await;
-        if let Some(known) = known(&self.tickets.lock().expect("no holder panics")) {
+        if let Some(known) = known(&self.tickets.lock()) {
             return Ok(known);
         }
         // Wait until this node's catalogue has caught up with that of the requesting node.
@@ -204,7 +205,7 @@ impl PeerSession {
         }
         let ticket = live.take_over().await?;
         let entry = (live, ticket);
-        let mut tickets = self.tickets.lock().expect("no holder panics");
+        let mut tickets = self.tickets.lock();
         // Remove the tokens of uploads that have ended.
         tickets.retain(|id, _| self.handle.find(*id).is_ok());
         tickets.insert(upload, entry.clone());

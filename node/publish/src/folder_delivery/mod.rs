@@ -21,7 +21,7 @@ mod write;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -42,6 +42,7 @@ use node_cluster::node_status::Table;
 use node_storage::blob;
 use node_storage::edge::Edge;
 use node_storage::mount::Mount;
+use parking_lot::Mutex;
 use plan::{Plan, Write};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::job::Unit;
@@ -306,7 +307,7 @@ impl Service {
 
     /// A number that grows with every change to the journals.
     fn journal_version(&self) -> u64 {
-        lock(&self.state).journals.delivered().next()
+        self.state.lock().journals.delivered().next()
     }
 
     /// Applies changes in the catalogue to the set of desired files.
@@ -372,7 +373,7 @@ impl Service {
         let stopped = self.stopped.clone();
         let opened = blocking(move || {
             let folder = location.open()?;
-            let is_changed = lock(&state).inspect(&folder, &stopped, now)?;
+            let is_changed = state.lock().inspect(&folder, &stopped, now)?;
             Ok::<_, folder::Error>((folder, is_changed))
         });
         match opened.await {
@@ -417,7 +418,7 @@ impl Service {
             let exists = folder::subfolder_test(&root);
             let plan = plan::plan(
                 &desired,
-                lock(&state).journals.delivered(),
+                state.lock().journals.delivered(),
                 conflicts,
                 &exists,
             );
@@ -489,14 +490,14 @@ impl Service {
     }
 
     fn is_restricted(&self, path: &str) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let file = state.journals.delivered().file(path);
         file.zip(self.rules.as_ref())
             .is_some_and(|(file, rules)| self.catalog.read(|all| rules.restricts(all, file)))
     }
 
     fn vanished_videos(&self) -> BTreeSet<VideoId> {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let files = state.journals.delivered().files();
         let videos = files.filter_map(|(_, file)| match file.subject {
             Subject::Proxy { video, .. } => Some(video),
@@ -512,7 +513,7 @@ impl Service {
     /// share the folder, and may have replaced or removed any other file.
     fn keep_additions(&self, writes: &mut Vec<Write>) {
         let nearby = self.nearby_nodes();
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let files = state.journals.delivered().files();
         let taken: BTreeSet<&str> = files.map(|(path, _)| plan::path_stem(path)).collect();
 
@@ -533,7 +534,7 @@ impl Service {
 
     /// The catalogue can lack the `pending` videos for a while after an outage.
     fn is_gone(&self, path: &str, pending: &BTreeSet<VideoId>) -> bool {
-        let state = lock(&self.state);
+        let state = self.state.lock();
         let file = state
             .journals
             .delivered()
@@ -558,13 +559,13 @@ impl Service {
             Step::Write(write) => write,
             Step::Remove { path } => {
                 let (path, state) = (path.clone(), Arc::clone(&self.state));
-                blocking(move || remove::remove(&folder, &mut lock(&state).journals, &path))
+                blocking(move || remove::remove(&folder, &mut state.lock().journals, &path))
                     .await?;
                 return Ok(true);
             }
         };
         {
-            let state = lock(&self.state);
+            let state = self.state.lock();
             let delivered = state.journals.delivered();
             if delivered.has(&write.path_stem, &write.subject, &write.source) {
                 return Ok(true);
@@ -625,7 +626,7 @@ impl Service {
         let node = folder.node.clone();
         let next = checksum_file::next(
             &originals,
-            lock(&self.state).journals.delivered(),
+            self.state.lock().journals.delivered(),
             &node,
             now,
         );
@@ -638,7 +639,7 @@ impl Service {
                 let change = (original_key(&blake3), Some(Entry::Original(hash)));
                 let state = Arc::clone(&self.state);
                 blocking(move || {
-                    let mut state = lock(&state);
+                    let mut state = state.lock();
                     state.journals.record(&folder.own, &node, vec![change])
                 })
                 .await?;
@@ -701,13 +702,13 @@ impl Service {
             was_there: false,
         };
         let (path, state) = (path.to_owned(), Arc::clone(&self.state));
-        blocking(move || PartialFile::begin(folder, &mut lock(&state).journals, &path, file)).await
+        blocking(move || PartialFile::begin(folder, &mut state.lock().journals, &path, file)).await
     }
 
     async fn finish(&self, writing: PartialFile, written: Result<(), Error>) -> Result<(), Error> {
         let state = Arc::clone(&self.state);
         blocking(move || {
-            let journals = &mut lock(&state).journals;
+            let journals = &mut state.lock().journals;
             match written {
                 Ok(()) => writing.finish(journals),
                 Err(error) => {
@@ -743,10 +744,6 @@ impl State {
             .inspect(folder, &mut self.journals, stopped, now)?;
         Ok(is_changed)
     }
-}
-
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

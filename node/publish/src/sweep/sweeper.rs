@@ -2,13 +2,14 @@
 
 use std::convert::Infallible;
 use std::future::ready;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::{now, spawn};
 use node_storage::origin::{self, Origin};
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -70,7 +71,7 @@ impl Sweeper {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Mutex;
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -22,6 +21,7 @@ use futures::stream::FuturesUnordered;
 use media::verify;
 use node_base::runtime::{Reading, blocking};
 use node_storage::bandwidth::{Link, Meter};
+use parking_lot::Mutex;
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
@@ -137,7 +137,7 @@ struct Reservation<'a> {
 
 impl Drop for Reservation<'_> {
     fn drop(&mut self) {
-        let mut transfers = self.receiver.transfers.lock().expect("no holder panics");
+        let mut transfers = self.receiver.transfers.lock();
         transfers.remove(&self.key);
     }
 }
@@ -288,7 +288,7 @@ impl Receiver {
             return Err(unavailable("it doesn't have enough disk space"));
         }
         let key = (worker, offer.job);
-        let mut transfers = self.transfers.lock().expect("no holder panics");
+        let mut transfers = self.transfers.lock();
         let reserved_bytes: u64 = transfers.values().sum();
         if transfers.contains_key(&key) || reserved_bytes > usable_bytes - size_bytes {
             return Err(Abort::Reply(Reply::Busy));

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use coordinator::raft;
 use node_storage::bandwidth::{Class, Direction, Link, Meter, Meters};
+use parking_lot::Mutex;
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
@@ -167,7 +168,7 @@ impl Sender {
 
     /// The receivers, in the order in which to try them for `job`.
     pub(super) fn receivers(&self, job: JobId) -> Vec<Candidate> {
-        let failed_at = self.failed_at.lock().expect("no holder panics").clone();
+        let failed_at = self.failed_at.lock().clone();
         let me = self.catalog.node();
         let mut candidates: Vec<Candidate> = self.catalog.read(|catalog| {
             let site = catalog.node(me).map(|node| &node.site);
@@ -189,7 +190,7 @@ impl Sender {
     }
 
     fn avoid(&self, node: NodeId) {
-        let mut failed_at = self.failed_at.lock().expect("no holder panics");
+        let mut failed_at = self.failed_at.lock();
         failed_at.insert(node, Instant::now());
     }
 

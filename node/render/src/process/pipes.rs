@@ -1,9 +1,10 @@
 //! Reads the standard output and the standard error of a worker.
 
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::codec;
 use protocol::failure::Failure;
 use protocol::worker::{self, Event};
@@ -108,7 +109,7 @@ impl StderrTail {
                     on_text = next;
                 }
                 on_text(&String::from_utf8_lossy(&chunk[..read]));
-                let mut kept = to.lock().expect("no holder panics");
+                let mut kept = to.lock();
                 kept.extend_from_slice(&chunk[..read]);
                 let surplus = kept.len().saturating_sub(STDERR_MAX);
                 kept.drain(..surplus);
@@ -123,7 +124,7 @@ impl StderrTail {
 
     /// Forgets the tail, and passes all further text to `on_text`.
     pub(super) fn redirect(&self, on_text: impl FnMut(&str) + Send + 'static) {
-        self.kept.lock().expect("no holder panics").clear();
+        self.kept.lock().clear();
         // This fails only if the pipe has ended.
         drop(self.redirects.send(Box::new(on_text)));
     }
@@ -132,7 +133,7 @@ impl StderrTail {
     pub(super) async fn text(mut self) -> String {
         // All writers to the pipe have exited, so EOF arrives immediately.
         drop(tokio::time::timeout(Duration::from_secs(1), &mut self.task).await);
-        let kept = self.kept.lock().expect("no holder panics");
+        let kept = self.kept.lock();
         let text = exit::printable(&String::from_utf8_lossy(&kept));
         let start = text.len().saturating_sub(Failure::DETAIL_MAX);
         text[text.ceil_char_boundary(start)..].to_owned()

@@ -6,10 +6,11 @@
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use node_base::runtime::{blocking, spawn};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use rustix::fs::{CWD, RenameFlags};
@@ -142,7 +143,7 @@ impl IdleWorkers {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Idle>> {
-        self.0.lock().expect("no holder panics")
+        self.0.lock()
     }
 }
 

@@ -3,10 +3,11 @@
 //! Without privileges, the niceness of a running process can't be lowered. A starved worker is
 //! therefore replaced by a new one.
 
-use std::sync::{LazyLock, Mutex, MutexGuard};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use node_base::test_overrides::shares_machine;
+use parking_lot::{Mutex, MutexGuard};
 use worker::cpu_wait::{CORES, Meter, Usage};
 
 /// The highest niceness while the priority is raised. A thread then gets a third as much CPU time
@@ -68,7 +69,7 @@ pub(super) fn niceness(nice: i32) -> i32 {
 }
 
 fn machine() -> MutexGuard<'static, Machine> {
-    MACHINE.lock().expect("no holder panics")
+    MACHINE.lock()
 }
 
 impl Monitor {

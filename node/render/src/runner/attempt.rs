@@ -2,7 +2,6 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use catalog::command::JobResult;
@@ -13,6 +12,7 @@ use node_base::runtime::try_blocking;
 use node_storage::blob;
 use node_storage::origin;
 use node_storage::sequence;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::id::{BlobHash, GenerationId, JobId};
@@ -116,7 +116,7 @@ impl AttemptContext {
     }
 
     pub(super) fn speeds(&self) -> MutexGuard<'_, Speeds> {
-        self.speeds.lock().expect("no holder panics")
+        self.speeds.lock()
     }
 
     /// Runs `attempt`. Removes its scratch folder in any case.

@@ -1,13 +1,14 @@
 //! Fetches the frames of an image sequence while a worker reads them.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog::sequence::unavailable::FramePolicy;
 use futures::future::BoxFuture;
 use node_base::runtime::spawn;
 use node_storage::sequence::{Error, Reader};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, VideoId};
 use protocol::preset::Lut;
 use protocol::sequence::FrameNumber;
@@ -56,11 +57,7 @@ impl FetchedFrames {
     }
 
     pub(super) fn take_error(&self) -> Option<String> {
-        self.error.lock().expect("no holder panics").take()
-    }
-
-    fn unreachable(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
-        self.unreachable.lock().expect("no holder panics")
+        self.error.lock().take()
     }
 }
 
@@ -72,7 +69,7 @@ impl process::Frames for FetchedFrames {
     fn read(&self, number: FrameNumber) -> BoxFuture<'_, Option<Result<Bytes, String>>> {
         Box::pin(async move {
             let pack = self.list.get(number).and_then(|it| self.list.pack_of(it));
-            if pack.is_some_and(|pack| self.unreachable().contains(&pack)) {
+            if pack.is_some_and(|pack| self.unreachable.lock().contains(&pack)) {
                 return Some(Err(UNREACHABLE.to_owned()));
             }
             let (reader, video, list) = (self.reader.clone(), self.video, Arc::clone(&self.list));
@@ -91,9 +88,9 @@ impl process::Frames for FetchedFrames {
                 }
                 Err(Error::Changed(reason) | Error::Unavailable(reason)) => {
                     let reason = format!("{}: {reason}", self.list.pattern.filename(number));
-                    *self.error.lock().expect("no holder panics") = Some(reason);
+                    *self.error.lock() = Some(reason);
                     (self.input.policy == FramePolicy::Lenient).then(|| {
-                        self.unreachable().extend(pack);
+                        self.unreachable.lock().extend(pack);
                         Err(UNREACHABLE.to_owned())
                     })
                 }

@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use node_storage::blob::{self, transfer};
+use parking_lot::Mutex;
 use protocol::blob::Pages;
 use protocol::id::BlobHash;
 use protocol::upload::CHUNK_SIZE;
@@ -50,11 +50,11 @@ impl FetchedParts {
     }
 
     pub(super) fn transfer_time(&self) -> Duration {
-        self.transfers.lock().expect("no holder panics").0
+        self.transfers.lock().0
     }
 
     pub(super) fn take_error(&self) -> Option<transfer::Error> {
-        self.error.lock().expect("no holder panics").take()
+        self.error.lock().take()
     }
 
     /// Fetches chunk `index`, or only its `pages`. Returns whether they are on disk.
@@ -74,14 +74,14 @@ impl FetchedParts {
 
         let is_here = brought.is_ok();
         if let Err(error) = brought {
-            *self.error.lock().expect("no holder panics") = Some(error);
+            *self.error.lock() = Some(error);
         }
         is_here
     }
 
     /// Adds a transfer that has just ended, without counting concurrent transfers twice.
     fn transfer_ended(&self, began: Instant) {
-        let mut transfers = self.transfers.lock().expect("no holder panics");
+        let mut transfers = self.transfers.lock();
         let (total, last_end) = *transfers;
         *transfers = (total + began.max(last_end).elapsed(), Instant::now());
     }

@@ -1,7 +1,8 @@
 //! Shares the GPU pool between attempts, and returns a GPU when its attempt ends.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use protocol::gpu::{Gpu, Stages};
 use worker::gpu::plan;
 
@@ -37,7 +38,7 @@ impl SharedPool {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Pool> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

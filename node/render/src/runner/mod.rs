@@ -28,8 +28,8 @@ mod subtitles;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use catalog::Command;
@@ -42,6 +42,7 @@ use node_base::runtime::Reading;
 use node_cluster::node_status;
 use node_storage::blob;
 use node_storage::origin;
+use parking_lot::Mutex;
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::id::JobId;

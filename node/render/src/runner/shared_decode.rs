@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard};
 use std::{fs, io};
 
 use catalog::render::budget::Budget;
+use parking_lot::Mutex;
 use protocol::id::JobId;
 use protocol::job::Progress;
 use protocol::worker::{LadderTask, ProxyTask, Task};
@@ -64,34 +64,30 @@ impl SharedDecodes {
             progress: progress.1,
         };
 
-        let mut ends = self.lock();
+        let mut ends = self.0.lock();
         ends.orders.insert(piece, order);
         ends.receipts.insert(companion.job, receipt);
     }
 
     /// Drops the ends of the jobs that this node no longer has.
     pub(super) fn retain(&self, is_assigned: impl Fn(&JobId) -> bool) {
-        let mut ends = self.lock();
+        let mut ends = self.0.lock();
         ends.orders.retain(|job, _| is_assigned(job));
         ends.receipts.retain(|job, _| is_assigned(job));
     }
 
     pub(super) fn has_order(&self, piece: JobId) -> bool {
-        self.lock().orders.contains_key(&piece)
+        self.0.lock().orders.contains_key(&piece)
     }
 
     /// Returns `None` if the piece has no companion, or that has ended already.
     pub(super) fn take_order(&self, piece: JobId) -> Option<Order> {
-        let order = self.lock().orders.remove(&piece);
+        let order = self.0.lock().orders.remove(&piece);
         order.filter(|order| !order.result.is_closed())
     }
 
     pub(super) fn take_receipt(&self, companion: JobId) -> Option<Receipt> {
-        self.lock().receipts.remove(&companion)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Ends> {
-        self.0.lock().expect("no holder panics")
+        self.0.lock().receipts.remove(&companion)
     }
 }
 

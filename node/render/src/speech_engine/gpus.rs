@@ -1,8 +1,10 @@
 //! Spreads a node's speech jobs over its NVIDIA GPUs, and records whether they really use a GPU.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+
+use parking_lot::Mutex;
 
 #[derive(Debug, Default)]
 pub(crate) struct GpuUse {
@@ -14,7 +16,7 @@ pub(crate) struct GpuUse {
 impl GpuUse {
     /// Returns the one of `devices` that has the fewest jobs. The job counts until that is dropped.
     pub(crate) fn assign(&self, devices: &[String]) -> Option<Arc<str>> {
-        let mut known = self.devices.lock().expect("no holder panics");
+        let mut known = self.devices.lock();
         let holders = |device: &&String| known.get(*device).map_or(1, Arc::strong_count);
         let device = devices.iter().min_by_key(holders)?;
 

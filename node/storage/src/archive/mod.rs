@@ -23,7 +23,7 @@ mod service;
 mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 pub(crate) use batch::{Batch, Task};
 use bytes::Bytes;
@@ -34,6 +34,7 @@ use coordinator::raft::Handle;
 pub(crate) use copy::Cluster;
 pub(crate) use leader::urgency;
 use node_base::config;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::cluster::node_status::ArchiveReport;
 use protocol::id::{BlobHash, VideoId};
@@ -235,7 +236,7 @@ impl Target {
 
     /// Never read the catalogue while holding this, because readers of the catalogue take it too.
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Whether this node can read the archive, and its cluster owns it.

@@ -4,11 +4,12 @@
 //! charges the difference to the site: headers, acknowledgements and retransmissions.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::id::NodeId;
 use quinn::Connection;
@@ -55,7 +56,7 @@ impl Meters {
 
     /// The meter of `connection`, which leads to `peer`.
     pub fn of(&self, peer: NodeId, connection: &Connection) -> Meter {
-        let mut current = self.current.lock().expect("no holder panics");
+        let mut current = self.current.lock();
         let id = connection.stable_id();
         // The id of a closed connection can be reused, but its meter has no tasks then.
         let is_current =

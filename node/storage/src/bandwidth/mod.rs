@@ -14,13 +14,14 @@ mod sharing;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use coordinator::raft;
 pub use deadline::timeout;
 pub use meter::{Meter, Meters};
 use node_base::runtime::spawn;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::cluster::bandwidth::Request;
 pub use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::cluster::node_status::SiteTraffic;
@@ -180,7 +181,7 @@ impl Link {
 
 impl Inner {
     fn origin_site(&self) -> MutexGuard<'_, OriginSite> {
-        self.origin_site.lock().expect("no holder panics")
+        self.origin_site.lock()
     }
 
     /// Reads the site's settings from the catalogue.

@@ -5,12 +5,12 @@
 //! none of them uses an equal share of the limit.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::cluster::node::Role;
 use futures::future::{BoxFuture, join_all};
+use parking_lot::Mutex;
 use protocol::cluster::bandwidth::{Class, Direction, Request, Response};
 use protocol::id::NodeId;
 use tokio::sync::Semaphore;
@@ -82,12 +82,8 @@ impl Sharing {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("never poisoned")
-    }
-
     pub(super) fn set_members(&self, members: Members) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state
             .unreachable
             .retain(|node| members.arbiters.contains(node));
@@ -100,7 +96,7 @@ impl Sharing {
         let _permit = requests.acquire().await;
         loop {
             let (arbiter, count) = {
-                let state = self.state();
+                let state = self.state.lock();
                 let mut arbiters = state.members.arbiters.iter().copied();
                 let first = arbiters.find(|node| !state.unreachable.contains(node));
                 (first, state.members.count)
@@ -116,7 +112,7 @@ impl Sharing {
                 Ok(Response::Busy) => {}
                 Err(error) => {
                     debug!(node = %arbiter, %error, "cannot get bandwidth credit from a node");
-                    self.state().unreachable.insert(arbiter);
+                    self.state.lock().unreachable.insert(arbiter);
                 }
             }
         }
@@ -135,7 +131,7 @@ impl Sharing {
 
     /// Checks which unreachable arbiters are back. Transfers never wait for this.
     pub(super) async fn probe(&self) {
-        let nodes = self.state().unreachable.clone();
+        let nodes = self.state.lock().unreachable.clone();
         let request = Request {
             direction: Direction::Out,
             class: Class::Viewer,
@@ -143,7 +139,7 @@ impl Sharing {
         };
         let probe = |node: NodeId| async move {
             if self.call(node, request).await.is_ok() {
-                self.state().unreachable.remove(&node);
+                self.state.lock().unreachable.remove(&node);
             }
         };
         join_all(nodes.into_iter().map(probe)).await;

@@ -6,8 +6,9 @@ use std::collections::VecDeque;
 use std::fs;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
 use tracing::warn;
@@ -36,7 +37,7 @@ impl ChunkHashStore {
     /// Returns the chunk hashes of an original, if they are stored. Blocks on the disk.
     pub(super) fn get(&self, hash: &BlobHash) -> Option<Arc<ChunkHashes>> {
         let known = {
-            let recent = self.recent();
+            let recent = self.recent.lock();
             let mut recent = recent.iter();
             recent.find_map(|(of, list)| (of == hash).then(|| Arc::clone(list)))
         };
@@ -77,7 +78,7 @@ impl ChunkHashStore {
     }
 
     pub(super) fn remove(&self, hash: &BlobHash) {
-        self.recent().retain(|(of, _)| of != hash);
+        self.recent.lock().retain(|(of, _)| of != hash);
         let path = self.path(hash);
         if let Err(error) = fs::remove_file(&path)
             && error.kind() != io::ErrorKind::NotFound
@@ -89,18 +90,14 @@ impl ChunkHashStore {
     /// Drops all chunk hashes from memory.
     #[cfg(test)]
     pub(super) fn forget(&self) {
-        self.recent().clear();
+        self.recent.lock().clear();
     }
 
     fn remember(&self, hash: &BlobHash, list: &Arc<ChunkHashes>) {
-        let mut recent = self.recent();
+        let mut recent = self.recent.lock();
         recent.retain(|(of, _)| of != hash);
         recent.push_front((*hash, Arc::clone(list)));
         recent.truncate(RECENT_MAX);
-    }
-
-    fn recent(&self) -> MutexGuard<'_, VecDeque<(BlobHash, Arc<ChunkHashes>)>> {
-        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn path(&self, hash: &BlobHash) -> PathBuf {

@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use protocol::id::BlobHash;
 use protocol::sequence::list::FrameList;
 
@@ -38,7 +39,7 @@ impl Entry {
 impl FrameLists {
     /// The decoded list, if it is cached.
     pub(crate) fn get(&self, hash: &BlobHash) -> Option<Arc<FrameList>> {
-        let mut entries = self.entries();
+        let mut entries = self.0.lock();
         let entry = entries.get_mut(hash)?;
         entry.used_at = Instant::now();
         entry.decoded.clone()
@@ -46,7 +47,7 @@ impl FrameLists {
 
     /// Caches a decoded list, and returns the instance that all callers share.
     pub(crate) fn insert(&self, hash: BlobHash, list: Arc<FrameList>) -> Arc<FrameList> {
-        let mut entries = self.entries();
+        let mut entries = self.0.lock();
         let known = entries.remove(&hash).and_then(|entry| entry.decoded);
         let list = known.unwrap_or(list);
         let mut unused: Vec<_> = entries.values_mut().filter(|it| !it.is_in_use()).collect();
@@ -64,28 +65,25 @@ impl FrameLists {
     /// Records that a list has entered the store.
     pub(super) fn record(&self, hash: BlobHash) {
         let (decoded, used_at) = (None, Instant::now());
-        self.entries()
+        self.0
+            .lock()
             .entry(hash)
             .or_insert(Entry { decoded, used_at });
     }
 
     pub(super) fn forget(&self, hash: &BlobHash) {
-        self.entries().remove(hash);
+        self.0.lock().remove(hash);
     }
 
     pub(crate) fn is_in_use(&self, hash: &BlobHash) -> bool {
-        self.entries().get(hash).is_some_and(Entry::is_in_use)
+        self.0.lock().get(hash).is_some_and(Entry::is_in_use)
     }
 
     /// Forgets the lists that are idle, and returns the others.
     pub(crate) fn recent(&self) -> Vec<BlobHash> {
-        let mut entries = self.entries();
+        let mut entries = self.0.lock();
         entries.retain(|_, entry| entry.is_in_use() || entry.used_at.elapsed() < FORGET_AFTER);
         entries.keys().copied().collect()
-    }
-
-    fn entries(&self) -> MutexGuard<'_, BTreeMap<BlobHash, Entry>> {
-        self.0.lock().expect("no holder panics")
     }
 }
 

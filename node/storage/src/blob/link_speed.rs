@@ -1,10 +1,11 @@
 //! Measures how fast originals arrive from other nodes.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 
 /// Smaller transfers are ignored: they say little about the speed of a link.
@@ -44,7 +45,7 @@ impl LinkSpeeds {
         };
         let overall = average(self.overall.load(Ordering::Relaxed));
         self.overall.store(overall, Ordering::Relaxed);
-        let mut by_source = self.by_source.lock().expect("never poisoned");
+        let mut by_source = self.by_source.lock();
         let known = by_source.entry(source).or_default();
         *known = average(*known);
     }

@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
 use node_base::runtime::{blocking, spawn};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::blob::{PART_BYTES, Pages};
 use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
@@ -247,7 +248,7 @@ impl Fetcher {
 
 impl Partial {
     fn chunks(&self) -> MutexGuard<'_, Chunks> {
-        self.chunks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.chunks.lock()
     }
 
     /// Evicts the least recently used idle chunks beyond [`SPARE_CHUNKS`].
@@ -341,16 +342,12 @@ impl Parts {
     }
 
     fn hold(&self, index: u32) -> Arc<OnceCell<()>> {
-        let is_new = self.held().insert(index);
+        let is_new = self.held.lock().insert(index);
         let mut chunks = self.partial.chunks();
         let chunk = chunks.known.entry(index).or_default();
         chunk.readers += u32::from(is_new);
         chunk.used = self.render;
         Arc::clone(&chunk.arrived)
-    }
-
-    fn held(&self) -> MutexGuard<'_, BTreeSet<u32>> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn fetch(&self, index: u32) -> Result<(), Error> {
@@ -392,7 +389,7 @@ impl Parts {
 
 impl Drop for Parts {
     fn drop(&mut self) {
-        let held = std::mem::take(&mut *self.held());
+        let held = std::mem::take(&mut *self.held.lock());
         let mut chunks = self.partial.chunks();
         for index in held {
             if let Some(chunk) = chunks.known.get_mut(&index) {

@@ -10,7 +10,7 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -19,6 +19,7 @@ use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use node_base::runtime::{blocking, spawn};
 use node_cluster::rpc;
+use parking_lot::Mutex;
 use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::peer_name;
 use protocol::id::{BlobHash, ClusterId, NodeId};
@@ -372,7 +373,7 @@ impl Fetcher {
 
     /// Joins the transfer of an original, and raises its priority to `class`.
     fn transfer(&self, hash: BlobHash, class: Class) -> Arc<Transfer> {
-        let mut in_progress = self.inner.in_progress.lock().expect("never poisoned");
+        let mut in_progress = self.inner.in_progress.lock();
         in_progress.retain(|_, transfer| transfer.strong_count() > 0);
         let known = in_progress.get(&hash).and_then(Weak::upgrade);
         let transfer = known.unwrap_or_else(|| {
@@ -488,7 +489,7 @@ impl Fetcher {
     /// Reads a whole original to compute its chunk hashes; returns whether it is undamaged.
     pub(super) async fn read_through(&self, hash: BlobHash) -> Result<bool, reading::Error> {
         let verification = {
-            let mut verifications = self.inner.verifications.lock().expect("never poisoned");
+            let mut verifications = self.inner.verifications.lock();
             verifications.retain(|_, verification| verification.peek().is_none());
             let begin = || {
                 let store = self.inner.store.clone();
@@ -591,7 +592,7 @@ impl Fetcher {
         let is_in_bucket = self.inner.store.object(&hash).is_some();
         let mut unreachable = self.inner.catalog.offline_nodes();
         {
-            let mut failed_at = self.inner.failed_at.lock().expect("never poisoned");
+            let mut failed_at = self.inner.failed_at.lock();
             failed_at.retain(|_, at| at.elapsed() < UNREACHABLE_FOR);
             unreachable.extend(failed_at.keys());
         }
@@ -600,7 +601,7 @@ impl Fetcher {
                 .originals_of_blob(&hash)
                 .next()
                 .ok_or(Error::Unwanted(hash))?;
-            let distrusted = self.inner.distrusted.lock().expect("never poisoned");
+            let distrusted = self.inner.distrusted.lock();
             let site = catalog.node(me).map(|node| node.site.clone());
             // Videos with the same original can have different holders.
             let videos = || catalog.originals_of_blob(&hash);
@@ -694,10 +695,10 @@ impl Fetcher {
         let name = peer_name(node, *cluster);
         let connected = pool.connection(address, &name).await;
         let connection = connected.inspect_err(|_| {
-            let mut failed_at = self.inner.failed_at.lock().expect("never poisoned");
+            let mut failed_at = self.inner.failed_at.lock();
             failed_at.insert(node, Instant::now());
         })?;
-        let mut connections = self.inner.connections.lock().expect("never poisoned");
+        let mut connections = self.inner.connections.lock();
         let known = connections.get(&node);
         if let Some(peer) =
             known.filter(|peer| peer.connection.stable_id() == connection.stable_id())
@@ -772,7 +773,7 @@ impl Fetcher {
     }
 
     pub(super) fn distrust(&self, node: NodeId, hash: BlobHash) {
-        let mut distrusted = self.inner.distrusted.lock().expect("never poisoned");
+        let mut distrusted = self.inner.distrusted.lock();
         distrusted.insert((node, hash));
     }
 }

@@ -4,9 +4,9 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::MutexGuard;
 use std::time::{Duration, SystemTime};
 
+use parking_lot::MutexGuard;
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 

@@ -8,17 +8,18 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use node_base::runtime::{blocking, try_blocking};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::GenerationId;
 use tokio::sync::Semaphore;
 use tracing::{debug, info, warn};
 
+use super::Disk;
 use super::index::{Index, Name};
-use super::{Disk, lock};
 
 /// Maximum concurrent writes in the background. Queued writes would hold their data in memory, so if
 /// no slot is free the object is not written, and is fetched again when needed.
@@ -204,7 +205,7 @@ impl DiskCache {
 
 impl Inner {
     fn index(&self) -> MutexGuard<'_, Index> {
-        lock(&self.index)
+        self.index.lock()
     }
 
     fn path(&self, name: Name) -> PathBuf {

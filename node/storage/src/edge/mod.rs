@@ -21,8 +21,8 @@ use std::hash::RandomState;
 use std::io;
 use std::ops::Range;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -30,6 +30,7 @@ use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use futures::stream::BoxStream;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use protocol::id::GenerationId;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
@@ -367,7 +368,7 @@ impl Edge {
         deadline: Duration,
         read: impl Future<Output = Result<Bytes, Error>> + Send + 'static,
     ) -> Read {
-        let mut reads = lock(&self.inner.reads);
+        let mut reads = self.inner.reads.lock();
         if let Some(read) = reads.get(&name) {
             metrics::edge_read(EdgeSource::Joined);
             return read.clone();
@@ -378,7 +379,7 @@ impl Edge {
             let read = bandwidth::timeout(deadline, read).await;
             // Remove the entry only after the object is cached, or a request in between would start a
             // second read.
-            lock(&inner.reads).remove(&name);
+            inner.reads.lock().remove(&name);
             read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())))
         });
         let failed = |error: JoinError| Err(Error::Unavailable(error.to_string().into()));
@@ -472,11 +473,6 @@ impl Inner {
 fn shards(bytes: u64) -> usize {
     let target = (bytes / SHARD_BYTES).clamp(1, 16);
     1 << target.ilog2()
-}
-
-/// A poisoned lock is still usable: no call that changes the map can panic half-way.
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -53,7 +53,7 @@ impl Edge {
         if is_far {
             let key = key_of(generation, &names::unit_manifest(unit));
             disk_tier.write(Name::of_object(&key), bytes.into()).await;
-            super::lock(&self.inner.without_playlists).insert(generation.id);
+            self.inner.without_playlists.lock().insert(generation.id);
         }
         blocking(move || {
             for (name, path, size_bytes) in links {

@@ -55,7 +55,7 @@ async fn objects_are_cached_after_the_first_read() {
         let large = edge.get("large").await;
         assert!(matches!(large, Err(Error::TooLarge { size_bytes: 1000 })));
     }
-    assert!(lock(&edge.inner.reads).is_empty());
+    assert!(edge.inner.reads.lock().is_empty());
 }
 
 #[tokio::test]
@@ -88,7 +88,7 @@ async fn concurrent_requests_read_the_origin_once() {
             .all(|got| got.as_deref().unwrap() == b"segment")
     );
     assert_eq!(edge.inner.origin_read_count.load(Ordering::Relaxed), 1);
-    assert!(lock(&edge.inner.reads).is_empty());
+    assert!(edge.inner.reads.lock().is_empty());
 }
 
 #[tokio::test]

@@ -7,8 +7,8 @@ use node_base::runtime::blocking;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use super::Edge;
 use super::disk_cache::DiskCache;
-use super::{Edge, lock};
 use crate::bandwidth::Class;
 use crate::renditions::Renditions;
 
@@ -70,13 +70,13 @@ impl Edge {
                 continue;
             }
 
-            let mut due = take(&mut *lock(&self.inner.without_playlists));
+            let mut due = take(&mut *self.inner.without_playlists.lock());
             if !std::mem::replace(&mut has_resumed, true) {
                 // An earlier process may have stopped before it fetched them.
                 due.extend(disk_tier.generations(|name| name.is_link));
             }
             let left = self.as_class(Class::Proxy).fetch_playlists(due).await;
-            lock(&self.inner.without_playlists).extend(left);
+            self.inner.without_playlists.lock().extend(left);
         }
     }
 }

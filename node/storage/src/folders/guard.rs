@@ -9,9 +9,10 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -103,14 +104,14 @@ impl Guard {
     /// # Errors
     /// The folder is or may be shared, or its markers can't be used.
     pub fn admit(&self) -> io::Result<()> {
-        if let Some(overlap) = &*lock(&self.overlap) {
+        if let Some(overlap) = &*self.overlap.lock() {
             return Err(io::Error::other(overlap.clone()));
         }
         let Some(marker) = &self.marker else {
             return Ok(());
         };
 
-        if marker.others()?.is_empty() && lock(&marker.writer).clone_polls == 0 {
+        if marker.others()?.is_empty() && marker.writer.lock().clone_polls == 0 {
             return Ok(());
         }
         let folder = marker.folder.display();
@@ -127,7 +128,9 @@ impl Guard {
         let has_same_role =
             |other: &Contents| Path::new(&other.path).file_name() == marker.folder.file_name();
 
-        lock(&marker.roster)
+        marker
+            .roster
+            .lock()
             .markers()
             .filter(|(_, state, _)| *state != State::Silent)
             .filter_map(|(.., bytes)| serde_json::from_slice(bytes).ok())
@@ -137,7 +140,7 @@ impl Guard {
     }
 
     pub(super) fn set_overlap(&self, overlap: Option<String>) {
-        *lock(&self.overlap) = overlap;
+        *self.overlap.lock() = overlap;
     }
 
     /// Removes abandoned markers, and describes the folder's other user if it has one. The markers
@@ -155,7 +158,7 @@ impl Marker {
         let others = self.others()?;
         let mut problem = None;
 
-        let mut writer = lock(&self.writer);
+        let mut writer = self.writer.lock();
         if !others.is_empty() {
             self.write(&mut writer)?;
         }
@@ -166,7 +169,7 @@ impl Marker {
         drop(writer);
 
         let (mut users, mut abandoned) = (Vec::new(), Vec::new());
-        let mut roster = lock(&self.roster);
+        let mut roster = self.roster.lock();
         roster.poll(others);
         for (name, state, bytes) in roster.markers() {
             let path = self.folder.join(OWNERS).join(name);
@@ -223,7 +226,7 @@ impl Marker {
     }
 
     fn renew(&self) -> io::Result<()> {
-        let mut writer = lock(&self.writer);
+        let mut writer = self.writer.lock();
         let bytes = fs::read(self.path()).unwrap_or_default();
         let run = serde_json::from_slice::<Contents>(&bytes).map(|contents| contents.run);
 
@@ -266,8 +269,4 @@ fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

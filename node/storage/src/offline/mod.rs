@@ -12,7 +12,7 @@ mod server;
 mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::cluster::node::Role;
@@ -20,6 +20,7 @@ use coordinator::raft;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use node_base::runtime::now;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -232,6 +233,6 @@ impl Exchange {
     }
 
     fn inboxes(&self) -> MutexGuard<'_, BTreeMap<NodeId, (Inbox, Instant)>> {
-        self.inboxes.lock().expect("no holder panics")
+        self.inboxes.lock()
     }
 }

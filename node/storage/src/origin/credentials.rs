@@ -5,13 +5,14 @@
 //! `object_store`.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use media::text::{self, Legacy};
 use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
+use parking_lot::Mutex;
 use serde::Deserialize;
 
 use super::Error;
@@ -142,8 +143,7 @@ impl CredentialProvider for SharedFile {
         Self: 'async_trait,
     {
         Box::pin(async move {
-            // The lock cannot be poisoned: nothing below panics.
-            let mut standing = self.read.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut standing = self.read.lock();
             if standing.0.elapsed() > FRESH {
                 // If the file is being rewritten right now, keep the previous credentials.
                 let keys = read(&self.path, &self.profile).map(Arc::new);

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -17,6 +17,7 @@ use axum::response::{IntoResponse, Response};
 use futures::StreamExt as _;
 use node_base::config;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -153,39 +154,39 @@ impl FakeStore {
 
     /// The storage class of an object; `None` for the standard class.
     pub fn class(&self, key: &str) -> Option<String> {
-        self.contents.lock().unwrap().objects[key].class.clone()
+        self.contents.lock().objects[key].class.clone()
     }
 
     /// Changes the class of an object, like a lifecycle rule.
     pub fn set_class(&self, key: &str, class: &str) {
-        let mut contents = self.contents.lock().unwrap();
+        let mut contents = self.contents.lock();
         contents.objects.get_mut(key).unwrap().class = Some(class.to_owned());
     }
 
     /// The bodies of all restore requests so far.
     pub fn restore_requests(&self) -> Vec<String> {
-        self.contents.lock().unwrap().restore_requests.clone()
+        self.contents.lock().restore_requests.clone()
     }
 
     pub fn complete_restores(&self) {
-        for object in self.contents.lock().unwrap().objects.values_mut() {
+        for object in self.contents.lock().objects.values_mut() {
             object.is_restoring = object.is_restoring.and(Some(false));
         }
     }
 
     /// Makes the next server-side copy answer with status 200 and an error.
     pub fn fail_next_copy(&self) {
-        self.contents.lock().unwrap().fails_next_copy = true;
+        self.contents.lock().fails_next_copy = true;
     }
 
     /// Answers every `HEAD` with 404, as if the object were written just afterwards.
     pub fn hide_from_head(&self) {
-        self.contents.lock().unwrap().hides_from_head = true;
+        self.contents.lock().hides_from_head = true;
     }
 
     /// The number of multipart uploads that were neither completed nor aborted.
     pub fn open_uploads(&self) -> usize {
-        self.contents.lock().unwrap().uploads.len()
+        self.contents.lock().uploads.len()
     }
 
     pub fn origin(section: &config::Origin) -> Origin {
@@ -195,11 +196,11 @@ impl FakeStore {
 
     /// All requests so far, as `METHOD /path?query`.
     pub fn requests(&self) -> Vec<String> {
-        self.contents.lock().unwrap().requests.clone()
+        self.contents.lock().requests.clone()
     }
 
     pub fn keys(&self) -> Vec<String> {
-        let contents = self.contents.lock().unwrap();
+        let contents = self.contents.lock();
         contents.objects.keys().cloned().collect()
     }
 }
@@ -239,7 +240,6 @@ async fn answer(State(store): State<FakeStore>, request: Request) -> Response {
     store
         .contents
         .lock()
-        .unwrap()
         .requests
         .push(format!("{} {}", parts.method, parts.uri));
     let Some(bytes) = store.receive(body).await else {
@@ -405,7 +405,7 @@ impl FakeStore {
     fn serve(&self, request: &Parts, bytes: Vec<u8>) -> Response {
         let key = key_of(request.uri.path());
         let asks = |name: &str| parameter(request, name).is_some();
-        let mut contents = self.contents.lock().unwrap();
+        let mut contents = self.contents.lock();
         if asks("restore") {
             let body = String::from_utf8_lossy(&bytes).into_owned();
             contents.restore_requests.push(body);

@@ -1,10 +1,10 @@
 //! Reports why this node can't use the origin, and tests it with a write.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use object_store::{ObjectStoreExt as _, PutPayload};
+use parking_lot::Mutex;
 use protocol::id::NodeId;
 
 use super::{Change, Class, Error, Origin, keys};
@@ -33,13 +33,14 @@ pub(super) struct Health {
 impl Origin {
     /// Why this node can't publish, as a clause. Does not block.
     pub fn publish_problem(&self) -> Option<String> {
-        self.read_problem().or_else(|| match &*self.problem() {
-            Some(Problem::Unwritable(reason)) => Some(format!(
-                "the origin at {} cannot be written ({reason})",
-                self.url()
-            )),
-            _ => None,
-        })
+        self.read_problem()
+            .or_else(|| match &*self.inner.health.problem.lock() {
+                Some(Problem::Unwritable(reason)) => Some(format!(
+                    "the origin at {} cannot be written ({reason})",
+                    self.url()
+                )),
+                _ => None,
+            })
     }
 
     /// Why this node can't read the published files, as a clause. Does not block.
@@ -51,7 +52,7 @@ impl Origin {
             return Some(format!("the origin at {path} is not responding"));
         }
         let url = self.url();
-        let problem = self.problem().clone();
+        let problem = self.inner.health.problem.lock().clone();
         match self.doubt().map(|_| Problem::Foreign).or(problem)? {
             Problem::Foreign => Some(format!(
                 "the origin at {url} is empty or does not belong to this cluster"
@@ -65,7 +66,7 @@ impl Origin {
 
     /// Records the result of checking the origin. Returns whether it has changed.
     pub fn set_problem(&self, problem: Option<Problem>) -> bool {
-        let mut current = self.problem();
+        let mut current = self.inner.health.problem.lock();
         let is_changed = *current != problem;
         *current = problem;
         is_changed
@@ -130,10 +131,5 @@ impl Origin {
             let rejected_bytes = &self.inner.health.rejected_bytes;
             rejected_bytes.fetch_max(size_bytes, Ordering::Relaxed);
         }
-    }
-
-    fn problem(&self) -> MutexGuard<'_, Option<Problem>> {
-        let problem = self.inner.health.problem.lock();
-        problem.unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -7,9 +7,9 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use protocol::id::ClusterId;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -62,13 +62,13 @@ impl MarkCache {
 
     /// When the last mark was written. A version 7 UUID begins with 48 bits of milliseconds.
     pub(super) fn marked_at(&self) -> Option<Timestamp> {
-        let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = self.seen.lock();
         let millis = i64::try_from(seen.as_ref()?.mark.as_u128() >> 80).ok()?;
         Some(Timestamp::from_millis(millis))
     }
 
     fn keep(&self, seen: Seen) {
-        let mut standing = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut standing = self.seen.lock();
         if standing.as_ref() == Some(&seen) {
             return;
         }
@@ -109,7 +109,6 @@ impl Origin {
     /// The newest mark of `cluster` that this node has seen at this URL.
     pub fn remembered(&self, cluster: ClusterId) -> Option<Uuid> {
         let seen = self.inner.memory.seen.lock();
-        let seen = seen.unwrap_or_else(PoisonError::into_inner);
         let seen = seen.as_ref()?;
         let here = seen.cluster == cluster.to_string() && seen.url == self.inner.url;
         here.then_some(seen.mark)
@@ -238,8 +237,7 @@ impl Origin {
     /// # Errors
     /// The store fails.
     pub(super) async fn has_its_mark(&self) -> Result<Option<bool>, Error> {
-        let seen = self.inner.memory.seen.lock();
-        let seen = seen.unwrap_or_else(PoisonError::into_inner).clone();
+        let seen = self.inner.memory.seen.lock().clone();
         let Some(seen) = seen.filter(|seen| seen.url == self.inner.url) else {
             return Ok(None);
         };

@@ -29,8 +29,8 @@ mod upload;
 mod write;
 
 use std::path::Path as FilePath;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub(crate) use archive::Session;
@@ -51,6 +51,7 @@ use object_store::signer::Signer;
 pub use open::Environment;
 use open::Opened;
 use ownership::{Change, Ownership, Scope};
+use parking_lot::Mutex;
 use protocol::cluster::origin::Location;
 pub use read::{Found, ObjectInfo, ObjectStream};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};

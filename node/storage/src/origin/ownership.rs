@@ -4,7 +4,6 @@
 //! of the markers, which needs the catalogue and is therefore in the publishing service.
 
 use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
 use protocol::id::ClusterId;
@@ -56,7 +55,7 @@ impl Origin {
         if self.scope == Scope::Markers {
             return Ok(());
         }
-        let is_unverified = self.ownership().is_unverified;
+        let is_unverified = self.inner.ownership.lock().is_unverified;
         let unverified = || format!("the origin at {} has not been verified yet", self.url());
         let may_be_foreign = change == Change::Delete && self.scope == Scope::Any;
         let reason = self
@@ -68,26 +67,26 @@ impl Origin {
     }
 
     fn overlap(&self) -> Option<String> {
-        let refusal = self.ownership().guard.admit().err();
+        let refusal = self.inner.ownership.lock().guard.admit().err();
         refusal.map(|error| error.to_string())
     }
 
     /// `guard` must have no marker, because it is asked without leaving the async runtime.
     pub(crate) fn guarded_by(self, guard: Guard) -> Self {
-        self.ownership().guard = guard;
+        self.inner.ownership.lock().guard = guard;
         self
     }
 
     /// Makes this origin and its clones read-only until [`Self::set_verified`].
     #[must_use]
     pub fn unverified(self) -> Self {
-        self.ownership().is_unverified = true;
+        self.inner.ownership.lock().is_unverified = true;
         self
     }
 
     /// Records that this is the cluster's origin, and which other clusters have markers in it.
     pub fn set_verified(&self, others: BTreeSet<ClusterId>) {
-        let mut ownership = self.ownership();
+        let mut ownership = self.inner.ownership.lock();
         ownership.is_unverified = false;
         ownership.others = others;
         ownership.listed_at = Some(Instant::now());
@@ -95,7 +94,7 @@ impl Origin {
 
     /// Whether the markers were listed recently enough to rely on the result.
     pub fn is_recently_verified(&self) -> bool {
-        let ownership = self.ownership();
+        let ownership = self.inner.ownership.lock();
         let every = if self.is_folder() || !ownership.others.is_empty() {
             LIST_EVERY
         } else {
@@ -106,13 +105,13 @@ impl Origin {
 
     /// Makes the next check list the markers again.
     pub fn expire_verification(&self) {
-        self.ownership().listed_at = None;
+        self.inner.ownership.lock().listed_at = None;
     }
 
     /// The warning for an origin that has other clusters' markers as well, as complete sentences
     /// without the final full stop. Does not block.
     pub fn shared_warning(&self) -> Option<String> {
-        let other = *self.ownership().others.first()?;
+        let other = *self.inner.ownership.lock().others.first()?;
         Some(format!(
             "the origin at {} also has the marker of cluster {other}, whose files must not be deleted. If that cluster no longer exists, for example after a restore, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine. Otherwise, give each cluster its own origin",
             self.url()
@@ -124,7 +123,7 @@ impl Origin {
     /// Returns `None` if another cluster may use them too: a restored cluster has the generations
     /// of its predecessor, which are older than its own mark.
     pub fn for_generation(&self, created_at: Timestamp) -> Option<Self> {
-        let is_only_cluster = self.ownership().others.is_empty();
+        let is_only_cluster = self.inner.ownership.lock().others.is_empty();
         let is_after_mark = self
             .inner
             .memory
@@ -160,11 +159,6 @@ impl Origin {
             scope,
             ..self.clone()
         }
-    }
-
-    fn ownership(&self) -> MutexGuard<'_, Ownership> {
-        let ownership = self.inner.ownership.lock();
-        ownership.unwrap_or_else(PoisonError::into_inner)
     }
 }
 

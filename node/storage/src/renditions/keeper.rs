@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Effect;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
+use parking_lot::Mutex;
 use protocol::cluster::rendition::ReadFile;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::time::Timestamp;
@@ -133,7 +134,7 @@ impl Service {
     }
 
     fn report_sizes(&self) {
-        let state = self.state();
+        let state = self.state.lock();
         let left_bytes = |counts: fn(&&Missing) -> bool| {
             let missing = state.queue.values().flatten().filter(counts);
             missing.map(|missing| missing.left_bytes).sum()
@@ -152,15 +153,15 @@ impl Service {
         loop {
             match effects.try_recv() {
                 Ok(Effect::VideoChanged(video) | Effect::VideoDeleted { video, .. }) => {
-                    self.state().unchecked.insert(video);
+                    self.state.lock().unchecked.insert(video);
                 }
                 Ok(Effect::GenerationChanged(id)) => {
                     let video = self.catalog.read(|it| Some(it.generation(id)?.video));
-                    self.state().unchecked.extend(video);
+                    self.state.lock().unchecked.extend(video);
                 }
                 Ok(_) => {}
                 // A scan in progress continues, or a busy cluster would never let it finish.
-                Err(TryRecvError::Lagged(_)) => self.state().scanned_at = None,
+                Err(TryRecvError::Lagged(_)) => self.state.lock().scanned_at = None,
                 Err(TryRecvError::Empty | TryRecvError::Closed) => return,
             }
         }
@@ -173,7 +174,7 @@ impl Service {
         }
         self.scan().await?;
         let videos: Vec<VideoId> = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let next = std::iter::from_fn(|| state.unchecked.pop_last());
             next.take(BATCH).collect()
         };
@@ -193,7 +194,8 @@ impl Service {
         if has_files && self.catalog.linearize().await.is_err() {
             later.append(&mut due);
         }
-        self.state()
+        self.state
+            .lock()
             .unchecked
             .extend(later.into_iter().map(|(video, _)| video));
         let rule = self.rule();
@@ -207,7 +209,7 @@ impl Service {
     async fn scan(&self) -> io::Result<()> {
         let rule = self.rule();
         let is_due = {
-            let state = self.state();
+            let state = self.state.lock();
             let is_old = state
                 .scanned_at
                 .is_none_or(|at| at.elapsed() >= FULL_SCAN_EVERY);
@@ -216,14 +218,14 @@ impl Service {
         if is_due {
             let store = self.renditions.store.clone();
             let stored = blocking(move || store.videos()).await?;
-            let state = &mut *self.state();
+            let state = &mut *self.state.lock();
             state.unchecked.extend(stored);
             state.unchecked.extend(state.queue.keys());
             state.unchecked.extend(state.second_copies.keys());
             (state.rule, state.scanned_at) = (rule.clone(), Some(Instant::now()));
             state.scan = Scan::After(None);
         }
-        let Scan::After(after) = self.state().scan else {
+        let Scan::After(after) = self.state.lock().scan else {
             return Ok(());
         };
         let count = if rule.concerns_any() { BATCH } else { 0 };
@@ -233,7 +235,7 @@ impl Service {
                 .map(|video| (video.id, rule.concerns(video.project)))
                 .collect()
         });
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.scan = batch
             .last()
             .map_or(Scan::Done, |(last, _)| Scan::After(Some(*last)));
@@ -296,7 +298,7 @@ impl Service {
                 _ => {}
             }
         }
-        self.state().update(video, missing, second_bytes);
+        self.state.lock().update(video, missing, second_bytes);
     }
 
     async fn action(&self, duty: &Duty, generation: &Generation, has_files: bool) -> Action {
@@ -359,7 +361,7 @@ impl Service {
         loop {
             failed_at.retain(|_, at| at.elapsed() < RETRY_AFTER);
             let is_due = |video: &VideoId| !failed_at.contains_key(video);
-            let next = self.state().queue.keys().copied().rfind(is_due);
+            let next = self.state.lock().queue.keys().copied().rfind(is_due);
             let Some(video) = next else {
                 sleep(PAUSE).await;
                 continue;
@@ -379,7 +381,7 @@ impl Service {
 
     /// Fetches the missing generations of a queued video, and takes the video off the queue.
     async fn fetch(&self, video: VideoId) -> Result<(), fetch::Error> {
-        let missing = self.state().queue.get(&video).cloned();
+        let missing = self.state.lock().queue.get(&video).cloned();
         for missing in missing.into_iter().flatten() {
             let Some(generation) = self.published(missing.generation) else {
                 continue;
@@ -394,7 +396,7 @@ impl Service {
             fetched?;
         }
 
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.queue.remove(&video);
         // The catalogue may have changed during the fetch.
         state.unchecked.insert(video);
@@ -440,14 +442,10 @@ impl Service {
 
     /// Updates the backlog, and returns whether the generation is still queued.
     fn set_left(&self, generation: &Generation, left_bytes: u64) -> bool {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let mut queued = state.queue.get_mut(&generation.video).into_iter().flatten();
         let queued = queued.find(|missing| missing.generation == generation.id);
         queued.map(|it| it.left_bytes = left_bytes).is_some()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no holder panics")
     }
 }
 

@@ -1,14 +1,15 @@
 //! Finds the PCM channels that contain data, such as Dolby E, by reading a few excerpts.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::audio_roles::smpte337;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::audio_roles::AudioSource;
 use protocol::media::probe::AudioTrack;
 
-use crate::audio::{lock, pipeline};
+use crate::audio::pipeline;
 use crate::input::Input;
 use crate::input::audio_reader::AudioReader;
 use crate::input::original::is_uploading;
@@ -66,7 +67,7 @@ fn excerpt(running: &Running, tracks: &[&AudioTrack]) -> Result<Vec<Vec<u32>>, F
         let callbacks = gst_app::AppSinkCallbacks::builder().new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             let pcm = sample.buffer().and_then(|it| it.map_readable().ok());
-            let mut bytes = lock(&bytes);
+            let mut bytes = bytes.lock();
             if let Some(pcm) = pcm.filter(|_| bytes.len() < size) {
                 bytes.extend_from_slice(&pcm);
                 if bytes.len() >= size {
@@ -80,11 +81,11 @@ fn excerpt(running: &Running, tracks: &[&AudioTrack]) -> Result<Vec<Vec<u32>>, F
     running.run(|| {
         received
             .iter()
-            .any(|(bytes, track)| lock(bytes).len() < size(track))
+            .any(|(bytes, track)| bytes.lock().len() < size(track))
     })?;
     let mut channels: Vec<Vec<u32>> = Vec::new();
     for (bytes, track) in received {
-        let (bytes, count) = (lock(&bytes), usize::from(track.channels));
+        let (bytes, count) = (bytes.lock(), usize::from(track.channels));
         for channel in 0..count {
             let words = bytes.as_chunks::<4>().0.iter().skip(channel).step_by(count);
             let words = words.map(|word| u32::from_le_bytes(*word) >> 8);

@@ -3,13 +3,13 @@
 //! A demuxer doesn't always resume at a keyframe: tsdemux seeks by the clock, and other demuxers
 //! return to the start of the file, which can be in the middle of a GOP.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use container::first_gop::FrameType;
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 
-use crate::audio::lock;
 use crate::input::sample_reader::nal_length_bytes;
 use crate::pipeline::{Pipeline, Running, internal};
 
@@ -37,7 +37,7 @@ pub(super) fn start_at_keyframe(running: &Running, codec: &str) -> Result<(), Fa
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_FLUSH;
     let codec = codec.to_owned();
     coded.add_probe(types, move |pad, info| {
-        let mut state = lock(&at_input);
+        let mut state = at_input.lock();
         match (info.buffer(), *state) {
             (Some(buffer), State::Searching(count)) => {
                 if !is_keyframe(&codec, pad, buffer, count == 0) && count < SEARCHED_FRAMES {
@@ -52,7 +52,7 @@ pub(super) fn start_at_keyframe(running: &Running, codec: &str) -> Result<(), Fa
         gst::PadProbeReturn::Ok
     });
     decoded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        match (info.buffer().and_then(|it| it.pts()), *lock(&state)) {
+        match (info.buffer().and_then(|it| it.pts()), *state.lock()) {
             (Some(own), State::Decoding(Some(key))) if own < key => gst::PadProbeReturn::Handled,
             _ => gst::PadProbeReturn::Ok,
         }

@@ -2,10 +2,11 @@
 
 pub mod pipeline;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use gst::prelude::*;
 use gst_video::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::manifest::{Cell, Sheet};
 use protocol::media::{FrameRate, Resolution};
@@ -142,8 +143,8 @@ impl SpriteCapture {
         Ok(())
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, State> {
+        self.state.lock()
     }
 }
 

@@ -1,17 +1,17 @@
 //! The GStreamer element that conforms decoded frames.
 
-use std::sync::{LazyLock, Mutex};
+use std::sync::LazyLock;
 
 use gst::glib;
 use gst::prelude::*;
 use gst::subclass::prelude::*;
 use gst_video::{VideoInfo, VideoInterlaceMode};
+use parking_lot::Mutex;
 use protocol::media::Resolution;
 
 use super::alpha::{self, Operation};
 use super::fields::Fields;
 use super::fit::{Padder, Shape};
-use crate::audio::lock;
 use crate::subclass::describe_element;
 
 const NUMBERS: [&str; 4] = ["width", "height", "par-n", "par-d"];
@@ -99,7 +99,7 @@ impl ObjectImpl for Element {
     }
 
     fn set_property(&self, id: usize, value: &glib::Value, _: &glib::ParamSpec) {
-        let (numbers, flags) = &mut *lock(&self.properties);
+        let (numbers, flags) = &mut *self.properties.lock();
         // Ids count from 1, in the order of `properties`.
         match numbers.get_mut(id - 1) {
             Some(number) => *number = value.get().unwrap_or_default(),
@@ -131,7 +131,7 @@ impl ElementImpl for Element {
 
 impl Element {
     fn chain(&self, mut buffer: gst::Buffer) -> Result<gst::FlowSuccess, gst::FlowError> {
-        if let Some(work) = &mut *lock(&self.work) {
+        if let Some(work) = &mut *self.work.lock() {
             if buffer.flags().contains(gst::BufferFlags::DISCONT) {
                 work.first_field = None;
             }
@@ -154,11 +154,11 @@ impl Element {
             return false;
         };
         // The parser can repeat its caps between the two fields of a frame.
-        let old = lock(&self.work).take();
+        let old = self.work.lock().take();
         work.first_field = old
             .filter(|old| old.input == work.input)
             .and_then(|old| old.first_field);
-        *lock(&self.work) = Some(work);
+        *self.work.lock() = Some(work);
         self.source.push_event(gst::event::Caps::new(&output))
     }
 
@@ -167,14 +167,14 @@ impl Element {
             return gst::Pad::query_default(&self.sink, Some(&*self.obj()), query);
         }
         // Downstream's buffer pools are of use only for frames that pass through.
-        let passes_through = lock(&self.work).as_ref().is_none_or(Work::passes_through);
+        let passes_through = self.work.lock().as_ref().is_none_or(Work::passes_through);
         passes_through && self.source.peer_query(query)
     }
 
     /// The output caps for `caps`, and the work on their frames. Returns `None` if frames in a GPU's
     /// memory need padding. The job then fails, and is repeated in software.
     fn plan(&self, caps: &gst::CapsRef) -> Option<(gst::Caps, Work)> {
-        let ([width, height, par_n, par_d], flags) = *lock(&self.properties);
+        let ([width, height, par_n, par_d], flags) = *self.properties.lock();
         let [
             has_stream_aspect,
             composites,

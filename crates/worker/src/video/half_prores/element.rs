@@ -1,6 +1,6 @@
 //! The GStreamer element around [`prores::decode`].
 
-use std::sync::{LazyLock, Mutex};
+use std::sync::LazyLock;
 
 use gst::glib;
 use gst::prelude::*;
@@ -8,10 +8,10 @@ use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
 use gst_video::video_codec_state::Readable;
 use gst_video::{VideoCodecFrame, VideoCodecState, VideoFormat, VideoInfo};
+use parking_lot::Mutex;
 use prores::decode::{Band, Chroma, Depth, Frame, Layout, Target};
 
 use super::fallback::Fallback;
-use crate::audio::lock;
 use crate::subclass::describe_element;
 
 /// Each thread takes several bands in turn, because some parts of a frame take longer than others.
@@ -82,7 +82,7 @@ impl ObjectImpl for Decoder {
     }
 
     fn set_property(&self, _id: usize, value: &glib::Value, property: &glib::ParamSpec) {
-        let mut settings = lock(&self.settings);
+        let mut settings = self.settings.lock();
         let number: u32 = value.get().unwrap_or(0);
         match property.name() {
             "coded-width" => settings.coded_size.0 = number,
@@ -107,7 +107,7 @@ impl ElementImpl for Decoder {
 
 impl VideoDecoderImpl for Decoder {
     fn stop(&self) -> Result<(), gst::ErrorMessage> {
-        *lock(&self.stream) = None;
+        *self.stream.lock() = None;
         Ok(())
     }
 
@@ -115,7 +115,7 @@ impl VideoDecoderImpl for Decoder {
         &self,
         input: &VideoCodecState<'static, Readable>,
     ) -> Result<(), gst::LoggableError> {
-        *lock(&self.stream) = Some(Stream {
+        *self.stream.lock() = Some(Stream {
             input: input.clone(),
             output: None,
             fallback: None,
@@ -138,7 +138,7 @@ impl VideoDecoderImpl for Decoder {
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
         let coded = frame.input_buffer_owned().ok_or(gst::FlowError::Error)?;
         let has_output = {
-            let mut stream = lock(&self.stream);
+            let mut stream = self.stream.lock();
             let stream = stream.as_mut().ok_or(gst::FlowError::NotNegotiated)?;
             self.decode_half(stream, &coded, &mut frame)?
                 || self.decode_full(stream, coded, &mut frame)?
@@ -167,7 +167,7 @@ impl Decoder {
         };
         let (width, height) = frame.coded_size();
         let (width, height) = (u32::from(width), u32::from(height));
-        let settings = *lock(&self.settings);
+        let settings = *self.settings.lock();
         if (width, height) != settings.coded_size
             || !frame.detail().is_ok_and(|detail| detail <= DETAIL_MAX)
         {
@@ -248,7 +248,7 @@ impl Decoder {
     }
 
     fn threads(&self) -> u16 {
-        lock(&self.settings).threads.max(1)
+        self.settings.lock().threads.max(1)
     }
 }
 
@@ -257,7 +257,7 @@ impl Decoder {
 fn decode_bands(bands: Vec<Band<'_>>, threads: usize) -> bool {
     let others = threads.min(bands.len()).saturating_sub(1);
     let bands = Mutex::new(bands.into_iter());
-    let work = || std::iter::from_fn(|| lock(&bands).next()).all(|band| band.decode().is_ok());
+    let work = || std::iter::from_fn(|| bands.lock().next()).all(|band| band.decode().is_ok());
     std::thread::scope(|scope| {
         // If a thread cannot be started, the others take its share.
         let spawn = |_| std::thread::Builder::new().spawn_scoped(scope, work).ok();

@@ -1,7 +1,6 @@
 //! Draws subtitles, centred above the burn-ins at the bottom of the frame.
 
-use std::sync::Mutex;
-
+use parking_lot::Mutex;
 use protocol::failure::{Failure, FailureClass, FailureCode};
 use protocol::media::FrameRate;
 use protocol::transcript::Cue;
@@ -9,7 +8,6 @@ use protocol::transcript::Cue;
 use super::burn_in::PLATE_ALPHA;
 use super::canvas::{BLACK, Canvas, Rect, Viewport, WHITE};
 use super::text::{Font, Raster, missing_letter};
-use crate::audio::lock;
 
 #[derive(Debug)]
 pub(super) struct Subtitles {
@@ -56,7 +54,7 @@ impl Subtitles {
         let active = (0..self.cues.len()).filter(|at| is_active(&self.cues[*at]));
         let active: Vec<usize> = active.collect();
         let view = canvas.viewport;
-        let mut shown = lock(&self.shown);
+        let mut shown = self.shown.lock();
         if shown.0 != active {
             let lines = self.lines(&active, &view)?;
             *shown = (active, lines);

@@ -1,12 +1,11 @@
 //! Corrects the caps of frames whose pixel format GStreamer doesn't know or mistakes for another.
 
 use std::borrow::Cow;
-use std::sync::Mutex;
 
 use gst::prelude::*;
 use gst_video::{VideoColorMatrix, VideoColorimetry, VideoFormat, VideoInfo};
+use parking_lot::Mutex;
 
-use crate::audio::lock;
 use crate::video::raw_rows;
 
 /// The correct format of frames, and the change to each row that this format needs.
@@ -73,7 +72,7 @@ pub(super) fn install(element: &gst::Element, layout_of: fn(&gst::StructureRef) 
     let current: Mutex<Option<Correction>> = Mutex::default();
     let mask = gst::PadProbeType::DATA_DOWNSTREAM | gst::PadProbeType::QUERY_DOWNSTREAM;
     pad.add_probe(mask, move |_, info| {
-        let mut current = lock(&current);
+        let mut current = current.lock();
         if let Some(event) = info.event_mut()
             && let gst::EventView::Caps(caps) = event.view()
         {

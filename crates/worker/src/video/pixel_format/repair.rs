@@ -1,12 +1,12 @@
 //! Corrects the 16-bit RGB frames of pngdec and openjpegdec.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gst::prelude::*;
 use gst_video::{VideoFormat, VideoInfo};
+use parking_lot::Mutex;
 
 use super::{Model, headers};
-use crate::audio::lock;
 
 /// Alpha, red, green and blue, in the machine's byte order.
 type Pixel = [[u8; 2]; 4];
@@ -23,7 +23,7 @@ pub(super) fn install(decoder: &gst::Element, repair: Repair) {
     let coded: Arc<Mutex<Option<gst::Buffer>>> = Arc::default();
     let newest = Arc::clone(&coded);
     input.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-        *lock(&newest) = info.buffer().cloned();
+        *newest.lock() = info.buffer().cloned();
         gst::PadProbeReturn::Ok
     });
 
@@ -36,7 +36,7 @@ pub(super) fn install(decoder: &gst::Element, repair: Repair) {
         }
 
         let repaired = info.buffer_mut().and_then(|buffer| {
-            let frame = lock(&coded).take()?.into_mapped_buffer_readable().ok()?;
+            let frame = coded.lock().take()?.into_mapped_buffer_readable().ok()?;
             let mut bytes = buffer.make_mut().map_writable().ok()?;
             let (samples, _) = bytes.as_mut_slice().as_chunks_mut::<2>();
             repair(frame.as_slice(), samples.as_chunks_mut::<4>().0)

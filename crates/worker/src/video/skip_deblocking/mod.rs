@@ -9,15 +9,13 @@ mod rewrite;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Mutex;
-
 use gst::prelude::*;
+use parking_lot::Mutex;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
 use protocol::media::probe::VideoTrack;
 
 use self::rewrite::Rewriter;
-use crate::audio::lock;
 use crate::elements::turned;
 use crate::ladder::pipeline::is_progressive;
 use crate::pipeline::internal;
@@ -39,9 +37,9 @@ pub(crate) fn install(decoder: &gst::Element) -> Result<(), Failure> {
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(mask, move |_, info| {
         if let Some(gst::EventView::Caps(event)) = info.event().map(|event| event.view()) {
-            lock(&stream).set_caps(event.caps());
+            stream.lock().set_caps(event.caps());
         } else if let Some(buffer) = info.buffer_mut()
-            && let Some(rewriter) = lock(&stream).rewriter.as_mut()
+            && let Some(rewriter) = stream.lock().rewriter.as_mut()
             && let Some(frame) = buffer
                 .map_readable()
                 .ok()

@@ -2,7 +2,7 @@
 //!
 //! Its frames differ in brightness, and its audio is a tone.
 
-use std::sync::{LazyLock, Mutex};
+use std::sync::LazyLock;
 
 use gst::glib;
 use gst::prelude::*;
@@ -11,6 +11,7 @@ use gst_video::gst_base::prelude::*;
 use gst_video::gst_base::subclass::base_src::CreateSuccess;
 use gst_video::gst_base::subclass::prelude::*;
 use gst_video::gst_base::{BaseSrc, PushSrc};
+use parking_lot::Mutex;
 
 pub(super) const FRAMES: u64 = 75;
 const FRAME_NS: u64 = 40_000_000;
@@ -75,7 +76,7 @@ impl ObjectImpl for Source {
     }
 
     fn set_property(&self, _id: usize, value: &glib::Value, property: &glib::ParamSpec) {
-        let mut state = self.0.lock().expect("never poisoned");
+        let mut state = self.0.lock();
         match property.name() {
             "location" => state.location = value.get().expect("text"),
             "track" => state.track = value.get().expect("a number"),
@@ -129,7 +130,7 @@ impl BaseSrcImpl for Source {
     }
 
     fn caps(&self, _filter: Option<&gst::Caps>) -> Option<gst::Caps> {
-        let is_video = self.0.lock().expect("never poisoned").track == 0;
+        let is_video = self.0.lock().track == 0;
         let text = if is_video {
             "video/x-raw,format=I420,width=320,height=180,framerate=25/1,pixel-aspect-ratio=1/1,colorimetry=bt709"
         } else {
@@ -144,7 +145,7 @@ impl PushSrcImpl for Source {
         &self,
         _buffer: Option<&mut gst::BufferRef>,
     ) -> Result<CreateSuccess, gst::FlowError> {
-        let mut state = self.0.lock().expect("never poisoned");
+        let mut state = self.0.lock();
         let count = if state.count == 0 {
             FRAMES
         } else {

@@ -9,9 +9,9 @@ use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use gst::prelude::*;
+use parking_lot::Mutex;
 use testkit_base::cache::lock_folder;
 
 pub(crate) use self::table::cases;
@@ -167,7 +167,7 @@ fn run(text: &str, keep: Option<(u64, &'static [u64])>, path: &Path) -> Result<(
         let pad = element.static_pad("src").expect("identity has one");
         let number = Mutex::new(0);
         pad.add_probe(gst::PadProbeType::BUFFER, move |_, _| {
-            let mut number = number.lock().expect("one thread");
+            let mut number = number.lock();
             *number += 1;
             if kept.contains(&((*number - 1) % group)) {
                 gst::PadProbeReturn::Ok
@@ -314,17 +314,12 @@ pub(crate) fn for_each_of(cases: &[Case], complaint: impl Fn(&Case) -> Option<St
                 while let Some(&case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
                     if let Some(text) = complaint(case) {
                         let text = format!("{}: {text}", case.name);
-                        complaints
-                            .lock()
-                            .unwrap_or_else(PoisonError::into_inner)
-                            .push(text);
+                        complaints.lock().push(text);
                     }
                 }
             });
         }
     });
-    let complaints = complaints
-        .into_inner()
-        .unwrap_or_else(PoisonError::into_inner);
+    let complaints = complaints.into_inner();
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }

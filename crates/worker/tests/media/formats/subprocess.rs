@@ -3,9 +3,10 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use super::check::check;
 use super::sample::TestVideo;
@@ -108,13 +109,13 @@ pub(crate) fn check_all(videos: &[(String, Check)]) {
                     } else {
                         let line = format!("| {name} | {} |", complaints.join("; "));
                         println!("{line}");
-                        failed.lock().expect("not poisoned").push(line);
+                        failed.lock().push(line);
                     }
                 }
             });
         }
     });
-    let failed = failed.into_inner().expect("not poisoned");
+    let failed = failed.into_inner();
     let (count, list) = (failed.len(), failed.join("\n"));
     assert!(failed.is_empty(), "{count} videos differ:\n{list}");
 }

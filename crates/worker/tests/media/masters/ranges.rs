@@ -129,12 +129,12 @@ fn a_range_of_a_sequence_reads_only_its_frames() {
     let whole = source.proxy(preset.clone(), None);
 
     let reads = &source.shot.as_ref().unwrap().reads;
-    reads.lock().unwrap().clear();
+    reads.lock().clear();
     let part = encode(&source, &preset, FRAMES);
 
     assert_eq!(frame_hashes(&part), frame_hashes(&whole)[17..23]);
-    reads.lock().unwrap().sort_unstable();
-    assert_eq!(*reads.lock().unwrap(), [18, 19, 20, 21, 22, 23]);
+    reads.lock().sort_unstable();
+    assert_eq!(*reads.lock(), [18, 19, 20, 21, 22, 23]);
 }
 
 #[test]

@@ -93,11 +93,11 @@ fn gaps_and_bad_frames_hold_a_neighbour_in_every_piece() {
     }
 
     // A piece reads each of its frames once, and goes back only as far as the frame that it holds.
-    shot.reads.lock().unwrap().clear();
+    shot.reads.lock().clear();
     let (piece, manifest) = shot.piece(&probe, 24, 36);
     assert_eq!(numbers(&piece), expected[24..]);
     assert_eq!(manifest.bad_frames.len(), 1);
-    let mut reads = shot.reads.lock().unwrap().clone();
+    let mut reads = shot.reads.lock().clone();
     reads.sort_unstable();
     assert_eq!(reads, [1010, 1020, 1030, 1036]);
 
@@ -227,11 +227,11 @@ fn posters_subclips_and_proxies_show_the_right_frames() {
     assert_eq!(manifest.stills.len(), 6);
 
     for mode in [Mode::Smart, Mode::Encode] {
-        shot.reads.lock().unwrap().clear();
+        shot.reads.lock().clear();
         let (start, end) = (17, 22);
         let (_folder, path) = cut(&shot.input, &probe, FrameRange { start, end }, mode).unwrap();
         assert_eq!(numbers(&path), (1018..=1022).collect::<Vec<_>>());
-        assert_eq!(shot.reads.lock().unwrap().len(), 5);
+        assert_eq!(shot.reads.lock().len(), 5);
     }
     for preset in Preset::built_in() {
         let (_folder, path, _) = proxy(&shot.input, &probe, &preset).unwrap();

@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
@@ -31,7 +32,7 @@ struct Logged(Folder, Arc<Mutex<Vec<FrameNumber>>>);
 
 impl Source for Logged {
     fn read(&self, number: FrameNumber) -> Result<Vec<u8>, Error> {
-        self.1.lock().expect("no holder panics").push(number);
+        self.1.lock().push(number);
         self.0.read(number)
     }
 }

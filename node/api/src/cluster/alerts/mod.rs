@@ -8,7 +8,7 @@ mod tests;
 mod tracker;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_types::Page;
@@ -91,10 +91,7 @@ async fn count_found_files(api: &Api) {
         let files = blocking(move || deletion_guard::found::count(blobs.root())).await;
 
         let monitor = &api.transient.alerts;
-        monitor
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .found_files = files;
+        monitor.lock().found_files = files;
         tokio::time::sleep(CHECK_EVERY).await;
     }
 }
@@ -110,11 +107,7 @@ async fn record(api: &Api, changes: Vec<AlertCommand>) {
 }
 
 fn check(api: &Api) -> Outcome {
-    let mut monitor = api
-        .transient
-        .alerts
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner);
+    let mut monitor = api.transient.alerts.lock();
     let (live, me, due_now) = (api.live.snapshot(), api.catalog.node(), api.catalog.now());
     let nodes = node::matching(api, |_, _| true);
     let mut own = own_conditions(api, &live, &mut monitor);

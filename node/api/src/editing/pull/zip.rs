@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use api_types::editing::pull::{LIST_NAME, NewPull, UNVERIFIED_PATTERNS};
 use api_types::problem::Problem;
@@ -15,6 +15,7 @@ use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use media::archive::zip::Entry;
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use serde::Deserialize;
@@ -134,7 +135,7 @@ impl Archive {
         let Some(list) = &self.list else {
             return Vec::new();
         };
-        let hashes = self.hashes.lock().unwrap_or_else(PoisonError::into_inner);
+        let hashes = self.hashes.lock();
         let files = self.downloads.iter().zip(&*hashes);
         let files: Vec<_> = files
             .map(|(download, hash)| NewMhlEntry {
@@ -209,7 +210,7 @@ impl Contents for Archive {
                     hasher.update(&part);
                     yield part;
                 }
-                hashes.lock().unwrap_or_else(PoisonError::into_inner)[index] = hasher.text();
+                hashes.lock()[index] = hasher.text();
             };
             Ok(hashed.boxed())
         })

@@ -1,10 +1,10 @@
 //! Remembers what viewers have requested, to size their prefetch and to notice their seeks.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use catalog::render::on_demand::{PREFETCH_MAX, Stream, Viewer};
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 
@@ -135,7 +135,7 @@ impl Viewers {
     }
 
     fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -4,7 +4,6 @@
 //! link's path identifies the browser and records whether the password was entered.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use api_types::problem::Problem;
@@ -18,6 +17,7 @@ use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::review::review_link::{LinkPasswordHash, LinkSecret, ReviewLink};
 use node_base::authority;
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, GuestId, ReviewLinkId, VideoId};
 use subtle::ConstantTimeEq as _;
 use uuid::Uuid;
@@ -283,7 +283,7 @@ pub(super) struct RateLimiter(Mutex<BTreeMap<ReviewLinkId, Instant>>);
 
 impl RateLimiter {
     pub(super) fn may(&self, review_link: ReviewLinkId, now: Instant) -> bool {
-        let mut free_at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut free_at = self.0.lock();
         free_at.retain(|_, at| *at > now);
         let at = free_at.get(&review_link).copied().unwrap_or(now);
         let may = at < now + ONE_MORE_AFTER * CHANGES_AT_ONCE;

@@ -3,13 +3,14 @@
 //! Batching prevents a link that is opened thousands of times from flooding the Raft log.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{ReviewLinkCommand, Visit};
 use coordinator::raft::idempotency::side_step;
+use parking_lot::Mutex;
 use protocol::id::{GuestId, ReviewLinkId, VideoId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -32,12 +33,12 @@ pub(crate) struct Visits(Arc<Mutex<BTreeMap<(ReviewLinkId, GuestId), Visit>>>);
 
 impl Visits {
     pub(crate) fn contains(&self, review_link: ReviewLinkId, guest: GuestId) -> bool {
-        let visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let visits = self.0.lock();
         visits.contains_key(&(review_link, guest))
     }
 
     fn get(&self, review_link: ReviewLinkId, guest: GuestId) -> Option<Visit> {
-        let visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let visits = self.0.lock();
         visits.get(&(review_link, guest)).cloned()
     }
 
@@ -57,7 +58,7 @@ impl Visits {
     }
 
     fn record(&self, guest: &Guest, now: Timestamp, change: impl FnOnce(&mut Visit)) {
-        let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut visits = self.0.lock();
         let key = (guest.review_link.id, guest.id);
         if visits.len() >= WAITING_MAX && !visits.contains_key(&key) {
             return;
@@ -78,7 +79,7 @@ impl Visits {
     /// batches stay buffered.
     async fn flush<F: Future<Output = bool>>(&self, mut store: impl FnMut(Vec<Visit>) -> F) {
         // Count first, so that visits that keep arriving cannot prolong the flush.
-        let mut left = self.0.lock().unwrap_or_else(PoisonError::into_inner).len();
+        let mut left = self.0.lock().len();
         while left > 0 {
             let batch = self.take();
             left = left.saturating_sub(batch.len());
@@ -90,7 +91,7 @@ impl Visits {
 
     /// Takes as many buffered visits as fit in one command.
     fn take(&self) -> Vec<Visit> {
-        let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut visits = self.0.lock();
         let (mut taken, mut watched) = (Vec::new(), 0);
         while let Some(entry) = visits.first_entry() {
             watched += entry.get().watched.len();
@@ -164,11 +165,7 @@ mod tests {
                 last_at: Timestamp::from_millis(0),
                 watched: BTreeMap::new(),
             };
-            visits
-                .0
-                .lock()
-                .unwrap()
-                .insert((visit.review_link, guest), visit);
+            visits.0.lock().insert((visit.review_link, guest), visit);
         };
         (0..1_000).for_each(|number| add(number % 700));
         // A failure loses only one batch.

@@ -1,13 +1,12 @@
 //! Tests of complete sign-ins against a mock identity provider.
 
-use std::sync::Mutex;
-
 use axum::routing::{get, post};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use catalog::access::users::{ChangeUser, Group, SignIn, User, UserCommand};
 use node_auth::oidc::Provider;
 use node_base::config::Oidc;
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, GroupId};
 use protocol::time::{Span, Timestamp};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
@@ -51,11 +50,11 @@ impl Fixture {
         let responses = Arc::new(Mutex::new(Responses::default()));
         let (for_token, for_info) = (Arc::clone(&responses), Arc::clone(&responses));
         let token = async move || {
-            let id_token = for_token.lock().unwrap().id_token.clone();
+            let id_token = for_token.lock().id_token.clone();
             axum::Json(json!({ "id_token": id_token, "access_token": "a" }))
         };
         let user_info = async move || {
-            let found = for_info.lock().unwrap().user_info.clone();
+            let found = for_info.lock().user_info.clone();
             found.map(axum::Json).ok_or(StatusCode::BAD_GATEWAY)
         };
         let router = Router::new()
@@ -144,7 +143,7 @@ impl Fixture {
         claims["sub"] = json!("ida");
         claims["nonce"] = json!(query("nonce"));
         let id_token = self.sign(claims);
-        *self.responses.lock().unwrap() = Responses {
+        *self.responses.lock() = Responses {
             id_token,
             user_info,
         };

@@ -172,14 +172,14 @@ async fn the_next_leader_sends_what_the_last_one_did_not_record() {
 async fn a_rejected_address_does_not_block_other_recipients() {
     let mut studio = Studio::new().await;
     let ana = "viewer@studio.example".to_owned();
-    studio.server.refuses.lock().unwrap().insert(ana.clone());
+    studio.server.refuses.lock().insert(ana.clone());
     studio.comment("reviewer", "@Ana Sá @Mo").await;
     assert_eq!(studio.sent_at(DUE).await[0].to, "manager@studio.example");
-    studio.server.refuses.lock().unwrap().clear();
+    studio.server.refuses.lock().clear();
     assert_eq!(studio.sent_at(DUE + Span::from_secs(60)).await.len(), 0);
     assert_eq!(studio.sent_at(DUE + Span::from_secs(3600)).await[0].to, ana);
 
-    studio.server.refuses.lock().unwrap().insert(ana);
+    studio.server.refuses.lock().insert(ana);
     studio.comment("reviewer", "@Ana Sá").await;
     assert_eq!(
         studio

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -89,7 +90,7 @@ async fn serve(
             "RCPT" => {
                 let address = rest.trim_start_matches("TO:").trim_matches(['<', '>']);
                 to = address.to_owned();
-                if refuses.lock().unwrap().contains(&to) {
+                if refuses.lock().contains(&to) {
                     "550 5.1.1 no such mailbox"
                 } else {
                     "250 known"

@@ -1,7 +1,7 @@
 //! `HEAD` and `PATCH`: return the offset of an upload, and receive more of its data.
 
 use std::fmt::Write as _;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use api_types::upload::resume::{STATE_HEADER, UploadState};
 use axum::body::Body;
@@ -20,6 +20,7 @@ use node_ingest::upload::session::Stage;
 use node_ingest::upload::shape::Shape;
 use node_ingest::upload::writer::{self, Append, Check};
 use node_ingest::upload::{self, Handle, Opened};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, UploadId, VideoId};
 
 use super::headers::{
@@ -296,7 +297,7 @@ fn pieces(body: Body, trailers: Trailers) -> impl Stream<Item = Result<Bytes, ax
             Ok(Ok(bytes)) => Some(Ok(bytes)),
             Ok(Err(frame)) => {
                 if let Ok(behind) = frame.into_trailers() {
-                    *trailers.lock().expect("no holder panics") = Some(behind);
+                    *trailers.lock() = Some(behind);
                 }
                 None
             }
@@ -348,7 +349,7 @@ impl Check for ChecksumVerifier {
         let expected = match &self.expected {
             ExpectedChecksum::Known(checksum) => checksum.clone(),
             ExpectedChecksum::Behind(trailers) => {
-                let behind = trailers.lock().expect("no holder panics").take();
+                let behind = trailers.lock().take();
                 let read = headers::checksum(&behind.unwrap_or_default());
                 let read = read.map_err(|error| upload::Error::Invalid(error.to_string()))?;
                 read.ok_or_else(|| {

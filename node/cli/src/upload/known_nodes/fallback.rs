@@ -1,10 +1,11 @@
 //! Decides when uploads use tus because UDP is blocked, and remembers that for the next commands.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api_types::upload::quic::Quic;
+use parking_lot::Mutex;
 use protocol::id::BlobHash;
 use protocol::upload::NodeUploadStatus;
 use reqwest::Url;
@@ -75,11 +76,11 @@ impl Fallback {
     }
 
     pub(super) fn is_active(&self) -> bool {
-        matches!(*self.state(), State::Active { .. })
+        matches!(*self.state.lock(), State::Active { .. })
     }
 
     pub(super) fn record_quic_works(&self) {
-        let before = std::mem::replace(&mut *self.state(), State::QuicWorks);
+        let before = std::mem::replace(&mut *self.state.lock(), State::QuicWorks);
         if let Some(marker) = &self.marker
             && self.is_expected
             && before == State::Untried
@@ -94,7 +95,7 @@ impl Fallback {
             return false;
         }
 
-        let mut state = self.state();
+        let mut state = self.state.lock();
         *state = state.without_quic(Instant::now());
         drop(state);
 
@@ -128,15 +129,11 @@ impl Fallback {
 
     /// What to tell the user, the first time after the switch to tus.
     pub(super) fn take_notice(&self) -> Option<String> {
-        let State::Active { is_announced } = &mut *self.state() else {
+        let State::Active { is_announced } = &mut *self.state.lock() else {
             return None;
         };
         let is_first = !std::mem::replace(is_announced, true);
         is_first.then(|| notice(self.client.shown()))
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no holder panics")
     }
 }
 

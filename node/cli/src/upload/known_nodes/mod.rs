@@ -5,8 +5,8 @@ mod fallback;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use api_types::upload::quic::{NodeName, Quic};
@@ -16,6 +16,7 @@ use node_base::authority;
 use node_base::config::Config;
 use node_base::runtime::spawn;
 use node_base::upload_client;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::cluster::alpn;
 use protocol::upload::NodeUploadStatus;
 use quinn::{Connection, ConnectionError, TransportErrorCode};
@@ -598,7 +599,7 @@ impl KnownNodes {
     }
 
     fn nodes(&self) -> MutexGuard<'_, BTreeMap<String, Entry>> {
-        self.inner.nodes.lock().expect("no holder panics")
+        self.inner.nodes.lock()
     }
 }
 

@@ -1,9 +1,10 @@
 //! Adds the hashes of in-place frames to their lists, once a sequence has stopped changing.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use protocol::id::VideoId;
 use protocol::sequence::list::{Frame, FrameList};
 use tokio::time::Instant;
@@ -24,7 +25,7 @@ pub(super) type Queue = Arc<Mutex<BTreeSet<VideoId>>>;
 /// Hashes the queued sequences in an endless loop.
 pub(super) async fn run(hasher: Hasher, lists: Lists, queue: Queue) {
     loop {
-        let next = queue.lock().expect("no holder panics").pop_last();
+        let next = queue.lock().pop_last();
         let Some(video) = next else {
             tokio::time::sleep(IDLE).await;
             continue;

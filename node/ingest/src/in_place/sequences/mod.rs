@@ -14,7 +14,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use catalog::Catalog;
 use coordinator::raft;
@@ -23,6 +23,7 @@ use node_base::listing::frames::FrameFilter;
 use node_base::runtime::now;
 use node_storage::blob::Fetcher;
 use node_storage::sequence::{ProposeError, Reader};
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -186,7 +187,7 @@ impl Sequences {
             }
             self.folder.problems()
         };
-        self.shared.lock().expect("no holder panics").warnings = warnings;
+        self.shared.lock().warnings = warnings;
     }
 
     async fn poll(&mut self, now: Timestamp) -> Result<(), Error> {
@@ -256,7 +257,7 @@ impl Sequences {
         let Storage::Bucket(bucket) = &self.storage else {
             return;
         };
-        let whole = self.shared.lock().expect("no holder panics").objects.take();
+        let whole = self.shared.lock().objects.take();
         if let Some(mut listed) = whole {
             for key in self.folder.shots.keys() {
                 if !self.filter.skips(&key.path(0)) {

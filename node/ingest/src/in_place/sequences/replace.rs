@@ -28,11 +28,7 @@ impl Sequences {
                 .lists
                 .catalog
                 .read(|all| all.is_sequence_in_place(video));
-            let is_queued = self
-                .unhashed
-                .lock()
-                .expect("no holder panics")
-                .contains(&video);
+            let is_queued = self.unhashed.lock().contains(&video);
             if exists && (is_queued || now < at + UPLOADED_WITHIN) {
                 self.unhashed_at
                     .insert(video, if is_queued { now } else { at });

@@ -94,10 +94,7 @@ impl Sequences {
         let is_folder = matches!(self.storage, Storage::Folder { .. });
         if is_folder && tracker.is_quiet() && files.any(|it| it.hash.is_none()) {
             self.unhashed_at.insert(video, now);
-            self.unhashed
-                .lock()
-                .expect("no holder panics")
-                .insert(video);
+            self.unhashed.lock().insert(video);
         }
         self.synced.insert(key.clone(), blob);
         Ok(progress)
@@ -309,7 +306,7 @@ impl Sequences {
                 .map(Video::media_bytes)
                 .sum()
         });
-        let video_bytes = self.shared.lock().expect("no holder panics").video_bytes;
+        let video_bytes = self.shared.lock().video_bytes;
         let needed_bytes = video_bytes + sequence_bytes + added_bytes;
         if added_bytes == 0 || needed_bytes <= bucket.read_at_most_bytes {
             return Ok(());

@@ -108,13 +108,13 @@ impl Studio {
     async fn answer_requests(&self) {
         let questions = &self.service.questions;
         loop {
-            let request = questions.lock().unwrap().next();
+            let request = questions.lock().next();
             let Some((path, state, previous_bytes)) = request else {
                 return;
             };
             let content = self.hasher().read(&path, state, previous_bytes).await;
             let fingerprint = content.map(|content| content.fingerprint);
-            questions.lock().unwrap().answer(path, state, fingerprint);
+            questions.lock().answer(path, state, fingerprint);
         }
     }
 

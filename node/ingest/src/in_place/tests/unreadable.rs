@@ -64,10 +64,10 @@ async fn a_changed_file_with_a_read_error_is_reported_and_read_again_with_backof
     studio.put("a.mp4", &mp4(2, "take"));
     studio.settle().await;
     let requests = Arc::clone(&studio.service.questions);
-    let next = || requests.lock().unwrap().next();
+    let next = || requests.lock().next();
     for backoff_s in [60, 120] {
         let (path, state, _) = next().unwrap();
-        requests.lock().unwrap().answer(path, state, None);
+        requests.lock().answer(path, state, None);
         tokio::time::advance(Duration::from_secs(backoff_s - 10)).await;
         studio.scan().await;
         assert_eq!(next(), None);

@@ -2,8 +2,9 @@
 //!
 //! A node answers for a finished upload until it expires, and a migration finishes millions by then.
 
-use std::sync::{Arc, MutexGuard};
+use std::sync::Arc;
 
+use parking_lot::MutexGuard;
 use protocol::id::UploadId;
 use tracing::warn;
 
@@ -83,7 +84,7 @@ impl Handle {
     }
 
     pub(super) fn moving(&self) -> MutexGuard<'_, ()> {
-        self.inner.moving.lock().expect("no holder panics")
+        self.inner.moving.lock()
     }
 }
 

@@ -5,8 +5,9 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use protocol::id::UploadId;
 use protocol::time::Timestamp;
 use protocol::upload::{ChunkHash, ChunkHasher, Layout};
@@ -67,12 +68,12 @@ impl Folder {
 
     /// Whether the file has moved into the blob store.
     pub fn is_adopted(&self) -> bool {
-        self.open().is_adopted
+        self.open.lock().is_adopted
     }
 
     /// Closes all files permanently: nothing more will be read or written.
     pub fn close(&self) {
-        *self.open() = Open {
+        *self.open.lock() = Open {
             is_adopted: true,
             ..Open::default()
         };
@@ -85,7 +86,7 @@ impl Folder {
     /// The last writes are not on disk, because the disk fails.
     pub fn close_idle(&self) -> Result<(), Error> {
         let data = {
-            let mut open = self.open();
+            let mut open = self.open.lock();
             if std::mem::take(&mut open.is_used) {
                 return Ok(());
             }
@@ -104,7 +105,7 @@ impl Folder {
     /// The disk fails, or the file has moved into the blob store.
     pub fn write_at(&self, bytes: &[u8], offset: u64) -> Result<(), Error> {
         let data = self.data()?;
-        let _turn = self.writing.lock().expect("no holder panics");
+        let _turn = self.writing.lock();
         data.write_all_at(bytes, offset)
             .map_err(Error::io("cannot write", &self.dir))
     }
@@ -258,7 +259,7 @@ impl Folder {
     }
 
     fn data(&self) -> Result<Arc<File>, Error> {
-        let mut open = self.open();
+        let mut open = self.open.lock();
         open.is_used = true;
         if open.is_adopted {
             let complete = io::Error::other("the upload is complete");
@@ -277,7 +278,7 @@ impl Folder {
     }
 
     fn log(&self) -> io::Result<Arc<Log>> {
-        let mut open = self.open();
+        let mut open = self.open.lock();
         open.is_used = true;
         if let Some(log) = &open.log {
             return Ok(Arc::clone(log));
@@ -286,10 +287,6 @@ impl Folder {
         open.log = Some(Arc::clone(&log));
         drop(open);
         Ok(log)
-    }
-
-    fn open(&self) -> MutexGuard<'_, Open> {
-        self.open.lock().expect("no holder panics")
     }
 }
 

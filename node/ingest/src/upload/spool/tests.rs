@@ -1,8 +1,9 @@
 //! Tests of the spool: durability, damage, and open files of idle uploads.
 
 use std::os::unix::fs::FileExt as _;
-use std::sync::{LazyLock, Mutex};
+use std::sync::LazyLock;
 
+use parking_lot::Mutex;
 use proptest::prelude::*;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
@@ -200,7 +201,7 @@ proptest! {
             (Mutex::new(f), log)
         });
         let (fixture, log) = &*FIXTURE;
-        let f = fixture.lock().unwrap();
+        let f = fixture.lock();
         let mut log = log[..log.len().min(usize::try_from(log_cut).unwrap())].to_vec();
         if let Some((at, bit)) = flip
             && let Some(byte) = log.get_mut(at)

@@ -811,7 +811,7 @@ async fn loopback_speed() {
         let start = std::time::Instant::now();
         let source = Arc::new(Source::open(&path).unwrap().unwrap());
         let connection = node.connect().await;
-        let stored = Arc::new(std::sync::Mutex::new(start));
+        let stored = Arc::new(parking_lot::Mutex::new(start));
         let last = Arc::clone(&stored);
         let finished = upload_client::upload(
             &connection,
@@ -819,14 +819,14 @@ async fn loopback_speed() {
             upload_client::Begin::default(),
             move |event| {
                 if let Event::Stored { .. } = event {
-                    *last.lock().unwrap() = std::time::Instant::now();
+                    *last.lock() = std::time::Instant::now();
                 }
             },
         )
         .await
         .unwrap();
         let all = start.elapsed().as_millis();
-        let sent = stored.lock().unwrap().duration_since(start).as_millis();
+        let sent = stored.lock().duration_since(start).as_millis();
         assert_eq!(finished.hash, hash);
         let rate = u128::from(size) / 1000 / all.max(1);
         println!("{name}: {all} ms, {rate} MB/s; last chunk durable after {sent} ms");

@@ -138,8 +138,8 @@ impl Parts for PartialUpload {
 
 #[cfg(test)]
 mod tests {
+    use parking_lot::Mutex;
     use std::collections::{BTreeMap, BTreeSet};
-    use std::sync::Mutex;
 
     use protocol::time::Timestamp;
     use tokio::sync::watch;
@@ -176,15 +176,15 @@ mod tests {
         }
 
         fn chunks(&self) -> Vec<u32> {
-            self.chunks.lock().unwrap().iter().copied().collect()
+            self.chunks.lock().iter().copied().collect()
         }
 
         fn has(&self, chunk: u32) -> bool {
-            self.chunks.lock().unwrap().contains(&chunk)
+            self.chunks.lock().contains(&chunk)
         }
 
         fn state(&self) -> State {
-            *self.state.lock().unwrap()
+            *self.state.lock()
         }
     }
 
@@ -226,14 +226,14 @@ mod tests {
 
     impl World {
         fn arrive(&self, chunk: u32) {
-            self.fake.chunks.lock().unwrap().insert(chunk);
+            self.fake.chunks.lock().insert(chunk);
             let bytes = self.fake.chunks().len() as u64;
             self.received
                 .send_replace(Arc::new([(self.fake.id(), bytes)].into()));
         }
 
         fn end(&self, state: State) {
-            *self.fake.state.lock().unwrap() = state;
+            *self.fake.state.lock() = state;
             self.received.send_replace(Arc::default());
         }
     }

@@ -5,8 +5,8 @@ mod names;
 mod races;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
 use anyhow::ensure;
 use bytes::Bytes;
@@ -18,6 +18,7 @@ use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt as _};
 use node_base::config;
+use parking_lot::Mutex;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClusterId, NodeId, VideoId};
 use protocol::time::Timestamp;
@@ -77,7 +78,7 @@ impl Studio {
 
     /// A clone of the machine, which is also what a rollback leaves.
     fn fork(&self) -> Self {
-        let world = self.world.lock().unwrap();
+        let world = self.world.lock();
 
         Self {
             world: Mutex::new(World {
@@ -95,11 +96,11 @@ impl Studio {
     }
 
     fn catalog(&self) -> Catalog {
-        self.world.lock().unwrap().catalog.clone()
+        self.world.lock().catalog.clone()
     }
 
     fn apply(&self, command: Command) {
-        let mut world = self.world.lock().unwrap();
+        let mut world = self.world.lock();
         world.apply(self.now, command).reply.unwrap();
         world.assert_invariants();
     }

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher as _};
-use std::sync::Mutex;
 use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::outcome::Effect;
 use coordinator::raft::Handle;
 use node_base::runtime::blocking;
+use parking_lot::Mutex;
 use protocol::id::{BlobHash, ClusterId, VideoId};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
@@ -47,7 +47,7 @@ pub async fn run(
 ) {
     let mut effects = view.effects();
     let changes = Mutex::new(Changes::default());
-    let lock = || changes.lock().expect("no holder panics");
+    let lock = || changes.lock();
     let collect = async {
         loop {
             match effects.recv().await {

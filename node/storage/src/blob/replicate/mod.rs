@@ -158,7 +158,7 @@ impl Options {
         let (me, now) = (self.catalog.node(), now());
         let reports = self.statuses.borrow().clone();
         let speeds = self.fetcher.speeds();
-        let speeds = speeds.lock().expect("never poisoned").clone();
+        let speeds = speeds.lock().clone();
         let archives = self.fetcher.store().configured_archives();
         View {
             me,

@@ -92,7 +92,7 @@ impl Store {
         for (_, _, hash) in files {
             self.damage.record(hash, false);
             if let Some(labelling) = self.labelling.get() {
-                let mut adopted = labelling.adopted.lock().expect("no holder panics");
+                let mut adopted = labelling.adopted.lock();
                 adopted.push(**hash);
             }
         }

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
-use std::sync::MutexGuard;
 use std::time::{Duration, SystemTime};
 
 use protocol::id::BlobHash;
@@ -41,19 +40,20 @@ impl Store {
 
     /// Whether this process added or renewed the blob less than `period` ago.
     pub(crate) fn was_added_within(&self, hash: &BlobHash, period: Duration) -> bool {
-        self.additions()
+        self.additions
+            .lock()
             .get(hash)
             .is_some_and(|at| at.elapsed() < period)
     }
 
     /// Frees the records of the additions that were at least `period` ago.
     pub(crate) fn forget_additions(&self, period: Duration) {
-        self.additions().retain(|_, at| at.elapsed() < period);
+        self.additions.lock().retain(|_, at| at.elapsed() < period);
     }
 
     /// The caller must hold the store's lock.
     pub(super) fn record_addition(&self, hash: &BlobHash) {
-        self.additions().insert(*hash, Instant::now());
+        self.additions.lock().insert(*hash, Instant::now());
     }
 
     /// Updates the inode change time.
@@ -61,9 +61,5 @@ impl Store {
         let path = self.path(hash);
         fs::set_permissions(&path, Permissions::from_mode(0o444))
             .map_err(Error::io("cannot update the timestamp of", &path))
-    }
-
-    fn additions(&self) -> MutexGuard<'_, BTreeMap<BlobHash, Instant>> {
-        self.additions.lock().expect("no holder panics")
     }
 }

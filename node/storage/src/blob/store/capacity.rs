@@ -3,11 +3,12 @@
 //! Uploads, replication and restores claim their space here. Files that a job fetches count towards
 //! the capacity but aren't refused, so a node at its capacity keeps rendering.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use coordinator::raft::Handle;
 use node_base::config::ByteSize;
+use parking_lot::Mutex;
 use protocol::cluster::node_status::Capacity;
 use protocol::id::BlobHash;
 
@@ -59,7 +60,7 @@ impl Limit {
             let videos = own.filter_map(|upload| catalog.video(upload.video));
             videos.fold(0_u64, |sum, video| sum.saturating_add(video.size_bytes))
         });
-        let stored_bytes = *self.stored_bytes.lock().expect("no holder panics");
+        let stored_bytes = *self.stored_bytes.lock();
         Capacity {
             size_bytes: self.size_bytes,
             used_bytes: stored_bytes
@@ -123,7 +124,7 @@ impl Store {
         let before = self.stored_bytes(hash);
         let result = change();
         let after = self.stored_bytes(hash);
-        let mut total = limit.stored_bytes.lock().expect("no holder panics");
+        let mut total = limit.stored_bytes.lock();
         *total = total.saturating_add(after).saturating_sub(before);
         result
     }

@@ -18,10 +18,11 @@ use std::io;
 use std::num::NonZeroU64;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use catalog::library::video::Video;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::chunk_hashes::{self, ChunkHashes};
 use protocol::id::{BlobHash, ClusterId};
 use protocol::upload::{ChunkHash, Layout};
@@ -209,7 +210,7 @@ impl Store {
     /// Returns the blobs that were added since the last call.
     pub(super) fn take_adopted(&self) -> Vec<BlobHash> {
         self.labelling.get().map_or_else(Vec::new, |labelling| {
-            std::mem::take(&mut *labelling.adopted.lock().expect("no holder panics"))
+            std::mem::take(&mut *labelling.adopted.lock())
         })
     }
 
@@ -257,7 +258,7 @@ impl Store {
     }
 
     fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
-        self.unlabelled.lock().expect("no holder panics")
+        self.unlabelled.lock()
     }
 
     /// Replaces the blob's label atomically and durably, unless the blob has been removed.
@@ -352,7 +353,7 @@ impl Store {
     /// Takes the lock that blocks adding blobs. The garbage collector holds it from checking a blob
     /// until it has removed it.
     pub(crate) fn lock(&self) -> MutexGuard<'_, ()> {
-        self.lock.lock().expect("no holder panics")
+        self.lock.lock()
     }
 
     pub(crate) const fn frame_lists(&self) -> &FrameLists {

@@ -4,8 +4,9 @@
 //! at once, and a new video with the same content shares its file.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use protocol::id::BlobHash;
 
 use super::Store;
@@ -16,7 +17,7 @@ pub(super) struct Pins(Arc<Mutex<BTreeMap<BlobHash, usize>>>);
 
 impl Pins {
     fn counts(&self) -> MutexGuard<'_, BTreeMap<BlobHash, usize>> {
-        self.0.lock().expect("no holder panics")
+        self.0.lock()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Serves this node's origin to nodes that have no access of their own.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,6 +15,7 @@ use object_store::{
     Attribute, Attributes, GetOptions, MultipartUpload, ObjectMeta, PutMode, PutResult,
     UpdateVersion,
 };
+use parking_lot::Mutex;
 use protocol::cluster::origin_peer::{
     Condition, End, FailureKind, Headers, Object, Operation, READ_BYTES, Request, Response, Version,
 };
@@ -93,13 +94,13 @@ impl ContentCheck {
     async fn add(&self, bytes: &Bytes) {
         let (hasher, bytes) = (Arc::clone(&self.hasher), bytes.clone());
         blocking(move || {
-            hasher.lock().expect("never poisoned").update(&bytes);
+            hasher.lock().update(&bytes);
         })
         .await;
     }
 
     fn finish(&self) -> Result<(), Forwarded> {
-        let hash = BlobHash::from(self.hasher.lock().expect("never poisoned").finalize());
+        let hash = BlobHash::from(self.hasher.lock().finalize());
         if hash.short() != self.digits {
             return Err(refused("the file doesn't have the hash in its name"));
         }
@@ -345,7 +346,7 @@ impl Session {
         });
 
         let id = stream.id();
-        self.uploads().insert(id, Arc::clone(&open));
+        self.uploads.lock().insert(id, Arc::clone(&open));
         let end = async {
             stream.write(&Response::Begun(id)).await?;
             // A large file can take days, so only the time between its parts is limited.
@@ -355,7 +356,7 @@ impl Session {
             }
         };
         let end = end.await;
-        self.uploads().remove(&id);
+        self.uploads.lock().remove(&id);
 
         let mut upload = open.upload.lock().await;
         let ended = match end {
@@ -391,7 +392,7 @@ impl Session {
         length: u64,
         stream: &mut Stream,
     ) -> Result<Response, Forwarded> {
-        let open = self.uploads().get(&upload).cloned();
+        let open = self.uploads.lock().get(&upload).cloned();
         let open = open.ok_or_else(|| refused("the upload has ended"))?;
         let slot = open.part_slots.try_acquire().ok();
         let _slot = slot
@@ -414,10 +415,6 @@ impl Session {
         part.await
             .map_err(Error::of("write a part of", &open.key))?;
         Ok(Response::Done)
-    }
-
-    fn uploads(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<OpenUpload>>> {
-        self.uploads.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
