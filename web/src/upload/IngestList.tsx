@@ -6,7 +6,7 @@ import { CardSafety, CardStatus } from "../library/originals/CardSafety";
 import { COPIES } from "../library/originals/copyStrings";
 import { LiveCardLine } from "../render/estimates/CardLine";
 import { Icon } from "../ui/Icon";
-import { nextName } from "./ingest/conflict";
+import { nextName } from "./ingest/listing";
 import { retryIngest } from "./ingest/run";
 import { removeIngests, useHasPendingDrop, useIngests, type Ingest } from "./ingest/store";
 import { unfinishedCards } from "./queue/queue";

@@ -3,14 +3,17 @@ import type { Listing } from "./ingest/listing";
 
 const seen = {
   uploads: [] as string[],
+  folders: [] as (string | null)[],
   lists: [] as string[],
   pages: [] as string[],
   video: null as string | null,
 };
 const namesOf = (files: Iterable<File>) => [...files].map(({ name }) => name);
 vi.mock("./summary", () => ({
-  uploadListings: (listings: Listing[]) =>
-    void seen.uploads.push(...listings.flatMap(({ files }) => files.map(([path]) => path))),
+  uploadListings: (listings: Listing[]) => {
+    seen.uploads.push(...listings.flatMap(({ files }) => files.map(([path]) => path)));
+    seen.folders.push(...listings.map(({ name }) => name));
+  },
 }));
 vi.mock("../editing/timeline-import/lists", () => ({
   openLists: (files: Iterable<File>, video: string | null) => {
@@ -46,6 +49,7 @@ beforeEach(() => {
   vi.stubGlobal("location", { pathname: "/" });
   seen.video = null;
   seen.uploads = [];
+  seen.folders = [];
   seen.lists = [];
   seen.pages = [];
 });
@@ -63,6 +67,11 @@ test("videos alone leave the page as it is", async () => {
 test("a card keeps its lists, and a list beside it is opened", async () => {
   await dropped(folder("A001", ["A001.ale", "a.mov"]), entry("cut.edl"));
   expect(seen).toMatchObject({ uploads: ["A001.ale", "a.mov"], lists: ["cut.edl"], pages: ["/import"] });
+});
+
+test("folders of one drop that share a name are numbered", async () => {
+  await dropped(folder("sh020", ["a.txt"]), folder("SH020", ["a.txt"]), folder("sh020", ["a.txt"]));
+  expect(seen.folders).toEqual(["sh020", "SH020 (2)", "sh020 (3)"]);
 });
 
 test("the bundle of Final Cut Pro is a list", async () => {

@@ -5,7 +5,8 @@ import { openLists } from "../editing/timeline-import/lists";
 import { isCutList } from "../editing/timeline-import/recognise";
 import { navigate } from "../lib/router";
 import { routePath } from "../lib/basePath";
-import { listFiles, listFolder, toFile } from "./ingest/listing";
+import { listFiles, listFolder, nextName, toFile } from "./ingest/listing";
+import { folderKey } from "./ingest/store";
 import { uploadOptions, type UploadOptions } from "./project";
 import { reportSkipped } from "./skipped";
 import { UPLOAD } from "./strings";
@@ -46,11 +47,20 @@ async function listEntries(entries: readonly FileSystemEntry[], options: UploadO
   const bundles = entries.filter(isBundle) as FileSystemDirectoryEntry[];
   const lists = await Promise.all(bundles.map(listIn));
 
+  // Two folders of one drop are different folders, but the node tells them apart only by name.
+  const taken = new Set<string>();
+  const uploadFolder = async (folder: FileSystemDirectoryEntry) => {
+    let { name } = folder;
+    while (taken.has(folderKey(name))) name = nextName(name);
+    taken.add(folderKey(name));
+    uploadListings([{ ...(await listFolder(folder)), name }], options);
+  };
+
   const files: File[] = [];
   for (const entry of entries.filter((entry) => !isBundle(entry))) {
     try {
       if (entry.isFile) files.push(await toFile(entry as FileSystemFileEntry));
-      else uploadListings([await listFolder(entry as FileSystemDirectoryEntry)], options);
+      else await uploadFolder(entry as FileSystemDirectoryEntry);
     } catch {
       reportSkipped([[entry.name, UPLOAD.unreadable]]);
       // Without an upload there is no panel to list the skipped files.

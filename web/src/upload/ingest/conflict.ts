@@ -16,8 +16,3 @@ export async function conflictingShots(
   const plan = await fetchPlan("plan", listing, options, onProgress, ({ shots }) => shots.length === 0);
   return plan.shots.filter(({ replaced_frames, is_disjoint }) => replaced_frames > 0 || is_disjoint);
 }
-
-/** Turns `sh020` into `sh020 (2)`, and that into `sh020 (3)`. */
-export function nextName(name: string): string {
-  return name.replace(/(?: \((\d{1,3})\))?$/, (_, number = "1") => ` (${Number(number) + 1})`);
-}

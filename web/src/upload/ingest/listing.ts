@@ -63,6 +63,11 @@ async function collect(folder: FileSystemDirectoryEntry, folderPath: string, lis
   }
 }
 
+/** Turns `sh020` into `sh020 (2)`, and that into `sh020 (3)`. */
+export function nextName(name: string): string {
+  return name.replace(/(?: \((\d{1,3})\))?$/, (_, number = "1") => ` (${Number(number) + 1})`);
+}
+
 export function toFile(entry: FileSystemFileEntry): Promise<File> {
   return new Promise((resolve, reject) => entry.file(resolve, reject));
 }

@@ -6,7 +6,7 @@ import { setDestination, uploadOptions } from "../project";
 import type { Job } from "../queue/queue";
 import { confirmShot, openShot, type Shot } from "../sequence/shot";
 import { clearSkipped, skippedFiles } from "../skipped";
-import { nextName } from "./conflict";
+import { nextName } from "./listing";
 import { ingests, removeIngests } from "./store";
 
 const queued = vi.hoisted(() => ({ jobs: [] as Job[], finished: [] as object[], phase: "done" }));
