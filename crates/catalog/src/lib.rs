@@ -1,7 +1,7 @@
 //! Pure: the replicated catalogue and its scheduler.
 //!
-//! Strings that `apply` puts into records and replies are replicated state. Rewording one would
-//! make nodes of different versions hold different catalogues. [`legacy::wording`] rewords them for display.
+//! Texts that `apply` puts into records are replicated state. Rewording one needs a format level, or
+//! nodes of different versions would hold different catalogues.
 
 #![deny(
     clippy::disallowed_methods,
@@ -37,7 +37,7 @@ mod context;
 pub mod deletion;
 pub mod editing;
 mod index;
-pub mod legacy;
+mod legacy;
 pub mod library;
 mod lookup;
 pub mod render;
@@ -53,7 +53,6 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use protocol::cluster::settings::Settings;
-use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, CommentId, GenerationId, JobId, NodeId, ReplyId, RuleId, SearchId,
     StringoutId, SubclipId, UploadId, VideoId,
@@ -83,6 +82,7 @@ use editing::stringout::Stringout;
 use editing::subclip::Subclip;
 use idempotency::StoredReplies;
 use index::Index;
+use legacy::rules::LevelRules;
 use library::bins::Bin;
 use library::in_place::InPlaceTables;
 use library::saved_search::SavedSearch;
@@ -110,7 +110,7 @@ use upload::offline::OfflineTables;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalog {
     /// The format level, which selects the layout of records and the rules of `apply`.
-    level: FormatLevel,
+    level: LevelRules,
     settings: Settings,
     /// Time of the newest entry. It never decreases, because `apply` ignores an earlier timestamp.
     at: Timestamp,
@@ -216,7 +216,7 @@ impl Catalog {
         command: Command,
     ) -> Result<Reply, Rejection> {
         let by = context.by.filter(|_| self.level.guards_review_links());
-        let Some(guard) = self.guard_links(by, self.level) else {
+        let Some(guard) = self.guard_links(by, self.level()) else {
             return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.
@@ -240,8 +240,8 @@ impl Catalog {
 
     /// Authorises a command, applies it, and writes its entries in the audit log.
     fn execute(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
-        let authorization = self.authorize(context.by, &command, self.level)?;
-        let raises_revision = command.raises_revision(self.level);
+        let authorization = self.authorize(context.by, &command, self.level())?;
+        let raises_revision = command.raises_revision(self.level());
         let reply = self.dispatch(context, command)?;
 
         if let Some((by, authorization)) = context.by.zip(authorization)

@@ -7,6 +7,7 @@ use protocol::format_level::FormatLevel;
 use protocol::media::probe::{AudioTrack, LISTED_TRACKS_MAX, Probe, Seeking};
 
 use super::outcome::Rejection;
+use super::rejection::Reason;
 
 /// Maximum number of open uploads in the cluster.
 pub const UPLOADS_MAX: usize = 10_000;
@@ -57,36 +58,19 @@ pub(super) fn at_most(what: &str, given: u64, limit: u64) -> Result<(), Rejectio
 
 /// Checks that a file name is display text: not empty, no control characters, not too long.
 pub(super) fn check_filename(filename: &str, settings: &Settings) -> Result<(), Rejection> {
-    let state = |state: &str| Rejection::WrongState {
-        what: "the file name".to_owned(),
-        state: state.to_owned(),
-    };
-    if filename.trim().is_empty() {
-        return Err(state("empty"));
-    }
-    at_most(
-        "the file name's number of characters",
-        count(filename.chars().count()),
-        u64::from(settings.filename_max_chars),
-    )?;
-    if filename.chars().any(char::is_control) {
-        return Err(state("not printable"));
-    }
-    Ok(())
+    let max_chars = usize::try_from(settings.filename_max_chars).unwrap_or(usize::MAX);
+    check_line("the file name", filename, max_chars)
 }
 
 /// Checks the name of a subclip by the same rules as a file name.
 pub(super) fn check_subclip_name(name: &str) -> Result<(), Rejection> {
-    check_line("the subclip's name", name, SUBCLIP_NAME_MAX_CHARS)
+    check_line("the subclip name", name, SUBCLIP_NAME_MAX_CHARS)
 }
 
 /// Checks one line of display text: not empty, no control characters, not too long.
 pub(super) fn check_line(what: &str, text: &str, max_chars: usize) -> Result<(), Rejection> {
     if text.trim().is_empty() {
-        return Err(Rejection::WrongState {
-            what: what.to_owned(),
-            state: "empty".to_owned(),
-        });
+        return Err(Reason::Empty(what.to_owned()).into());
     }
     check_chars(what, text, max_chars, char::is_control)
 }
@@ -102,16 +86,13 @@ fn check_chars(
     max_chars: usize,
     is_bad: impl Fn(char) -> bool,
 ) -> Result<(), Rejection> {
-    at_most(
-        &format!("{what}'s number of characters"),
-        count(text.chars().count()),
-        count(max_chars),
-    )?;
+    let (given, limit) = (count(text.chars().count()), count(max_chars));
+    if given > limit {
+        let what = what.to_owned();
+        return Err(Reason::TooLong { what, given, limit }.into());
+    }
     if text.chars().any(is_bad) {
-        return Err(Rejection::WrongState {
-            what: what.to_owned(),
-            state: "not printable".to_owned(),
-        });
+        return Err(Reason::NotPrintable(what.to_owned()).into());
     }
     Ok(())
 }
@@ -132,7 +113,6 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
 /// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     *probe = bounded_probe(probe.clone());
-    probe.limit_to(level);
     let entries = std::mem::take(&mut probe.web.entries);
     let room = ENTRIES_MAX - probe.found.seeking.index.len() / INDEX_BYTES_PER_ENTRY;
     let step = entries.len().div_ceil(room).max(1);

@@ -1,7 +1,5 @@
 //! Pure: the result of `apply`: reply or rejection, and effects.
 
-use std::fmt;
-
 use protocol::Record;
 use protocol::id::{
     CommentId, GenerationId, JobId, NodeId, ProjectId, ProxyId, SubclipId, UploadId, VideoId,
@@ -10,7 +8,7 @@ use protocol::time::Timestamp;
 
 use super::notify::mail::Notice;
 use crate::cluster::node::Role;
-use crate::rejection::Reason;
+pub use crate::rejection::Rejection;
 
 /// Log position and proposal time of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,54 +78,6 @@ pub enum Reply {
         role: Role,
     } = 5,
 }
-
-/// Why a command was refused. A refused command changes nothing.
-///
-/// A new rejection is a [`Reason`]. The other variants are those of the releases: their strings are
-/// replicated state and must never change, so `Display` rewords them with
-/// [`crate::legacy::wording`]. `apply` must never store the displayed text.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-#[repr(u8)]
-pub enum Rejection {
-    NotFound {
-        what: String,
-    } = 0,
-    Exists {
-        what: String,
-    } = 1,
-    /// The job has a newer epoch: it was reassigned or is finished.
-    Stale {
-        given: u32,
-        current: u32,
-    } = 2,
-    WrongState {
-        what: String,
-        state: String,
-    } = 3,
-    Limit {
-        what: String,
-        given: u64,
-        limit: u64,
-    } = 4,
-    /// The request is a late duplicate. Its proposer has already confirmed receiving the reply, so
-    /// the reply is no longer stored.
-    Answered = 5,
-    /// The idempotency key was already used for a different request.
-    KeyReused = 6,
-    /// The caller does not have permission.
-    #[since(2)]
-    Denied(String) = 7,
-    #[since(4)]
-    Coded(Reason) = 8,
-}
-
-impl fmt::Display for Rejection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&crate::legacy::wording::describe(self))
-    }
-}
-
-impl std::error::Error for Rejection {}
 
 /// A change notification, which wakes the loops that depend on the changed data.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

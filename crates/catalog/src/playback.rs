@@ -225,16 +225,14 @@ impl Catalog {
             unit,
         } = command;
         let found = self.generations.get(&id);
-        let found = found.ok_or_else(|| Rejection::NotFound {
-            what: format!("generation {id}"),
-        })?;
+        let found = found.ok_or_else(|| Rejection::not_found(format!("generation {id}")))?;
         let state = found.units.get(&unit);
         let waits = found.stage == Stage::Building && state == Some(&UnitState::Pending);
         if !waits || found.is_on_demand() || !matches!(unit, Unit::Piece(_)) {
-            return Err(Rejection::WrongState {
-                what: format!("unit {unit} of generation {id}"),
-                state: "nothing that a viewer could wait for".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("unit {unit} of generation {id}"),
+                "not a piece that is waiting to be rendered",
+            ));
         }
         self.request_piece(context, id, unit);
         Ok(Reply::Done)

@@ -1,7 +1,12 @@
-//! Pure: the codes and parameters of rejections (format level 4), and the kinds of rejection.
+//! Pure: why commands are refused, as codes with parameters, and the sentence for each code.
+//!
+//! Sessions store a rejection only to repeat it to its proposer, and nothing inspects its words.
+//! They can therefore change in any release.
 
+use bytesize::ByteSize;
 use protocol::Record;
-use protocol::id::{FolderId, ReplyId, SubclipId, VideoId};
+use protocol::format_level::{FormatLevel, FormatLevels};
+use protocol::id::{FolderId, NodeId, ReplyId, SubclipId, VideoId};
 use protocol::time::Timestamp;
 use protocol::transcript::{CORRECTION_MAX_CHARS, TRANSCRIPT_NAME_MAX_CHARS, TranscriptId};
 
@@ -9,13 +14,49 @@ use crate::expectation::Subject;
 use crate::library::folder::{
     FOLDER_DELETED_MAX, FOLDER_DEPTH_MAX, FOLDER_NAME_MAX_CHARS, FOLDERS_MAX,
 };
-use crate::outcome::Rejection;
 
-/// Why a command was refused. Only the variant and its fields are stored, so its sentence can be
-/// reworded at any time. Append only.
+/// Why a command was refused. A refused command changes nothing.
 ///
-/// The proposing node can return a reason at any format level. `apply` can return it only from the
-/// format level that added it, because its replies are stored and sent to other nodes.
+/// The general variants name their subject, such as `bin 7`. A rejection that needs its own
+/// sentence is a [`Reason`].
+#[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
+#[repr(u8)]
+pub enum Rejection {
+    #[error("there is no {what}")]
+    NotFound { what: String } = 0,
+    #[error("{what} already exists")]
+    Exists { what: String } = 1,
+    /// The job has a newer epoch: it was reassigned or is finished.
+    #[error("stale result: the job is at epoch {current}, but the result is from epoch {given}")]
+    Stale { given: u32, current: u32 } = 2,
+    #[error("{what} is {state}")]
+    WrongState { what: String, state: String } = 3,
+    /// Settings also have lower bounds.
+    #[error("{what} would be {given}, but the {} is {limit}", if given < limit { "minimum" } else { "limit" })]
+    Limit {
+        what: String,
+        given: u64,
+        limit: u64,
+    } = 4,
+    /// The request is a late duplicate. Its proposer has already confirmed receiving the reply, so
+    /// the reply is no longer stored.
+    #[error("this request repeats one that was already answered")]
+    Answered = 5,
+    #[error(
+        "this Idempotency-Key was already used for another request; use a new key for each request"
+    )]
+    KeyReused = 6,
+    /// The caller does not have permission.
+    #[since(2)]
+    #[error("{0}")]
+    Denied(String) = 7,
+    #[since(4)]
+    #[error(transparent)]
+    Coded(#[from] Reason) = 8,
+}
+
+/// A rejection with its own sentence. Append only. Below the format level that added a reason, it
+/// travels as a sentence in a general variant of [`Rejection`].
 #[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 #[repr(u8)]
 pub enum Reason {
@@ -251,6 +292,154 @@ pub enum Reason {
         "the audit log is full, because its older entries can't be archived in the origin; run `reelmesh status` on a node to see why"
     )]
     AuditLogFull = 63,
+    #[since(7)]
+    #[error("{0} can't be empty")]
+    Empty(String) = 64,
+    #[since(7)]
+    #[error("{0} can't contain control characters")]
+    NotPrintable(String) = 65,
+    #[since(7)]
+    #[error("{what} is too long ({given} characters; the limit is {limit})")]
+    TooLong {
+        what: String,
+        given: u64,
+        limit: u64,
+    } = 66,
+    #[since(7)]
+    #[error("the file is {} larger than the upload limit of {}", size(given.abs_diff(*limit)), size(*limit))]
+    FileTooLarge { given: u64, limit: u64 } = 67,
+    #[since(7)]
+    #[error("the storage quota of {owner} ({}) would be exceeded by {}", size(*limit), size(given.abs_diff(*limit)))]
+    OverQuota {
+        owner: String,
+        given: u64,
+        limit: u64,
+    } = 68,
+    #[since(7)]
+    #[error("this file is already being uploaded")]
+    AlreadyUploading = 69,
+    #[since(7)]
+    #[error("the recording {0:?} on the card can't be replaced with an empty file")]
+    EmptyReplacement(String) = 70,
+    #[since(7)]
+    #[error(
+        "the cluster has no users yet; create an administrator first, with `reelmesh users create EMAIL --admin`"
+    )]
+    NoUsers = 71,
+    #[since(7)]
+    #[error("the first user must be an administrator (in the CLI, add --admin)")]
+    FirstUserNotAdmin = 72,
+    #[since(7)]
+    #[error("the account of {0} is disabled; an administrator can enable it")]
+    UserDisabled(String) = 73,
+    #[since(7)]
+    #[error("this link has expired or was already used; ask an administrator for a new one")]
+    InvitationExpired = 74,
+    #[since(7)]
+    #[error("the deletion lock of project {0:?} can be extended, but not shortened")]
+    LockShortened(String) = 75,
+    #[since(7)]
+    #[error(
+        "the cluster does not recognise this join token; create one with `reelmesh tokens create` on a node of the cluster"
+    )]
+    UnknownJoinToken = 76,
+    #[since(7)]
+    #[error(
+        "this join token was already used; create a new one for each machine with `reelmesh tokens create`"
+    )]
+    JoinTokenUsed = 77,
+    #[since(7)]
+    #[error("this join token has expired; create a new one with `reelmesh tokens create`")]
+    JoinTokenExpired = 78,
+    #[since(7)]
+    #[error(
+        "the pool token has expired; create a new one with `reelmesh tokens create --pool {0}`"
+    )]
+    PoolTokenExpired(String) = 79,
+    #[since(7)]
+    #[error("this machine can't join: its version of Reelmesh supports format levels {} to {}, but the cluster is at format level {level}; install the version that the cluster runs", .levels.oldest, .levels.newest)]
+    UnsupportedLevel {
+        levels: FormatLevels,
+        level: FormatLevel,
+    } = 80,
+    #[since(7)]
+    #[error(
+        "this requires format level {needed}, but the cluster is at format level {level}; upgrade all nodes, then wait an hour or run `reelmesh cluster finalise`"
+    )]
+    NeedsLevel {
+        needed: FormatLevel,
+        level: FormatLevel,
+    } = 81,
+    #[since(7)]
+    #[error(
+        "node {name} holds the only copy of some originals (videos affected: {videos}); drain it and wait until they have been copied, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`"
+    )]
+    OnlyCopy { name: String, videos: u64 } = 82,
+    #[since(7)]
+    #[error(
+        "node {0} was removed from the cluster; move its data folder aside and join the machine as a new node"
+    )]
+    NodeRemoved(NodeId) = 83,
+    #[since(7)]
+    #[error("bin {0:?} can't be moved into itself or one of its sub-bins")]
+    BinInItself(String) = 84,
+    #[since(7)]
+    #[error(
+        "this bin and its sub-bins hold {given} videos, and at most {limit} can be removed from bins at once; delete the sub-bins first"
+    )]
+    BinTooLarge { given: u64, limit: u64 } = 85,
+    #[since(7)]
+    #[error("a tag can't contain a comma")]
+    CommaInTag = 86,
+    #[since(7)]
+    #[error("the video has not been analysed yet; try again when it has been")]
+    NotAnalysed = 87,
+    #[since(7)]
+    #[error("{0}'s out point must be after its in point")]
+    EmptyRange(String) = 88,
+    #[since(7)]
+    #[error("the out point is frame {given}, but the video has only {limit} frames")]
+    OutPointAfterEnd { given: u64, limit: u64 } = 89,
+    #[since(7)]
+    #[error(
+        "audio can't be synced to {0:?}, because it has no video track or has not been analysed yet"
+    )]
+    NoVideoTrack(String) = 90,
+    #[since(7)]
+    #[error("at this offset, {0:?} does not overlap the video")]
+    NoOverlap(String) = 91,
+    #[since(7)]
+    #[error("a LUT can't be applied to {0:?}; LUTs are only available for SDR and log video")]
+    LutOnHdr(String) = 92,
+    #[since(7)]
+    #[error("the LUT can't be used: {0}")]
+    UnusableLut(String) = 93,
+    #[since(7)]
+    #[error("preset {name:?} can't be used: {why}")]
+    UnusablePreset { name: String, why: String } = 94,
+    #[since(7)]
+    #[error("the comment was changed while you were editing it; reload it and try again")]
+    CommentChanged = 95,
+    #[since(7)]
+    #[error(
+        "this user can't approve videos in this project; give them the reviewer role or higher first"
+    )]
+    NotAReviewer = 96,
+    #[since(7)]
+    #[error("versions must be in the same project; move the video there first")]
+    VersionInOtherProject = 97,
+    #[since(7)]
+    #[error("the expiry date of a review link must be in the future")]
+    ExpiryInPast = 98,
+    #[since(7)]
+    #[error("a review link needs at least one video, subclip or bin")]
+    EmptyReviewLink = 99,
+    #[since(7)]
+    #[error("the webhook URL must start with https:// or http://, followed by a host name")]
+    InvalidWebhookUrl = 100,
+    #[since(7)]
+    #[error("choose at least one event for the webhook; webhook.test can't be subscribed to")]
+    NoWebhookEvents = 101,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.
@@ -279,28 +468,43 @@ impl Reason {
             | Self::TooManyFolders
             | Self::TooManyPulls
             | Self::FolderTooLarge
-            | Self::TooManyChanges { .. } => Kind::Limit,
+            | Self::TooManyChanges { .. }
+            | Self::TooLong { .. }
+            | Self::FileTooLarge { .. }
+            | Self::OverQuota { .. }
+            | Self::BinTooLarge { .. }
+            | Self::OutPointAfterEnd { .. } => Kind::Limit,
             Self::ChangesReviewLink { .. } | Self::FramesNotShared => Kind::Denied,
             Self::SubclipNotInTrash(_)
             | Self::NoTranscript(_)
             | Self::NoArchive(_)
-            | Self::NoFolder(_) => Kind::NotFound,
+            | Self::NoFolder(_)
+            | Self::UnknownJoinToken
+            | Self::NotAReviewer => Kind::NotFound,
             Self::SubclipExists(_)
             | Self::SameSubtitles
             | Self::ReplyExists(_)
-            | Self::FolderExists(_) => Kind::Exists,
+            | Self::FolderExists(_)
+            | Self::AlreadyUploading => Kind::Exists,
             _ => Kind::WrongState,
         }
     }
 }
 
-impl From<Reason> for Rejection {
-    fn from(reason: Reason) -> Self {
-        Self::Coded(reason)
-    }
-}
-
 impl Rejection {
+    pub fn not_found(what: impl Into<String>) -> Self {
+        Self::NotFound { what: what.into() }
+    }
+
+    pub fn exists(what: impl Into<String>) -> Self {
+        Self::Exists { what: what.into() }
+    }
+
+    pub fn wrong_state(what: impl Into<String>, state: impl Into<String>) -> Self {
+        let (what, state) = (what.into(), state.into());
+        Self::WrongState { what, state }
+    }
+
     pub const fn kind(&self) -> Kind {
         match self {
             Self::NotFound { .. } => Kind::NotFound,
@@ -314,4 +518,8 @@ impl Rejection {
             Self::Coded(reason) => reason.kind(),
         }
     }
+}
+
+fn size(bytes: u64) -> bytesize::Display {
+    ByteSize(bytes).display().si()
 }

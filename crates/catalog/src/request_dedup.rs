@@ -103,14 +103,16 @@ impl Catalog {
         by: Option<Actor>,
         command: Command,
     ) -> Outcome {
-        let Some(once) = once else {
-            return self.apply_by(stamp, by, command);
-        };
-        if let Some(before) = self.stored_outcome(&once) {
+        if let Some(before) = once.and_then(|once| self.stored_outcome(&once)) {
             return before;
         }
-        let outcome = self.apply_by(stamp, by, command);
-        self.store_keyed_reply(&once, &outcome.reply);
+
+        let mut outcome = self.apply_by(stamp, by, command);
+        // The reply is stored, and sent to other nodes.
+        outcome.reply = outcome.reply.map_err(|why| why.for_level(self.level()));
+        if let Some(once) = once {
+            self.store_keyed_reply(&once, &outcome.reply);
+        }
         outcome
     }
 

@@ -155,7 +155,7 @@ impl Catalog {
         .chain(
             self.level
                 .stores_own_level()
-                .then_some(Record::FormatLevel(self.level)),
+                .then_some(Record::FormatLevel(self.level())),
         )
         .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
         .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
@@ -172,7 +172,7 @@ impl Catalog {
                 .map(|c| Record::Subclip((**c).clone())),
         )
         .chain(self.tokens.values().map(|t| Record::Token(t.clone())))
-        .chain(self.proxy_tables.records(self.level).map(Record::Proxy))
+        .chain(self.proxy_tables.records(self.level()).map(Record::Proxy))
         .chain(self.bins.values().map(|b| Record::Bin(b.clone())))
         .chain(
             self.comments
@@ -271,7 +271,7 @@ impl Catalog {
                 self.settings = settings;
                 self.at = at;
             }
-            Record::FormatLevel(level) => self.level = level,
+            Record::FormatLevel(level) => self.level.0 = level,
             Record::Video(video) => self.load_video(video),
             Record::Upload(upload) => self.load_upload(upload),
             Record::Generation(generation) => self.load_generation(generation),

@@ -16,7 +16,7 @@ pub(crate) fn check(tree: &Tree) -> Vec<Complaint> {
                 path: path.clone(),
                 line,
                 rule: "format-level",
-                text: "use a named rule from protocol/src/legacy/rules.rs".to_owned(),
+                text: "use a named rule from a legacy/rules.rs".to_owned(),
             });
         }
     }

@@ -130,7 +130,7 @@ impl Default for Settings {
     }
 }
 
-/// Why settings are invalid. The catalogue stores `what` and `state`, so they are frozen phrases.
+/// Why settings are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("{what} is {given}, but the {} is {limit}", if given < limit { "minimum" } else { "maximum" })]
@@ -152,11 +152,16 @@ impl Settings {
     pub fn check(&self) -> Result<(), Error> {
         let ladder = &self.ladder;
         let count = u64::try_from(ladder.rungs.len()).unwrap_or(u64::MAX);
-        within("the ladder's number of rungs", count, 1, 16)?;
+        within("the number of renditions in the ladder", count, 1, 16)?;
         for rung in &ladder.rungs {
-            within("a rung's height in lines", rung.height.into(), 16, 8640)?;
             within(
-                "a rung's bit rate in kbit/s",
+                "a rendition's height in pixels",
+                rung.height.into(),
+                16,
+                8640,
+            )?;
+            within(
+                "a rendition's bit rate in kbit/s",
                 rung.video_kbps.into(),
                 1,
                 1_000_000,
@@ -165,7 +170,7 @@ impl Settings {
         if !ladder.rungs.is_sorted_by(|a, b| a.height > b.height) {
             return Err(Error::Invalid {
                 what: "the ladder".to_owned(),
-                state: "not in falling order of height".to_owned(),
+                state: "not ordered from its highest rendition to its lowest".to_owned(),
             });
         }
         within("gop_ms", ladder.gop_ms.into(), 100, 60_000)?;
@@ -183,11 +188,24 @@ impl Settings {
             0,
             100_000,
         )?;
-        within("the lease in ms", self.lease.as_millis(), 100, HOUR_MS)?;
+        within(
+            "the job lease in milliseconds",
+            self.lease.as_millis(),
+            100,
+            HOUR_MS,
+        )?;
         let backoff_ms = self.retry_backoff.as_millis();
-        within_range("the back-off in ms", backoff_ms, &RETRY_BACKOFF_MS)?;
+        within_range(
+            "the retry backoff in milliseconds",
+            backoff_ms,
+            &RETRY_BACKOFF_MS,
+        )?;
         let expiry_ms = self.upload_expiry.as_millis();
-        within_range("the upload expiry in ms", expiry_ms, &UPLOAD_EXPIRY_MS)?;
+        within_range(
+            "the upload expiry in milliseconds",
+            expiry_ms,
+            &UPLOAD_EXPIRY_MS,
+        )?;
         within_range("upload_max_bytes", self.upload_max_bytes, &UPLOAD_BYTES)?;
         within(
             "filename_max_chars",
@@ -203,14 +221,18 @@ impl Settings {
             16,
         )?;
         let kept_ms = self.trash_kept_for.map_or(0, Span::as_millis);
-        within_range("the time in the trash in ms", kept_ms, &TRASH_KEPT_MS)?;
+        within_range(
+            "the trash retention period in milliseconds",
+            kept_ms,
+            &TRASH_KEPT_MS,
+        )?;
         let formats = u64::try_from(self.raw.len()).unwrap_or(u64::MAX);
         within("the number of raw formats", formats, 0, 16)?;
         let is_raw = |ending: &String| is_raw(&format!("a.{ending}"));
         if let Some(unknown) = self.raw.iter().find(|ending| !is_raw(ending)) {
             return Err(Error::Invalid {
                 what: format!("the raw format {unknown:?}"),
-                state: "not known".to_owned(),
+                state: "not supported".to_owned(),
             });
         }
         site::check(&self.sites)?;

@@ -151,9 +151,7 @@ impl Catalog {
         let projects = scope.and_then(|scope| scope.projects.as_ref());
         let unknown = |id: &&ProjectId| self.project(**id).is_none();
         match projects.into_iter().flat_map(BTreeMap::keys).find(unknown) {
-            Some(project) => Err(Rejection::NotFound {
-                what: format!("project {project}"),
-            }),
+            Some(project) => Err(Rejection::not_found(format!("project {project}"))),
             None => Ok(()),
         }
     }
@@ -185,26 +183,14 @@ impl Catalog {
         {
             return Ok(Reply::Already);
         }
-        if name.trim().is_empty() || name.chars().any(char::is_control) {
-            return Err(Rejection::WrongState {
-                what: "the token's name".to_owned(),
-                state: "empty or not printable".to_owned(),
-            });
-        }
-        limits::at_most(
-            "the token's name's number of characters",
-            count(name.chars().count()),
-            count(NAME_MAX_CHARS),
-        )?;
+        limits::check_line("the token name", &name, NAME_MAX_CHARS)?;
         limits::at_most(
             "the number of API tokens",
             count(self.accounts.len() + 1),
             count(TOKENS_MAX),
         )?;
         if self.accounts.contains_key(&hash) || self.named_token(&name).is_ok() {
-            return Err(Rejection::Exists {
-                what: format!("API token {name:?}"),
-            });
+            return Err(Rejection::exists(format!("an API token called {name:?}")));
         }
         self.check_scope(scope.as_ref())?;
         let kind = AccountKind::ApiToken {
@@ -228,9 +214,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if self.account(&hash).is_some() {
-            return Err(Rejection::Exists {
-                what: "an API token with this secret".to_owned(),
-            });
+            return Err(Rejection::exists("an API token with this secret"));
         }
         self.rotate_secret(old, hash, valid_until);
         Ok(Reply::Done)
@@ -259,9 +243,7 @@ impl Catalog {
     pub fn named_token(&self, name: &str) -> Result<&Account, Rejection> {
         self.api_tokens()
             .find(|token| token.name == name)
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("API token {name:?}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("API token called {name:?}")))
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &Account> {

@@ -169,7 +169,7 @@ impl Catalog {
     ) {
         let Some(action) = authorization
             .action
-            .filter(|action| action.since() <= self.level)
+            .filter(|action| action.since() <= self.level())
         else {
             return;
         };

@@ -83,7 +83,7 @@ impl Catalog {
         } else {
             !archive.details.is_cold && copy.verified_at.is_some()
         };
-        is_cheap && self.level().survives_lost_archives()
+        is_cheap && self.level.survives_lost_archives()
     }
 
     /// Whether the record of `copy` may be outdated, so that no other copy can go because of it.

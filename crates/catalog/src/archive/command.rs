@@ -209,7 +209,7 @@ impl Catalog {
             && !file.is_unread()
             && !self.lacks_original(file);
         let can_leave =
-            self.level().survives_lost_archives() && (is_last_copy || file.archival.is_some());
+            self.level.survives_lost_archives() && (is_last_copy || file.archival.is_some());
 
         file.sequence.is_some() || (file.in_place.is_some() && !can_leave)
     }

@@ -100,7 +100,7 @@ impl Catalog {
         match self.project(id) {
             Some(project) => project.name.clone(),
             // Without an index, an import adds the files in `Library` to the default project.
-            None if self.was_restricted(id) && self.level().backs_up_held_uploads() => {
+            None if self.was_restricted(id) && self.level.backs_up_held_uploads() => {
                 format!("Removed project {id}")
             }
             None => "Library".to_owned(),
@@ -169,7 +169,7 @@ impl Catalog {
     pub(super) fn is_at(&self, copy: &ArchiveCopy, (owner, path): &(Owner, String)) -> bool {
         let folder = self.archive_folder(copy.folder);
         let has_path = || {
-            if self.level().reconciles_archives() {
+            if self.level.reconciles_archives() {
                 stands_for(&copy.path, path)
             } else {
                 copy.path == stored_path(path)
@@ -199,7 +199,7 @@ impl Catalog {
         };
         let project_name = self.project_name_in_archives(project);
         // A leading dot would hide the folder, and `.reelmesh` is reserved.
-        let trims_spaces = self.level().reconciles_archives();
+        let trims_spaces = self.level.reconciles_archives();
         let is_trimmed = |first: char| first == '.' || (trims_spaces && first.is_whitespace());
         let visible = |name: &str| portable_name(name.trim().trim_start_matches(is_trimmed));
         let base = format!("{}/{}", visible(&project_name), visible(name));

@@ -137,7 +137,7 @@ impl Catalog {
                 !file.copies.is_empty() && self.wait_with_urgency(file, urgency).is_none()
             }
             Some(Local::Until(until)) => {
-                let is_source = self.level().survives_lost_archives() && self.awaits_copies(file);
+                let is_source = self.level.survives_lost_archives() && self.awaits_copies(file);
                 until <= now && !is_source && !self.is_needed_by_jobs(file, Urgency::Normal)
             }
             Some(Local::Keep) | None => false,

@@ -329,7 +329,7 @@ impl Catalog {
             return Err(Skip::Hidden);
         }
         let name = file.name();
-        let reconciles = self.level().reconciles_archives();
+        let reconciles = self.level.reconciles_archives();
         if let Some(id) = folder.filter(|_| reconciles) {
             if self.recorded_copy(id, file).is_some() && self.has_missed_move(request, folder, file)
             {
@@ -523,7 +523,7 @@ impl Catalog {
         }
         let created_at = file.uploaded_at.min(context.at);
         let mut video = Video::new(id, file.filename.clone(), project, created_at);
-        let reconciles = self.level().reconciles_archives();
+        let reconciles = self.level.reconciles_archives();
         let mut archival = Archival {
             project_as_of: copy.verified_at.filter(|_| reconciles),
             copies: vec![copy],

@@ -60,7 +60,7 @@ impl Catalog {
 
     /// Whether any node has `archive` in its configuration, as far as the catalogue knows.
     pub fn is_archive_configured(&self, archive: &Archive) -> bool {
-        !self.level().survives_lost_archives()
+        !self.level.survives_lost_archives()
             || !archive.nodes.is_empty()
             || !archive.configured_on.is_empty()
     }
@@ -76,13 +76,13 @@ impl Catalog {
 
     /// Like [`Self::is_archive_available`], for `apply`, which doesn't know which nodes are online.
     pub(super) fn is_archive_in_service(&self, name: &str) -> bool {
-        !self.level().survives_lost_archives() || self.is_archive_available(name, &|_| true)
+        !self.level.survives_lost_archives() || self.is_archive_available(name, &|_| true)
     }
 
     /// Whether [`super::ArchiveCommand::Configure`] would change anything.
     pub fn needs_configuring(&self, configured: &Configured) -> bool {
         let mut archives = self.archive.archives.values();
-        self.level().survives_lost_archives() && archives.any(|archive| configured.changes(archive))
+        self.level.survives_lost_archives() && archives.any(|archive| configured.changes(archive))
     }
 
     pub(super) fn mount_archive(
@@ -111,7 +111,7 @@ impl Catalog {
             }
             archive.details = details;
             archive.nodes.insert(node);
-            if self.level().survives_lost_archives() {
+            if self.level.survives_lost_archives() {
                 archive.configured_on.insert(node);
             }
         } else if !archive.nodes.remove(&node) {

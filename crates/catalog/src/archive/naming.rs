@@ -53,7 +53,7 @@ fn fallback_path(card_path: &str) -> String {
 impl Catalog {
     /// The path for a new copy of the file at `card_path`.
     pub(super) fn path_in_folder(&self, folder: &Folder, card_path: &str) -> String {
-        if !self.level().reconciles_archives() {
+        if !self.level.reconciles_archives() {
             return stored_path(card_path);
         }
 
@@ -78,7 +78,7 @@ impl Catalog {
     pub(super) fn is_subfolder(&self, folder: FolderId, name: &str) -> bool {
         let subfolders = &self.archive_index().subfolders;
 
-        self.level().reconciles_archives()
+        self.level.reconciles_archives()
             && (folded(name) == HISTORY || subfolders.contains_key(&(folder, name_hash(name))))
     }
 

@@ -132,15 +132,13 @@ impl Catalog {
             .project(request.folder.project)
             .is_some_and(|project| request.restricts(project) && !request.configures(project));
 
-        // Older format levels don't record when a restriction was removed, and the entry of a file
-        // that has left the project doesn't show the removal.
+        // The entry of a file that has left the project doesn't show that the restriction was removed.
         let has_left = self
             .original(file.video)
             .is_some_and(|known| known.project != request.folder.project)
             && !self.has_missed_move(request, folder, file);
-        let can_be_outdated = has_left || !self.level().reconciles_archives();
 
-        is_missed && !(can_be_outdated && self.has_seen_entry(request, folder, file))
+        is_missed && !(has_left && self.has_seen_entry(request, folder, file))
     }
 
     /// Whether this catalogue has verified the copy of `file` since its index was written.
@@ -196,7 +194,7 @@ impl Catalog {
         });
         let can_be_behind = is_first_entry || is_queued;
 
-        self.level().reconciles_archives()
+        self.level.reconciles_archives()
             && self.has_users()
             && indexed.is_restricted
             && !can_be_behind
@@ -263,7 +261,7 @@ impl Catalog {
         let new = video
             .and_then(|id| self.video(id))
             .filter(|new| new.blob.is_none());
-        self.level().reconciles_archives()
+        self.level.reconciles_archives()
             && new
                 .zip(self.video(other))
                 .is_some_and(|(new, other)| new.created_at > other.created_at)
@@ -296,7 +294,7 @@ impl Catalog {
         number: u64,
         recorded_at: Timestamp,
     ) {
-        if !self.level().reconciles_archives() {
+        if !self.level.reconciles_archives() {
             return;
         }
 

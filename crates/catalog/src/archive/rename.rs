@@ -129,7 +129,7 @@ impl Catalog {
     pub fn renames_in(&self, archive: &str) -> bool {
         let details = self.archive(archive).map(|archive| &archive.details);
 
-        self.level().reconciles_archives()
+        self.level.reconciles_archives()
             && details.is_some_and(|details| !details.is_cold && !details.is_retained)
     }
 
@@ -250,8 +250,7 @@ impl Catalog {
 
     /// Does nothing for a folder without copies.
     pub(crate) fn mark_outdated(&mut self, folder: FolderId, has_moves: bool) {
-        if !self.level().reconciles_archives() || !self.archive_index().files.contains_key(&folder)
-        {
+        if !self.level.reconciles_archives() || !self.archive_index().files.contains_key(&folder) {
             return;
         }
 

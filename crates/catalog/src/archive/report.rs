@@ -64,7 +64,7 @@ impl Catalog {
             in_archives.count() + video.damaged_copies.len()
         });
 
-        self.level().survives_lost_archives() && damaged.sum::<usize>() > 1
+        self.level.survives_lost_archives() && damaged.sum::<usize>() > 1
     }
 
     /// `file`, which can be newer than its stored record, and the other videos with its hash.
@@ -72,7 +72,7 @@ impl Catalog {
         let blob = file
             .blob
             .as_ref()
-            .filter(|_| self.level().survives_lost_archives());
+            .filter(|_| self.level.survives_lost_archives());
         let others = blob
             .into_iter()
             .flat_map(move |blob| self.originals_of_blob(blob))

@@ -12,7 +12,6 @@ use protocol::time::{Span, Timestamp};
 use super::{Archive, ArchiveCopy, CopyState, FolderId, Local, Tier};
 use crate::Catalog;
 use crate::context::Context;
-use crate::legacy::wording;
 use crate::library::video::Video;
 use crate::limits::count;
 use crate::placement::Holding;
@@ -147,7 +146,7 @@ impl Catalog {
         Some(match self.restore_over_limit(job, now) {
             Some((archive, bytes)) => format!(
                 "Waiting for a restore of {} from the cold archive {}, which exceeds its daily `auto_restore` limit. Run `reelmesh originals restore {}`.",
-                wording::size(bytes),
+                bytesize::ByteSize(bytes).display().si(),
                 archive.name,
                 job.video
             ),

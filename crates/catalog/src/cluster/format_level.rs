@@ -13,9 +13,11 @@ use protocol::time::Timestamp;
 use super::node::{Node, Role};
 use crate::Catalog;
 use crate::context::Context;
+use crate::legacy::rules::LevelRules;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
-/// Raises the cluster's format level by one.
+/// Raises the cluster's format level by one, or a new cluster's to the one at which it starts.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RaiseLevel {
     pub to: FormatLevel,
@@ -26,13 +28,13 @@ pub struct RaiseLevel {
 impl Catalog {
     /// The cluster's format level.
     pub fn level(&self) -> FormatLevel {
-        self.level
+        self.level.0
     }
 
     /// An empty catalogue at format level `level`.
     pub fn at_level(level: FormatLevel) -> Self {
         Self {
-            level,
+            level: LevelRules(level),
             ..Self::default()
         }
     }
@@ -43,14 +45,9 @@ impl Catalog {
             .filter(move |node| !node.version().levels.contains(level))
     }
 
-    /// Whether the next format level can begin without the workers that are offline.
-    pub fn raises_level_without_workers(&self) -> bool {
-        self.level.upgrades_without_workers()
-    }
-
     /// The members that must always support the next format level before it begins.
     fn required_for_next_level(&self) -> impl Iterator<Item = &Node> {
-        let is_optional = self.raises_level_without_workers();
+        let is_optional = self.level.upgrades_without_workers();
         self.permanent_members()
             .filter(move |node| !is_optional || node.role != Role::Worker)
     }
@@ -73,44 +70,32 @@ impl Catalog {
         command: &RaiseLevel,
     ) -> Result<Reply, Rejection> {
         let RaiseLevel { to, nodes } = command;
-        if *to <= self.level {
+        if *to <= self.level() {
             return Ok(Reply::Already);
         }
-        let refused = |state: String| Rejection::WrongState {
-            what: format!("level {to}"),
-            state,
-        };
-        if *to != self.level.next() {
-            return Err(refused("not the next one".to_owned()));
+        let refused = |state: String| Rejection::wrong_state(format!("format level {to}"), state);
+        let is_new = self.level() == FormatLevel::default()
+            && self.nodes.is_empty()
+            && to.starts_new_clusters();
+        if *to != self.level.next() && !is_new {
+            return Err(refused(
+                "not the next one; format levels can't be skipped".to_owned(),
+            ));
         }
         // A node may have joined after the promises were collected.
         let missing = self
             .required_for_next_level()
             .find(|node| !nodes.contains(&node.id));
         if let Some(node) = missing {
-            return Err(refused(format!("not promised by node {} yet", node.name)));
+            return Err(refused(format!(
+                "not confirmed by node {} yet; try again in a moment",
+                node.name
+            )));
         }
-        let had_folders = self.level.has_folders();
-        let kept_files_with_video = self.level.keeps_files_with_video();
-        let reconciled_archives = self.level.reconciles_archives();
-        let restricted_subclips = self.level.restricts_subclips();
-        self.level = *to;
-        self.queue_all_subtitles(context);
-        self.detect_all_documents(context);
-        self.record_earlier_private_guests();
-        self.disable_orphans(context);
-        if !restricted_subclips && self.level.restricts_subclips() {
-            self.restrict_all_subclips();
-        }
-        if !had_folders {
-            self.assign_all_folders(context);
-        }
-        if !kept_files_with_video && self.level.keeps_files_with_video() {
-            self.repair_separated_subtitles(context);
-        }
-        if !reconciled_archives && self.level.reconciles_archives() {
-            self.date_removed_restrictions();
-        }
+
+        self.level = LevelRules(*to);
+        self.migrate(context);
+
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {
             context.wake(Effect::NodeChanged(node));
@@ -120,16 +105,11 @@ impl Catalog {
 
     /// Refuses a node whose binary does not support the cluster's format level.
     pub(crate) fn check_levels(&self, levels: FormatLevels) -> Result<(), Rejection> {
-        if levels.contains(self.level) {
+        let level = self.level();
+        if levels.contains(level) {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: "the program of this machine".to_owned(),
-            state: format!(
-                "not able to join: it supports levels {} to {}, and the cluster is at level {}; install the version that the cluster runs",
-                levels.oldest, levels.newest, self.level
-            ),
-        })
+        Err(Reason::UnsupportedLevel { levels, level }.into())
     }
 }
 

@@ -17,6 +17,7 @@ use crate::context::Context;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
 use crate::placement::{MarkDamaged, RetireCopy};
+use crate::rejection::Reason;
 
 /// Maximum number of valid join tokens. Below format level 3, used and expired ones count too.
 const TOKENS_MAX: usize = 1_000;
@@ -72,7 +73,7 @@ pub enum ClusterCommand {
 impl ClusterCommand {
     /// Describes the change for the audit log, before it is applied.
     pub(crate) fn subject(&self, catalog: &Catalog) -> String {
-        if !catalog.level().describes_cluster_changes() {
+        if !catalog.level.describes_cluster_changes() {
             return String::new();
         }
         let name = |id: NodeId| catalog.node(id).map_or("", |node| node.name.as_str());
@@ -300,7 +301,7 @@ impl Catalog {
         self.tokens
             .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
         let mut counted = self.tokens().filter(|token| token.name.is_none()).count();
-        if self.level().manages_join_tokens() && counted >= TOKENS_MAX {
+        if self.level.manages_join_tokens() && counted >= TOKENS_MAX {
             // Expired tokens are kept only for a clearer error message, so make room.
             self.tokens.retain(|_, token| token.expires_at > context.at);
             counted = self
@@ -328,17 +329,18 @@ impl Catalog {
     }
 
     fn revoke_join_token(&mut self, hash: BlobHash) -> Result<Reply, Rejection> {
-        let token = self.tokens.get(&hash).ok_or_else(|| Rejection::NotFound {
-            what: "such join token".to_owned(),
-        })?;
+        let token = self
+            .tokens
+            .get(&hash)
+            .ok_or_else(|| Rejection::not_found("such join token"))?;
         if let Some(used) = token.used_by {
-            return Err(Rejection::WrongState {
-                what: "the join token".to_owned(),
-                state: format!(
+            return Err(Rejection::wrong_state(
+                "the join token",
+                format!(
                     "already used by node {}; remove that node with `reelmesh nodes rm` instead",
                     used.node
                 ),
-            });
+            ));
         }
         self.tokens.remove(&hash);
         Ok(Reply::Done)
@@ -357,14 +359,8 @@ impl Catalog {
             address,
             levels,
         } = command;
-        let refused = |state: &str| Rejection::WrongState {
-            what: "the join token".to_owned(),
-            state: state.to_owned(),
-        };
-        let known = self.tokens.get(&token).ok_or_else(|| Rejection::NotFound {
-            what: "such join token; make one with `reelmesh token create` on a node of the cluster"
-                .to_owned(),
-        })?;
+
+        let known = self.tokens.get(&token).ok_or(Reason::UnknownJoinToken)?;
         if let Some(used) = known.used_by {
             return if used.key == key {
                 Ok(Reply::NodeAdmitted {
@@ -372,11 +368,11 @@ impl Catalog {
                     role: known.role,
                 })
             } else {
-                Err(refused("used; each is good for one machine, make another"))
+                Err(Reason::JoinTokenUsed.into())
             };
         }
         if known.expires_at <= context.at {
-            return Err(refused("expired; make another"));
+            return Err(Reason::JoinTokenExpired.into());
         }
         let role = known.role;
         let joined_by_secret = known.name.is_some();
@@ -422,10 +418,10 @@ impl Catalog {
             && !is_voter(&after)
             && self.members().filter(|n| is_voter(n)).count() == 1
         {
-            return Err(Rejection::WrongState {
-                what: format!("node {}", before.name),
-                state: "the last voter; make another node a voter first".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("node {}", before.name),
+                "the last voter; make another node a voter first",
+            ));
         }
         self.put_node(context, after);
         Ok(Reply::Done)
@@ -477,23 +473,20 @@ impl Catalog {
     /// Rejects a name that another permanent member uses; `except` is the node to be renamed.
     pub(crate) fn check_name(&self, name: &str, except: Option<NodeId>) -> Result<(), Rejection> {
         if name.is_empty() {
-            return Err(Rejection::WrongState {
-                what: "the node's name".to_owned(),
-                state: "empty".to_owned(),
-            });
+            return Err(Reason::Empty("the node name".to_owned()).into());
         }
         match self
             .permanent_members()
             .find(|node| node.name == name && Some(node.id) != except)
         {
             None => Ok(()),
-            Some(other) => Err(Rejection::WrongState {
-                what: format!("the name {name:?}"),
-                state: format!(
-                    "taken by node {}; give this machine another name, or remove the other with `reelmesh nodes remove {name}`",
+            Some(other) => Err(Rejection::wrong_state(
+                format!("the name {name:?}"),
+                format!(
+                    "already taken by node {}; give this machine another name, or remove that node with `reelmesh nodes rm {name}`",
                     other.id
                 ),
-            }),
+            )),
         }
     }
 
@@ -507,24 +500,22 @@ impl Catalog {
     pub(crate) fn permanent_member_or_refuse(&self, id: NodeId) -> Result<Node, Rejection> {
         let node = self.member_or_refuse(id)?;
         if id.is_pool_worker() {
-            return Err(Rejection::WrongState {
-                what: node.name,
-                state: "a pool worker, which only renders".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                node.name,
+                "a pool worker, which only renders",
+            ));
         }
         Ok(node)
     }
 }
 
 fn not_found(id: NodeId) -> Rejection {
-    Rejection::NotFound {
-        what: format!("node {id} in the cluster"),
-    }
+    Rejection::not_found(format!("node {id} in the cluster"))
 }
 
 fn check_address(address: &str) -> Result<(), Rejection> {
     limits::at_most(
-        "the address's number of bytes",
+        "the length of the address in bytes",
         address.len() as u64,
         ADDRESS_MAX_BYTES as u64,
     )
@@ -629,7 +620,7 @@ mod tests {
             let mut world = world();
             world.at(1, create(1, Role::Worker)).expect("made");
             world.at(1, admit(1, 1, "b")).expect("admitted");
-            world.catalog.level = level;
+            world.catalog.level.0 = level;
             for number in 1..TOKENS_MAX {
                 let stamp = Stamp::new(1, Timestamp::from_millis(1));
                 let made = world

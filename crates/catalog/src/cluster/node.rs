@@ -10,6 +10,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Maximum number of encoders that a node may announce.
 const ENCODERS_MAX: usize = 64;
@@ -138,7 +139,7 @@ impl Role {
 impl Catalog {
     /// Refuses a new permanent node if the cluster is at its limit.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
-        let nodes = if self.level().ignores_removed_nodes() {
+        let nodes = if self.level.ignores_removed_nodes() {
             self.permanent_members().count()
         } else {
             self.nodes.len()
@@ -164,10 +165,7 @@ impl Catalog {
         node.removed_at = None;
         match self.nodes.get(&node.id) {
             Some(known) if known.removed_at.is_some() => {
-                return Err(Rejection::WrongState {
-                    what: format!("node {}", node.id),
-                    state: "removed from the cluster; move its data folder away and let the machine join as a new node".to_owned(),
-                });
+                return Err(Reason::NodeRemoved(node.id).into());
             }
             // Under the name of a voter that hasn't joined, the next `apply` would promote it.
             Some(known)

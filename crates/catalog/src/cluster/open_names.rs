@@ -76,7 +76,7 @@ impl Catalog {
         }
 
         let is_needed = !command.nodes.is_empty() || self.tokens().any(is_unused_name);
-        (is_needed && self.level().has_join_secrets()).then_some(command)
+        is_needed.then_some(command)
     }
 
     /// Whether `name` belonged to a removed node, and isn't open again at `now`.
@@ -142,7 +142,7 @@ impl Catalog {
 
     /// Until the cluster has users, a worker that joined with a token can manage it anyway.
     fn guards_name_of(&self, role: Role) -> bool {
-        role == Role::Worker && self.has_users() && self.level().guards_worker_names()
+        role == Role::Worker && self.has_users() && self.level.guards_worker_names()
     }
 
     fn is_listed(&self, name: &str, role: Role) -> bool {

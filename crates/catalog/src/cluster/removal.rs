@@ -18,20 +18,18 @@ impl Catalog {
         let node = self.member_or_refuse(id)?;
         let sole = self.sole_copies(id);
         let voters = self.members().filter(|node| node.role == Role::Voter);
-        let state = if sole > 0 && !is_lost {
-            format!(
-                "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
-            )
+        let name = node.name.clone();
+        if sole > 0 && !is_lost {
+            let videos = count(sole);
+            Err(Reason::OnlyCopy { name, videos }.into())
         } else if node.role == Role::Voter && voters.count() == 1 {
-            "the last voter; make another node a voter first".to_owned()
+            let state = "the last voter; make another node a voter first";
+            Err(Rejection::wrong_state(format!("node {name}"), state))
         } else if self.has_only_ca_key(id) && !is_lost {
-            let name = node.name.clone();
-            return Err(Reason::OnlyCaKey { name }.into());
+            Err(Reason::OnlyCaKey { name }.into())
         } else {
-            return Ok(());
-        };
-        let what = format!("node {}", node.name);
-        Err(Rejection::WrongState { what, state })
+            Ok(())
+        }
     }
 
     /// Decides whether the configured copies, the CA key and the working pool tokens survive
@@ -60,7 +58,7 @@ impl Catalog {
 
     /// Below format level 4, other nodes may have the key without being able to report it.
     fn has_only_ca_key(&self, node: NodeId) -> bool {
-        self.level().manages_ca() && self.ca_key_holders() == BTreeSet::from([node])
+        self.level.manages_ca() && self.ca_key_holders() == BTreeSet::from([node])
     }
 
     fn check_copies_without(
@@ -124,7 +122,7 @@ impl Catalog {
         if is_elsewhere || holders.iter().any(|holder| remains(*holder)) {
             return;
         }
-        let is_certain = self.level().manages_ca() && holders.contains(&node);
+        let is_certain = self.level.manages_ca() && holders.contains(&node);
         let mut others = self.permanent_members();
         let has_receiver = others.any(|other| other.role == Role::Voter && remains(other.id));
         removal.is_pending |= is_certain && has_receiver;

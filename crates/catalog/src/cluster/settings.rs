@@ -31,7 +31,7 @@ impl Catalog {
         // A reload or a restart has no caller, and so no other entry.
         if self.level.audits_loosened_settings() {
             let who = context.by.map_or(Principal::CLUSTER, |by| by.who);
-            for subject in loosened(self.level, &self.settings, &settings) {
+            for subject in loosened(self.level(), &self.settings, &settings) {
                 let entry = Authorization::admin(Action::SettingsLoosen, subject);
                 self.write_audit_log(context, who, entry);
             }
@@ -52,7 +52,7 @@ pub(crate) fn default_archive_copies(level: FormatLevel, copies: u32) -> u32 {
 }
 
 /// Describes each security or retention setting that is weaker in `new`, such as
-/// `cluster.copies from 3 to 2`. The audit log stores these texts, so they are frozen phrases.
+/// `cluster.copies from 3 to 2`. The audit log stores these texts, so changing one needs a format level.
 pub fn loosened(level: FormatLevel, old: &Settings, new: &Settings) -> Vec<String> {
     // The first settings of a new cluster replace values that were never in use.
     if *old == Settings::default() {
@@ -153,7 +153,7 @@ fn protections(settings: &Settings, default_archives: u32) -> [Protection; 7] {
 fn rejection(error: Error) -> Rejection {
     match error {
         Error::Limit { what, given, limit } => Rejection::Limit { what, given, limit },
-        Error::Invalid { what, state } => Rejection::WrongState { what, state },
+        Error::Invalid { what, state } => Rejection::wrong_state(what, state),
     }
 }
 

@@ -26,6 +26,7 @@ use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Subclip;
+use crate::legacy::rules::LevelRules;
 use crate::library::in_place::{Folder, InPlaceRecord};
 use crate::library::tags::Labels;
 use crate::library::video::Video;
@@ -94,8 +95,7 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level = self
-            .level
+        let level = LevelRules(self.level)
             .stores_own_level()
             .then_some(Record::FormatLevel(self.level));
         // Videos come first, because the other records are indexed by video.
@@ -355,7 +355,7 @@ impl Catalog {
     pub fn own_work(&self, node: NodeId) -> OwnWork {
         let mut own = OwnWork {
             settings: self.settings.clone(),
-            level: self.level,
+            level: self.level(),
             ..OwnWork::default()
         };
         if node.is_pool_worker() {
@@ -374,12 +374,10 @@ impl Catalog {
         own.ca = self.ca.subset(&known);
 
         own.origin.clone_from(&self.origin);
-        if self.level.manages_origin() {
-            // Any of them may serve the origin.
-            let servers = self.voters_and_learners();
-            own.nodes
-                .extend(servers.map(|server| (server.id, Arc::clone(server))));
-        }
+        // Any of them may serve the origin.
+        let servers = self.voters_and_learners();
+        own.nodes
+            .extend(servers.map(|server| (server.id, Arc::clone(server))));
         for job in self.jobs_running_on(node) {
             own.take_job(self, job);
         }

@@ -103,14 +103,10 @@ impl Catalog {
     #[must_use]
     pub fn restored_at(mut self, now: Timestamp) -> Self {
         self.log_restore(now);
-        if self.level.records_deletions() {
-            self.hold_deletions(Doubt::Restored, now);
-            // The clock may be wrong, so an administrator has to see a longer gap.
-            if now.since(self.at) < LONG_GAP {
-                self.advance_without_gap(now);
-            }
-        } else {
-            self.restart_trash(now);
+        self.hold_deletions(Doubt::Restored, now);
+        // The clock may be wrong, so an administrator has to see a longer gap.
+        if now.since(self.at) < LONG_GAP {
+            self.advance_without_gap(now);
         }
 
         self

@@ -7,6 +7,7 @@ use protocol::format_level::FormatLevel;
 
 use crate::archive::ArchiveCommand;
 use crate::cluster::membership::ClusterCommand;
+use crate::legacy::rules::LevelRules;
 use crate::{Catalog, Command};
 
 /// What a rollback across a command could cost.
@@ -25,8 +26,8 @@ impl Command {
     pub(crate) const fn raises_revision(&self, level: FormatLevel) -> bool {
         match self.loss() {
             Loss::Nothing => false,
-            Loss::Originals => level.records_deletions(),
-            Loss::Copies => level.counts_copy_changes(),
+            Loss::Originals => LevelRules(level).records_deletions(),
+            Loss::Copies => LevelRules(level).counts_copy_changes(),
         }
     }
 

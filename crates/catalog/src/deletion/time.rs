@@ -88,8 +88,7 @@ impl Catalog {
 
     /// Whether the leader must propose [`super::DeletionCommand::Tick`].
     pub fn needs_tick(&self, now: Timestamp) -> bool {
-        self.level.records_deletions()
-            && (!self.deletions.state.is_ticking || now.since(self.at) >= TICK_EVERY)
+        !self.deletions.state.is_ticking || now.since(self.at) >= TICK_EVERY
     }
 
     /// False if the catalogue is already ahead of `now`, because its time can't go back.

@@ -9,7 +9,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 
 use crate::Catalog;
-use crate::access::caller::Actor;
+use crate::access::caller::{Actor, Caller};
 use crate::command::{Command, CreateSubclip};
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -58,12 +58,6 @@ impl Addition {
             }
         }
     }
-
-    /// Converts the addition into the equivalent individual commands.
-    pub(crate) fn commands(self) -> impl Iterator<Item = Command> {
-        let (create, drawings) = self.split();
-        std::iter::once(create).chain(drawings.into_iter().map(draw))
-    }
 }
 
 fn draw(drawing: Draw) -> Command {
@@ -71,7 +65,7 @@ fn draw(drawing: Draw) -> Command {
 }
 
 /// Packs additions into commands that each fit into a log entry.
-pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
+fn batches(additions: Vec<Addition>) -> Vec<Command> {
     let mut batches: Vec<Vec<Addition>> = Vec::new();
     let mut used_bytes = 0;
     for addition in additions {
@@ -93,13 +87,30 @@ pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
 }
 
 impl Catalog {
+    /// Returns the commands to propose for `command`, in order. That is the command itself, unless
+    /// it is a list of additions that needs several log entries.
+    ///
+    /// # Errors
+    /// The local replica already shows that an addition must be refused.
+    pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
+        let Command::Add(additions) = command else {
+            return Ok(vec![command]);
+        };
+        self.dry_run_additions(caller.by(), &additions)?;
+        Ok(batches(additions))
+    }
+
     pub(crate) fn add_all(
         &mut self,
         context: &mut Context,
         additions: Vec<Addition>,
     ) -> Result<Reply, Rejection> {
         let given = count(additions.len());
-        limits::at_most("the number of additions", given, count(BATCH_MAX))?;
+        limits::at_most(
+            "the number of subclips and comments in one request",
+            given,
+            count(BATCH_MAX),
+        )?;
         self.dry_run_additions(context.by, &additions)?;
         let mut reply = Reply::Already;
         for addition in additions {
@@ -117,12 +128,12 @@ impl Catalog {
     }
 
     /// Applies the additions in order as a dry run, and returns the first rejection.
-    pub(crate) fn dry_run_additions(
+    fn dry_run_additions(
         &self,
         by: Option<Actor>,
         additions: &[Addition],
     ) -> Result<(), Rejection> {
-        let mut scratch = Self::at_level(self.level);
+        let mut scratch = Self::at_level(self.level());
         let stamp = Stamp::new(0, self.at);
         for addition in additions {
             let video = addition.video();
@@ -136,7 +147,7 @@ impl Catalog {
                 Some(known) if known == video => continue,
                 Some(_) => {
                     let what = "a subclip or comment with this id".to_owned();
-                    return Err(Rejection::Exists { what });
+                    return Err(Rejection::exists(what));
                 }
                 None => {}
             }

@@ -9,6 +9,7 @@ use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::Map;
+use crate::rejection::Reason;
 
 /// Maximum number of colour transform settings.
 const TRANSFORMS_MAX: usize = 20_000;
@@ -130,31 +131,26 @@ impl Catalog {
             TransformScope::Video(video) => {
                 let video = self.video_or_refuse(*video)?;
                 if transform.is_some() && video.sequence.is_some() {
-                    return Err(Rejection::WrongState {
-                        what: format!("the video {:?}", video.filename),
-                        state: "an image sequence. Set its view instead".to_owned(),
-                    });
+                    return Err(Rejection::wrong_state(
+                        format!("the video {:?}", video.filename),
+                        "an image sequence. Set its view instead",
+                    ));
                 }
                 if transform.is_some() && !supports_colour_transform(&video) {
-                    return Err(Rejection::WrongState {
-                        what: format!("{:?}", video.filename),
-                        state: "without looks: only footage that is not HDR has them".to_owned(),
-                    });
+                    return Err(Reason::LutOnHdr(video.filename.clone()).into());
                 }
             }
             TransformScope::Camera(camera) => {
-                limits::check_line("the name of a camera", &camera.name, NAME_MAX_CHARS)?;
+                limits::check_line("the camera name", &camera.name, NAME_MAX_CHARS)?;
             }
             TransformScope::Project(_) => {}
         }
         match &transform {
             Some(ColourTransform::Lut(lut)) if self.lut(*lut).is_none() => {
-                return Err(Rejection::NotFound {
-                    what: format!("LUT {lut}"),
-                });
+                return Err(Rejection::not_found(format!("LUT {lut}")));
             }
             Some(ColourTransform::Curve(name)) => {
-                limits::check_line("the name of a curve", name, NAME_MAX_CHARS)?;
+                limits::check_line("the name of the log curve", name, NAME_MAX_CHARS)?;
             }
             Some(ColourTransform::Lut(_) | ColourTransform::Off) | None => {}
         }
@@ -169,7 +165,7 @@ impl Catalog {
         let others =
             self.colour_transforms.len() - usize::from(self.colour_transforms.contains_key(&of));
         limits::at_most(
-            "the number of looks",
+            "the number of LUTs",
             count(others + 1),
             count(TRANSFORMS_MAX),
         )?;

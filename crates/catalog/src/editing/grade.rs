@@ -63,7 +63,7 @@ impl Catalog {
         video.outdate_frames()?;
         let before = video.grade_before_lut();
         video.grade = grade.map(Box::new);
-        if self.level().pairs_sidecars() {
+        if self.level.pairs_sidecars() {
             video.keep_chosen_grade();
         }
         let affects_proxies = video.grade_before_lut() != before;

@@ -13,9 +13,14 @@ use protocol::time::{Span, Timestamp};
 
 use super::proxy::ProxyRecord;
 use crate::Catalog;
+use crate::legacy::rules::LevelRules;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
+/// Maximum number of LUTs at format levels 1 and 2.
+const LUTS_BELOW_LEVEL_3: usize = 16;
+const PARTS_DIFFER: &str = "its uploaded parts don't match; upload it again";
 /// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
 
@@ -101,7 +106,7 @@ impl Luts {
 /// The records of one LUT at format level `level`.
 pub(crate) fn records_of(lut: &Lut, level: FormatLevel) -> Vec<ProxyRecord> {
     // At format level 1, every LUT arrived in a single command, so it fits into one record.
-    if !level.has_large_luts() || lut.size <= WHOLE_SIZE_MAX {
+    if !LevelRules(level).has_large_luts() || lut.size <= WHOLE_SIZE_MAX {
         return vec![ProxyRecord::Lut(lut.clone())];
     }
     let parts = lut.parts().into_iter();
@@ -125,9 +130,9 @@ impl Catalog {
     }
 
     pub(crate) fn rename_lut(&mut self, hash: BlobHash, name: String) -> Result<Reply, Rejection> {
-        let current = self.lut_name(hash).ok_or_else(|| Rejection::NotFound {
-            what: format!("LUT {hash}"),
-        })?;
+        let current = self
+            .lut_name(hash)
+            .ok_or_else(|| Rejection::not_found(format!("LUT {hash}")))?;
         if current == name {
             return Ok(Reply::Already);
         }
@@ -157,11 +162,11 @@ impl Catalog {
         match unfinished.and_then(|lut| lut.parts.first_key_value()) {
             None => self.check_room_for_lut(hash, part.size)?,
             Some((_, first)) if (&first.name, first.size) == (&part.name, part.size) => {}
-            Some(_) => return Err(unusable(&"its parts do not belong together")),
+            Some(_) => return Err(unusable(&PARTS_DIFFER)),
         }
         if self.proxy_tables.luts.load_part(self.at, part) && !self.proxy_tables.luts.contains(hash)
         {
-            return Err(unusable(&"its parts do not belong together"));
+            return Err(unusable(&PARTS_DIFFER));
         }
         Ok(Reply::Done)
     }
@@ -175,31 +180,30 @@ impl Catalog {
 
     pub(crate) fn delete_lut(&mut self, hash: BlobHash) -> Result<Reply, Rejection> {
         if let Some(preset) = self.preset_with_lut(hash) {
-            return Err(Rejection::WrongState {
-                what: format!("look {hash}"),
-                state: format!("used by preset {:?}", preset.name),
-            });
+            return Err(Rejection::wrong_state(
+                "this LUT",
+                format!(
+                    "used by preset {:?}; change or delete the preset first",
+                    preset.name
+                ),
+            ));
         }
         if self.is_view(hash) {
-            return Err(Rejection::WrongState {
-                what: "the LUT".to_owned(),
-                state:
-                    "the view of an image sequence or a project. Choose another view there first"
-                        .to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "the LUT",
+                "the view of an image sequence or a project. Choose another view there first",
+            ));
         }
         if self.is_colour_transform(hash) {
-            return Err(Rejection::WrongState {
-                what: format!("look {hash}"),
-                state: "the look of videos".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "this LUT",
+                "applied to a video, camera or project; reset it there first",
+            ));
         }
         self.proxy_tables.luts.names.remove(&hash);
         match self.proxy_tables.luts.whole.remove(&hash) {
             Some(_) => Ok(Reply::Done),
-            None => Err(Rejection::NotFound {
-                what: format!("look {hash}"),
-            }),
+            None => Err(Rejection::not_found(format!("LUT {hash}"))),
         }
     }
 
@@ -215,12 +219,12 @@ impl Catalog {
             .chain(unfinished.map(|part| part.size))
             .chain([size])
             .collect();
-        let limit = if self.level().allows_more_luts() {
+        let limit = if self.level.allows_more_luts() {
             limits::LUTS_MAX
         } else {
-            crate::legacy::limits::LUTS_BELOW_LEVEL_3
+            LUTS_BELOW_LEVEL_3
         };
-        limits::at_most("the number of looks", count(sizes.len()), count(limit))?;
+        limits::at_most("the number of LUTs", count(sizes.len()), count(limit))?;
         // 16 LUTs of the largest size are far below this limit, so it only affects level 3.
         limits::at_most(
             "the total size of all LUTs in bytes",
@@ -236,10 +240,7 @@ fn table_bytes(size: u8) -> u64 {
 }
 
 fn unusable(error: &dyn std::fmt::Display) -> Rejection {
-    Rejection::WrongState {
-        what: "the look".to_owned(),
-        state: format!("not usable: {error}"),
-    }
+    Reason::UnusableLut(error.to_string()).into()
 }
 
 #[cfg(test)]

@@ -189,9 +189,7 @@ impl Catalog {
             return if same {
                 Ok(Reply::Already)
             } else {
-                Err(Rejection::Exists {
-                    what: format!("clip {id}"),
-                })
+                Err(Rejection::exists(format!("subclip {id}")))
             };
         }
         limits::check_subclip_name(&name)?;
@@ -199,10 +197,10 @@ impl Catalog {
         if let Some(record) = self.video(video)
             && record.probe.as_deref().is_some_and(Probe::is_still)
         {
-            return Err(Rejection::WrongState {
-                what: format!("{:?}", record.filename),
-                state: "a still image, which can't have subclips".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("{:?}", record.filename),
+                "a still image, which can't have subclips",
+            ));
         }
         self.check_number_of_subclips(video)?;
         let subclip = Subclip {
@@ -355,9 +353,7 @@ impl Catalog {
         self.subclips
             .get(&id)
             .map(|subclip| (**subclip).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("clip {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("subclip {id}")))
     }
 
     /// Checks that the video has been probed and contains `frames`. `what` is the subject of the
@@ -370,25 +366,17 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         self.check_not_document(video)?;
         let record = self.videos.get(&video);
-        let record = record.ok_or_else(|| Rejection::NotFound {
-            what: format!("video {video}"),
-        })?;
+        let record = record.ok_or_else(|| Rejection::not_found(format!("video {video}")))?;
         let probe = record.probe.as_deref();
-        let probe = probe.ok_or_else(|| Rejection::WrongState {
-            what: format!("video {video}"),
-            state: "not looked into yet".to_owned(),
-        })?;
+        let probe = probe.ok_or(Reason::NotAnalysed)?;
         if frames.is_empty() {
-            return Err(Rejection::WrongState {
-                what: what.to_owned(),
-                state: "empty".to_owned(),
-            });
+            return Err(Reason::EmptyRange(what.to_owned()).into());
         }
-        limits::at_most(
-            &format!("{what}'s out point in frames"),
-            frames.end,
-            probe.video.frames,
-        )
+        let (given, limit) = (frames.end, probe.video.frames);
+        if given > limit {
+            return Err(Reason::OutPointAfterEnd { given, limit }.into());
+        }
+        Ok(())
     }
 }
 

@@ -1,11 +1,11 @@
 //! Pure: everything that exists only for older format levels.
 //!
-//! A node writes old bytes and applies old rules until its cluster has been upgraded, and old data
-//! folders contain logs to replay. Nothing here can be removed or changed after a release.
+//! Old data folders contain logs to replay, and a cluster stays at the previous format level while
+//! its nodes are upgraded. What this module makes `apply` do can't change after a release.
 
 pub(crate) mod account;
 mod audio_sync;
-mod deletion;
-pub mod limits;
-mod proposal;
-pub mod wording;
+mod migrations;
+mod rejection;
+pub(crate) mod rules;
+pub(crate) mod texts;

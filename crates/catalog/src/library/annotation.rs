@@ -103,7 +103,11 @@ impl Catalog {
         command: &Annotate,
     ) -> Result<Reply, Rejection> {
         let videos = count(command.videos.len());
-        limits::at_most("the list's number of videos", videos, count(LABELLED_MAX))?;
+        limits::at_most(
+            "the number of videos in one request",
+            videos,
+            count(LABELLED_MAX),
+        )?;
         if let Some(rating) = command.rating {
             limits::at_most("the rating", rating.into(), RATING_MAX.into())?;
         }

@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::index::{Facet, folded};
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Maximum number of bins in the library.
 pub const BINS_MAX: usize = 1_000;
@@ -163,16 +164,14 @@ impl Catalog {
             return if known.name == name {
                 Ok(Reply::Already)
             } else {
-                Err(Rejection::Exists {
-                    what: format!("bin {id}"),
-                })
+                Err(Rejection::exists(format!("bin {id}")))
             };
         }
         let project = context.project();
         self.check_bin_name(&name, None, project, parent)?;
         self.check_bin_parent(project, parent, 1)?;
         limits::at_most(
-            "the library's number of bins",
+            "the number of bins in all projects",
             count(self.bins.len() + 1),
             count(BINS_MAX),
         )?;
@@ -218,10 +217,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if parent.is_some_and(|parent| self.with_ancestors(parent).any(|outer| outer == id)) {
-            return Err(Rejection::WrongState {
-                what: format!("bin {:?}", bin.name),
-                state: "around the other one; it cannot be inside itself".to_owned(),
-            });
+            return Err(Reason::BinInItself(bin.name.clone()).into());
         }
         let within = self.with_descendants(id);
         let depth = |inner: &BinId| {
@@ -251,13 +247,13 @@ impl Catalog {
         };
         let outer = self.bin_or_refuse(parent)?;
         if outer.project != project {
-            return Err(Rejection::WrongState {
-                what: format!("bin {:?}", outer.name),
-                state: "one of another project".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("bin {:?}", outer.name),
+                "in another project",
+            ));
         }
         limits::at_most(
-            "the number of bins inside each other",
+            "the depth of nested bins",
             count(self.with_ancestors(parent).count() + height),
             count(BIN_DEPTH_MAX),
         )
@@ -271,11 +267,10 @@ impl Catalog {
         self.bin_or_refuse(id)?;
         let bins = self.with_descendants(id);
         if bins.len() > 1 {
-            limits::at_most(
-                "the number of videos in the bins inside it",
-                self.in_bins(&bins).len(),
-                VIDEOS_PER_BIN_MAX,
-            )?;
+            let (given, limit) = (self.in_bins(&bins).len(), VIDEOS_PER_BIN_MAX);
+            if given > limit {
+                return Err(Reason::BinTooLarge { given, limit }.into());
+            }
         }
         for id in bins {
             for video in self.index.videos.by_text.ids_with(&Facet::Bin(id)) {
@@ -295,9 +290,9 @@ impl Catalog {
     }
 
     pub(crate) fn bin_or_refuse(&self, id: BinId) -> Result<&Bin, Rejection> {
-        self.bins.get(&id).ok_or_else(|| Rejection::NotFound {
-            what: format!("bin {id}"),
-        })
+        self.bins
+            .get(&id)
+            .ok_or_else(|| Rejection::not_found(format!("bin {id}")))
     }
 
     /// Checks that the name is valid display text and isn't used by a sibling bin.
@@ -308,14 +303,12 @@ impl Catalog {
         project: ProjectId,
         parent: Option<BinId>,
     ) -> Result<(), Rejection> {
-        limits::check_line("the bin's name", name, BIN_NAME_MAX_CHARS)?;
+        limits::check_line("the bin name", name, BIN_NAME_MAX_CHARS)?;
         let name = name.to_lowercase();
         let others = self.bins_in(project, parent);
         let mut others = others.filter(|bin| Some(bin.id) != own);
         match others.find(|bin| bin.name.to_lowercase() == name) {
-            Some(other) => Err(Rejection::Exists {
-                what: format!("a bin called {:?}", other.name),
-            }),
+            Some(other) => Err(Rejection::exists(format!("a bin called {:?}", other.name))),
             None => Ok(()),
         }
     }

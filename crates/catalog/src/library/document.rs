@@ -39,7 +39,7 @@ impl Catalog {
             || (file.in_place.is_some() && !file.is_document())
             || file.is_part()
             || file.stays_on_nodes();
-        if !self.level().has_documents() || has_other_role {
+        if !self.level.has_documents() || has_other_role {
             return false;
         }
         if file.slots.is_empty() {
@@ -55,7 +55,7 @@ impl Catalog {
 
     /// Whether `file` was uploaded like a speech model, but isn't the cluster's. No other list has it.
     pub(crate) fn is_unused_model(&self, file: &Video) -> bool {
-        self.level().lists_unused_models()
+        self.level.lists_unused_models()
             && matches!(file.kind(), FileKind::Sidecar | FileKind::Document)
             && is_speech_model(&file.filename)
             && file.slots.is_empty()
@@ -108,7 +108,7 @@ impl Catalog {
         id: VideoId,
     ) -> Result<(), Reason> {
         let is_foreign = self.video(id).map(|file| file.project) != project;
-        if is_foreign && self.level().hides_foreign_documents() {
+        if is_foreign && self.level.hides_foreign_documents() {
             return Ok(());
         }
 

@@ -68,9 +68,8 @@ impl Catalog {
             .into());
         }
 
-        let invalid = |error: fields::Error| Rejection::WrongState {
-            what: "the change".to_owned(),
-            state: format!("not valid: {error}"),
+        let invalid = |error: fields::Error| {
+            Rejection::wrong_state("the change", format!("not valid: {error}"))
         };
         let fields = fields::changed(&video.fields, &command.changes).map_err(invalid)?;
         let labels =

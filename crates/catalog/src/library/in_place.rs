@@ -397,7 +397,7 @@ impl Catalog {
             node,
             is_mounted,
         } = command;
-        limits::check_line("the name of a folder", &name, NAME_MAX_CHARS)?;
+        limits::check_line("the folder name", &name, NAME_MAX_CHARS)?;
         if is_mounted {
             self.permanent_member_or_refuse(node)?;
         }
@@ -669,9 +669,8 @@ impl Catalog {
     }
 
     pub(crate) fn folder_or_refuse(&self, name: &str) -> Result<&Folder, Rejection> {
-        self.folder(name).ok_or_else(|| Rejection::NotFound {
-            what: format!("folder {name:?}"),
-        })
+        self.folder(name)
+            .ok_or_else(|| Rejection::not_found(format!("external storage folder called {name:?}")))
     }
 }
 

@@ -23,7 +23,7 @@ impl Catalog {
         mut moving: BTreeSet<VideoId>,
         to: ProjectId,
     ) -> BTreeSet<VideoId> {
-        if !self.level().keeps_files_with_video() {
+        if !self.level.keeps_files_with_video() {
             return moving;
         }
 
@@ -52,7 +52,7 @@ impl Catalog {
         act: Permission,
         file: &Video,
     ) -> Result<(), Reason> {
-        if !self.level().keeps_files_with_video() {
+        if !self.level.keeps_files_with_video() {
             return Ok(());
         }
         self.check_dependants(by, act, file)
@@ -77,7 +77,7 @@ impl Catalog {
 
     /// The latest end of a lock among the videos in other projects that use `file`.
     pub(crate) fn lock_of_dependants(&self, file: &Video) -> Option<Timestamp> {
-        if !self.level().keeps_files_with_video() {
+        if !self.level.keeps_files_with_video() {
             return None;
         }
 

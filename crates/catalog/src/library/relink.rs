@@ -159,7 +159,7 @@ impl Catalog {
 
     /// Relinks the missing videos that have the same footage as `id`, which may be one of them.
     pub(super) fn relink(&mut self, context: &mut Context, id: VideoId, duplicate: Duplicate) {
-        if !self.level().relinks_in_place_media() {
+        if !self.level.relinks_in_place_media() {
             return;
         }
         let video = self.video(id).filter(|video| is_linkable(video));
@@ -345,7 +345,7 @@ impl Catalog {
 
     /// Whether an upload was merged into the in-place `video`, has repaired it, or put it on a card.
     fn was_also_uploaded(&self, video: &Video) -> bool {
-        self.level().has_intake()
+        self.level.has_intake()
             && (!video.merged_uploads.is_empty()
                 || video.upload.is_some()
                 || !video.slots.is_empty())
@@ -367,8 +367,7 @@ impl Catalog {
     }
 
     fn is_in_use(&self, video: &Video) -> bool {
-        self.has_work(video)
-            || (self.level().joins_outside_cards() && !video.span().parts.is_empty())
+        self.has_work(video) || (self.level.joins_outside_cards() && !video.span().parts.is_empty())
     }
 
     /// Whether a user has worked on `video`, apart from labelling it, or another video depends on it.
@@ -391,7 +390,7 @@ impl Catalog {
                 .colour_transforms
                 .contains_key(&TransformScope::Video(id))
             || video.has_own_grade()
-            || (self.level().joins_outside_cards() && video.is_part())
+            || (self.level.joins_outside_cards() && video.is_part())
             || !video.slots.is_empty()
             || self.was_also_uploaded(video)
             || self.index.in_place.followers(id).next().is_some()

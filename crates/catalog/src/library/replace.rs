@@ -31,7 +31,7 @@ impl Catalog {
 
     /// Replaces the videos that were waiting for the hash of the file `id`.
     pub(super) fn replace_hashed(&mut self, context: &mut Context, id: VideoId) {
-        let Some(file) = self.video(id).filter(|_| self.level().has_intake()) else {
+        let Some(file) = self.video(id).filter(|_| self.level.has_intake()) else {
             return;
         };
         let owners: Vec<VideoId> = file.span().owners.iter().copied().chain([id]).collect();
@@ -121,7 +121,7 @@ impl Catalog {
     /// The versions of both sequences as one stack. `None` if a user has chosen another order than
     /// that of the version numbers, or if guests would get other versions.
     fn joint_versions(&self, video: &Video, upload: &Video) -> Option<Vec<VideoId>> {
-        if !self.level().replaces_versions() {
+        if !self.level.replaces_versions() {
             return None;
         }
         let numbered = |of: VideoId| {

@@ -25,7 +25,7 @@ impl Catalog {
         let has_index = probe.is_some_and(|probe| !probe.found.seeking.index.is_empty());
 
         let replaced = old
-            .filter(|_| is_edited && self.level().trashes_replaced_originals())
+            .filter(|_| is_edited && self.level.trashes_replaced_originals())
             .cloned();
         if replaced.is_some() {
             video.archival = None;
@@ -61,9 +61,9 @@ impl Catalog {
     }
 
     fn keeps_probe(&self, video: &Video) -> bool {
-        self.level().relinks_in_place_media()
+        self.level.relinks_in_place_media()
             && video.in_place.is_some()
-            && !(video.is_joining() && self.level().joins_outside_cards())
+            && !(video.is_joining() && self.level.joins_outside_cards())
             && (video.published.is_some() || video.building.is_some())
     }
 

@@ -57,16 +57,17 @@ impl Catalog {
         if self.search(id).is_some() {
             return Ok(Reply::Already);
         }
-        limits::check_line("the search's name", &name, NAME_MAX_CHARS)?;
-        limits::check_line("the search", &query, QUERY_MAX_CHARS)?;
+        limits::check_line("the name of the saved search", &name, NAME_MAX_CHARS)?;
+        limits::check_line("the search query", &query, QUERY_MAX_CHARS)?;
         let project = context.project();
         let same = folded(&name);
         let is_same =
             |other: &&SavedSearch| other.project == project && folded(&other.name) == same;
         if let Some(other) = self.searches().find(is_same) {
-            return Err(Rejection::Exists {
-                what: format!("a search called {:?}", other.name),
-            });
+            return Err(Rejection::exists(format!(
+                "a saved search called {:?}",
+                other.name
+            )));
         }
         limits::at_most(
             "the number of saved searches",
@@ -92,9 +93,7 @@ impl Catalog {
         id: SearchId,
     ) -> Result<Reply, Rejection> {
         if self.searches.remove(&id).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("search {id}"),
-            });
+            return Err(Rejection::not_found(format!("saved search {id}")));
         }
         context.wake(Effect::BinsChanged);
         Ok(Reply::Done)

@@ -20,6 +20,7 @@ use crate::context::Context;
 use crate::index::Facet;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 use crate::sorted_set::SortedSet;
 
 /// Maximum number of videos that one command can label.
@@ -91,7 +92,7 @@ impl Catalog {
         let name = tag.to_lowercase();
         let same = spellings.keys().find(|known| known.to_lowercase() == name);
         let composed = || {
-            self.level()
+            self.level
                 .normalises_tags()
                 .then(|| spellings.keys().next())
         };
@@ -123,7 +124,7 @@ impl Catalog {
             remove_bins,
         } = command;
         limits::at_most(
-            "the list's number of videos",
+            "the number of videos in one request",
             count(videos.len()),
             count(LABELLED_MAX),
         )?;
@@ -147,10 +148,10 @@ impl Catalog {
             };
             let foreign = add_bins.iter().filter_map(|bin| self.bin(*bin));
             if let Some(bin) = foreign.clone().find(|bin| bin.project != video.project) {
-                return Err(Rejection::WrongState {
-                    what: format!("bin {:?}", bin.name),
-                    state: "one of another project".to_owned(),
-                });
+                return Err(Rejection::wrong_state(
+                    format!("bin {:?}", bin.name),
+                    "in another project",
+                ));
             }
             let mut labels = video.labels.clone();
             labels
@@ -203,7 +204,7 @@ impl Catalog {
         projects: &BTreeSet<ProjectId>,
     ) -> Result<BTreeSet<String>, Rejection> {
         limits::at_most(
-            "the list's number of tags",
+            "the number of tags in one request",
             count(tags.len()),
             count(TAGS_PER_VIDEO_MAX),
         )?;
@@ -214,10 +215,7 @@ impl Catalog {
             limits::check_line("the tag", tag, TAG_MAX_CHARS)?;
             if tag.contains(',') {
                 // A tag can't contain a comma, because commas separate the tags in a list.
-                return Err(Rejection::WrongState {
-                    what: "the tag".to_owned(),
-                    state: "written with a comma".to_owned(),
-                });
+                return Err(Reason::CommaInTag.into());
             }
             if seen.insert(tag.to_lowercase()) {
                 checked.insert(tag.to_owned());
@@ -230,7 +228,7 @@ impl Catalog {
             .sum::<usize>();
         if new > 0 {
             limits::at_most(
-                "the library's number of tags",
+                "the number of tags in all projects",
                 count(self.index.videos.tags.count() + new),
                 count(TAGS_MAX),
             )?;

@@ -314,8 +314,6 @@ impl Catalog {
         self.videos
             .get(&id)
             .map(|video| (**video).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("video {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("video {id}")))
     }
 }

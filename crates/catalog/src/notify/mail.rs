@@ -133,9 +133,7 @@ impl Catalog {
         choice: MailChoice,
     ) -> Result<Reply, Rejection> {
         if self.user(user).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("person {user}"),
-            });
+            return Err(Rejection::not_found(format!("user {user}")));
         }
         if self.mail_choice(user) == choice {
             return Ok(Reply::Already);

@@ -20,6 +20,7 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
+use crate::rejection::Reason;
 
 const WEBHOOKS_MAX: usize = 50;
 /// Maximum number of queued messages per webhook. Beyond it, the oldest are dropped.
@@ -191,13 +192,13 @@ impl Webhook {
 
     fn check(&self) -> Result<(), Rejection> {
         let TargetUrl(url) = &self.url;
-        limits::check_line("the webhook's address", url, URL_MAX_CHARS)?;
+        limits::check_line("the webhook URL", url, URL_MAX_CHARS)?;
         let is_web = url.starts_with("https://") || url.starts_with("http://");
         if !is_web || self.url.host().is_empty() {
-            return Err(refused("the webhook's address", "not one of the web"));
+            return Err(Reason::InvalidWebhookUrl.into());
         }
         if (self.kinds.is_empty() && !self.alerts) || self.kinds.contains(&EventKind::Test) {
-            return Err(refused("the list of events", "empty or unknown"));
+            return Err(Reason::NoWebhookEvents.into());
         }
         Ok(())
     }
@@ -252,9 +253,7 @@ impl Catalog {
             && project != ProjectId::LIBRARY
             && self.project(project).is_none()
         {
-            return Err(Rejection::NotFound {
-                what: format!("project {project}"),
-            });
+            return Err(Rejection::not_found(format!("project {project}")));
         }
         limits::at_most(
             "the number of webhooks",
@@ -380,9 +379,7 @@ impl Catalog {
             Some((queue.remove(index)?, queue))
         });
         let Some((delivery, queue)) = found else {
-            return Err(Rejection::NotFound {
-                what: format!("message {message}"),
-            });
+            return Err(Rejection::not_found(format!("message {message}")));
         };
         let mut delivery = Arc::unwrap_or_clone(delivery);
         delivery.state = DeliveryState::Waiting;
@@ -555,22 +552,16 @@ impl Catalog {
     fn webhook_or_refuse(&self, id: WebhookId) -> Result<Webhook, Rejection> {
         self.webhook(id)
             .cloned()
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("webhook {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("webhook {id}")))
     }
 }
 
 fn check_on(webhook: &Webhook) -> Result<(), Rejection> {
     if webhook.off.is_some() {
-        return Err(refused("the webhook", "off; turn it on first"));
+        return Err(Rejection::wrong_state(
+            "the webhook",
+            "disabled; enable it first",
+        ));
     }
     Ok(())
-}
-
-fn refused(what: &str, state: &str) -> Rejection {
-    Rejection::WrongState {
-        what: what.to_owned(),
-        state: state.to_owned(),
-    }
 }

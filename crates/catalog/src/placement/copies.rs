@@ -92,7 +92,11 @@ impl Catalog {
         // storage.
         let is_last = Holding::of(&video).is_some_and(|holding| holding.depends_on(node));
         if is_last && video.source() != Source::InPlace {
-            return Err(refusal(&video, node, "the last one"));
+            return Err(refusal(
+                &video,
+                node,
+                "the last copy, so it can't be removed",
+            ));
         }
         video.remove_copy(node);
         self.put_original(context, video);
@@ -178,22 +182,20 @@ impl Catalog {
 
     fn video_with_blob(&self, id: VideoId, blob: BlobHash) -> Result<Video, Rejection> {
         let video = self.original(id).cloned();
-        let video = video.ok_or_else(|| Rejection::NotFound {
-            what: format!("video {id}"),
-        })?;
+        let video = video.ok_or_else(|| Rejection::not_found(format!("video {id}")))?;
         if video.blob != Some(blob) {
-            return Err(Rejection::WrongState {
-                what: format!("video {id}"),
-                state: "of another original".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("the original of video {id}"),
+                "a different one",
+            ));
         }
         Ok(video)
     }
 }
 
 fn refusal(video: &Video, node: NodeId, state: &str) -> Rejection {
-    Rejection::WrongState {
-        what: format!("the copy of video {} on node {node}", video.id),
-        state: state.to_owned(),
-    }
+    Rejection::wrong_state(
+        format!("the copy of video {} on node {node}", video.id),
+        state,
+    )
 }

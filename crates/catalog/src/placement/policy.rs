@@ -236,7 +236,7 @@ impl Catalog {
         let mut policy = Policy {
             copies: usize::try_from(copies).unwrap_or(usize::MAX),
             sites: rules.originals.clone(),
-            keeps_holders: !self.level().manages_copies(),
+            keeps_holders: !self.level.manages_copies(),
             ..Policy::default()
         };
         for node in self.voters_and_learners() {
@@ -268,11 +268,11 @@ impl Catalog {
     }
 
     /// The seed for a video's placement. Videos with the same original prefer the same nodes, so
-    /// that they share their copies. Below format level 3, the seed matches that of older nodes.
+    /// that they share their copies.
     pub fn placement_seed(&self, video: &Video) -> Vec<u8> {
         // The frame list of a sequence keeps changing, and must not move to other nodes each time.
         let blob = video.blob.filter(|_| video.sequence().is_none());
-        match blob.filter(|_| self.level().manages_copies()) {
+        match blob {
             Some(blob) => blob.as_bytes().to_vec(),
             None => video.id.as_uuid().as_bytes().to_vec(),
         }

@@ -128,7 +128,7 @@ impl Catalog {
         blob: BlobHash,
         nodes: &[NodeId],
     ) -> Vec<VideoId> {
-        if !self.level().manages_copies() || nodes.is_empty() {
+        if !self.level.manages_copies() || nodes.is_empty() {
             return Vec::new();
         }
         let lost = self.originals_of_blob(&blob);
@@ -181,7 +181,7 @@ impl Catalog {
     /// Whether `job` can't succeed, because the original that it reads is lost.
     pub(crate) fn needs_lost_original(&self, job: &Job) -> bool {
         let mut inputs = self.inputs_of(job);
-        self.level().manages_copies()
+        self.level.manages_copies()
             && inputs.any(|file| file.in_place.is_none() && self.lacks_original(file))
     }
 

@@ -49,7 +49,7 @@ impl Catalog {
     /// Retries the jobs that lacked the files which the command has brought back.
     pub(crate) fn retry_for_returned_inputs(&mut self, context: &mut Context) {
         let files = std::mem::take(&mut context.returned_inputs);
-        if !self.level().retries_returned_inputs() {
+        if !self.level.retries_returned_inputs() {
             return;
         }
 
@@ -68,7 +68,7 @@ impl Catalog {
 
     /// The failure of a job whose attempts were lost because one of its inputs is missing.
     pub(crate) fn missing_input_failure(&self, job: &Job) -> Option<Failure> {
-        if !self.level().retries_returned_inputs() {
+        if !self.level.retries_returned_inputs() {
             return None;
         }
 

@@ -541,11 +541,9 @@ impl Catalog {
         };
         let is_online = |name: &str| self.archive(name).is_some_and(|it| !it.details.is_cold);
 
-        self.level().survives_lost_archives()
-            && self
-                .originals_of_blob(&blob)
-                .flat_map(Video::intact_archives)
-                .any(is_online)
+        self.originals_of_blob(&blob)
+            .flat_map(Video::intact_archives)
+            .any(is_online)
     }
 }
 

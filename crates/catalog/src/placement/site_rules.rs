@@ -71,15 +71,13 @@ impl Catalog {
             let mut added = sites.difference(before);
             if let Some(site) = added.find(|site| !self.knows_site(site)) {
                 let site: String = site.chars().take(64).collect();
-                return Err(Rejection::NotFound {
-                    what: format!("site {site:?}; `reelmesh sites ls` lists the sites"),
-                });
+                return Err(Rejection::not_found(format!(
+                    "site {site:?}; `reelmesh sites ls` lists the sites"
+                )));
             }
         }
-        let refused = |site: &str, state: &str| Rejection::WrongState {
-            what: format!("site {site:?}"),
-            state: state.to_owned(),
-        };
+        let refused =
+            |site: &str, state: &str| Rejection::wrong_state(format!("site {site:?}"), state);
         if let Some(site) = new.originals.intersection(&new.excluded).next() {
             return Err(refused(site, "both required and excluded for originals"));
         }

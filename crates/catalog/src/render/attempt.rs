@@ -1,6 +1,7 @@
 //! Pure: ends a job attempt as finished, failed or lost.
 
 use crate::command::{FailJob, FinishJob, ReleaseJob};
+use crate::legacy::texts;
 use std::sync::Arc;
 
 use protocol::failure::{Failure, FailureClass, FailureCode};
@@ -77,10 +78,10 @@ impl Catalog {
                 self.unit_rendered(context, generation, unit, state);
             }
             (Kind::Probe, JobResult::Unit(_)) | (Kind::Unit { .. }, JobResult::Probe(_)) => {
-                return Err(Rejection::WrongState {
-                    what: format!("job {id}"),
-                    state: "of another kind than its result".to_owned(),
-                });
+                return Err(Rejection::wrong_state(
+                    format!("the result of job {id}"),
+                    "of another job type",
+                ));
             }
         }
         // A short on-demand render doesn't show that the node can do longer jobs again.
@@ -105,10 +106,10 @@ impl Catalog {
         } = command;
         let mut job = self.job_or_refuse(id)?;
         let (Kind::Unit { generation, unit }, true) = (job.kind, worker.is_pool_worker()) else {
-            return Err(Rejection::WrongState {
-                what: format!("the result of job {id}"),
-                state: "not a unit that a pool worker rendered".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("the result of job {id}"),
+                "not a unit that a pool worker rendered",
+            ));
         };
         // A worker that gets no response tries another receiver. Only one of them holds the result.
         let state = self
@@ -225,7 +226,7 @@ impl Catalog {
         let Some((&mut lease_until, _)) = job.attempt_mut(node) else {
             return Ok(Reply::Already);
         };
-        let loss = if self.level().forgives_released_jobs() && context.at < lease_until {
+        let loss = if self.level.forgives_released_jobs() && context.at < lease_until {
             Loss::Released
         } else {
             Loss::Lease
@@ -314,15 +315,12 @@ impl Catalog {
                     self.fail_or_omit(context, job, failure);
                     return;
                 }
-                let what = if loss == Loss::Files {
-                    "Its finished files were lost"
+                let text = if loss == Loss::Files {
+                    texts::OUTPUT_LOST_TOO_OFTEN
                 } else {
-                    "Its node was lost or gave it back"
+                    texts::INTERRUPTED_TOO_OFTEN
                 };
-                let message = format!(
-                    "{what} {} times; look at the nodes, then retry.",
-                    job.lost_attempts
-                );
+                let message = text.at(self.level(), &[&job.lost_attempts]);
                 let failure = self.missing_input_failure(&job).unwrap_or_else(|| {
                     Failure::new(
                         FailureClass::Resource,
@@ -472,9 +470,7 @@ impl Catalog {
         totals: UnitTotals,
     ) -> Result<(), Rejection> {
         let Some(generation) = self.generations.get(&generation) else {
-            return Err(Rejection::NotFound {
-                what: format!("generation {generation}"),
-            });
+            return Err(Rejection::not_found(format!("generation {generation}")));
         };
         let number = match unit {
             Unit::Piece(number) | Unit::FilePiece(number) => number,
@@ -493,10 +489,10 @@ impl Catalog {
             .as_ref()
             .is_some_and(|it| it.preset.is_none());
         if totals.frames < expected || totals.frames > expected && !can_grow {
-            return Err(Rejection::WrongState {
-                what: format!("the result of {unit}"),
-                state: format!("{} frames long instead of {expected}", totals.frames),
-            });
+            return Err(Rejection::wrong_state(
+                format!("the result of {unit}"),
+                format!("{} frames long instead of {expected}", totals.frames),
+            ));
         }
         Ok(())
     }
@@ -507,8 +503,8 @@ fn is_finished_by(job: &Job, lease: Lease) -> bool {
 }
 
 fn not_a_receiver(node: NodeId) -> Rejection {
-    Rejection::WrongState {
-        what: format!("node {node}"),
-        state: "a worker; only a voter or learner can hold a pool worker's result".to_owned(),
-    }
+    Rejection::wrong_state(
+        format!("node {node}"),
+        "a worker; only a voter or learner can hold a pool worker's result",
+    )
 }

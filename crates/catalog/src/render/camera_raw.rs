@@ -75,7 +75,7 @@ impl Catalog {
     ) -> bool {
         let is_undecodable = UNDECODABLE.contains(&failure.code)
             || (failure.code == FailureCode::MissingPlugin
-                && self.level().uses_proxy_without_element());
+                && self.level.uses_proxy_without_element());
         let found = self
             .videos
             .get(&id)
@@ -83,7 +83,7 @@ impl Catalog {
         let Some(found) = found else { return false };
         // A card's files can be in several projects.
         let is_allowed = |proxy: &VideoId| {
-            !self.level().keeps_files_with_video()
+            !self.level.keeps_files_with_video()
                 || self
                     .video(*proxy)
                     .is_some_and(|file| file.project == found.project)
@@ -111,7 +111,7 @@ impl Catalog {
     /// If the newly uploaded file is a camera proxy, starts rendering the raw clips that it belongs
     /// to from that proxy.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
-        if !self.level().imports_audio_and_raw() {
+        if !self.level.imports_audio_and_raw() {
             return;
         }
         let Some(proxy) = self.videos.get(&proxy).filter(|proxy| !proxy.is_media()) else {

@@ -107,10 +107,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if job.duplicate.is_some() || job.runs_on(node) {
-            return Err(Rejection::WrongState {
-                what: format!("job {id}"),
-                state: "already running on that node or on two nodes".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("job {id}"),
+                "already running on that node or on two nodes",
+            ));
         }
         self.check_target(node, &job)?;
         job.duplicate = Some(Duplicate {

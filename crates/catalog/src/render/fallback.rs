@@ -2,7 +2,6 @@
 
 use protocol::Record;
 use protocol::failure::{Failure, FailureCode};
-use protocol::format_level::FormatLevel;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::fallback::RenderPath;
@@ -20,20 +19,6 @@ use crate::outcome::{Effect, Rejection, Reply};
 pub struct RejectPieces {
     pub generation: GenerationId,
     pub failure: Failure,
-}
-
-impl UnitTotals {
-    /// The totals without what format level `level` can't store.
-    #[must_use]
-    pub fn limited_to(mut self, level: FormatLevel) -> Self {
-        if !level.falls_back() {
-            (self.damage, self.path) = (None, RenderPath::Copy);
-        }
-        if !level.records_formats() {
-            self.method = None;
-        }
-        self
-    }
 }
 
 impl Generation {
@@ -95,7 +80,7 @@ impl Catalog {
         };
         let source = self.generation(generation).and_then(|it| it.on_demand());
         let parent = self.generation(source.map_or(generation, |source| source.parent));
-        let Some(parent) = parent.cloned().filter(|_| self.level().falls_back()) else {
+        let Some(parent) = parent.cloned().filter(|_| self.level.falls_back()) else {
             return false;
         };
         self.replan(context, &parent, failure)

@@ -18,7 +18,7 @@ const REMOVE_MAX: usize = 500;
 impl Catalog {
     /// Removes the oldest finished jobs in excess of [`KEPT`].
     pub(crate) fn forget_finished_jobs(&mut self) {
-        if !self.level().forgets_finished_jobs() {
+        if !self.level.forgets_finished_jobs() {
             return;
         }
         let Some(done) = self.index.jobs.by_phase.get(&Phase::Done) else {

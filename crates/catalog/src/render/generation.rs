@@ -2,6 +2,7 @@
 //! edit proxy, a transcript or a few segments that were rendered on demand.
 
 use crate::command::{LoseUnit, PublishUnit};
+use crate::legacy::texts;
 
 use protocol::Record;
 use protocol::id::{GenerationId, NodeId, VideoId};
@@ -274,14 +275,15 @@ impl Catalog {
                 generation.units.insert(unit, UnitState::Pending);
                 self.put_generation(context, generation);
                 if let Some(job) = job {
-                    self.lose_attempt(context, job, Loss::Files, "its files were lost");
+                    let reason = texts::OUTPUT_LOST.at(self.level(), &[]);
+                    self.lose_attempt(context, job, Loss::Files, &reason);
                 }
                 Ok(Reply::Done)
             }
-            UnitState::Published { .. } => Err(Rejection::WrongState {
-                what: format!("unit {unit} of generation {id}"),
-                state: "published".to_owned(),
-            }),
+            UnitState::Published { .. } => Err(Rejection::wrong_state(
+                format!("unit {unit} of generation {id}"),
+                "published",
+            )),
             UnitState::Pending if job.is_some_and(|job| job.epoch == epoch) => Ok(Reply::Already),
             _ => Err(self.stale_unit(&generation, unit, epoch)),
         }
@@ -302,10 +304,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if !generation.is_whole() {
-            return Err(Rejection::WrongState {
-                what: format!("generation {id}"),
-                state: "not whole yet".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("generation {id}"),
+                "not complete; it still has unpublished units",
+            ));
         }
         if generation.has_recipe() {
             if generation.stringout.is_some() {
@@ -405,9 +407,7 @@ impl Catalog {
         self.generations
             .get(&id)
             .map(|generation| (**generation).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("generation {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("generation {id}")))
     }
 
     fn unit_or_refuse(
@@ -418,9 +418,9 @@ impl Catalog {
         let generation = self.generation_or_refuse(id)?;
         match generation.units.get(&unit).copied() {
             Some(state) => Ok((generation, state)),
-            None => Err(Rejection::NotFound {
-                what: format!("unit {unit} of generation {id}"),
-            }),
+            None => Err(Rejection::not_found(format!(
+                "unit {unit} of generation {id}"
+            ))),
         }
     }
 
@@ -440,9 +440,9 @@ impl Generation {
         if self.stage == expected {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: format!("generation {}", self.id),
-            state: self.stage.as_str().to_owned(),
-        })
+        Err(Rejection::wrong_state(
+            format!("generation {}", self.id),
+            self.stage.as_str().to_owned(),
+        ))
     }
 }

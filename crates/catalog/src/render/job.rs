@@ -1,6 +1,7 @@
 //! Pure: the job life cycle: queued, assigned under a lease, finished, failed, retried.
 
 use crate::command::{AssignJob, RenewLease};
+use crate::legacy::texts;
 use protocol::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass, FailureCode};
@@ -329,10 +330,7 @@ impl Job {
             Phase::Done => "finished",
             phase => phase.as_str(),
         };
-        Rejection::WrongState {
-            what: format!("job {}", self.id),
-            state: state.to_owned(),
-        }
+        Rejection::wrong_state(format!("job {}", self.id), state)
     }
 
     pub(crate) fn stale(&self, epoch: u32) -> Rejection {
@@ -349,10 +347,10 @@ impl Job {
                 if self.runs_on(node) {
                     Ok(())
                 } else {
-                    Err(Rejection::WrongState {
-                        what: format!("job {}", self.id),
-                        state: format!("running on node {holder}"),
-                    })
+                    Err(Rejection::wrong_state(
+                        format!("job {}", self.id),
+                        format!("running on node {holder}"),
+                    ))
                 }
             }
             _ => Err(self.stale(epoch)),
@@ -412,10 +410,10 @@ impl Catalog {
             _ => return Err(job.wrong_state()),
         }
         if job.not_before > context.at {
-            return Err(Rejection::WrongState {
-                what: format!("job {id}"),
-                state: format!("not due before {}", job.not_before),
-            });
+            return Err(Rejection::wrong_state(
+                format!("job {id}"),
+                format!("not due before {}", job.not_before),
+            ));
         }
         if job.awaits_pieces() {
             return Err(job.wrong_state());
@@ -434,7 +432,7 @@ impl Catalog {
         job.finished_at = None;
         job.last_node = Some(node);
         job.decodes_with = decodes_with;
-        if self.level().schedules_by_speed() {
+        if self.level.schedules_by_speed() {
             job.placement = placement;
         }
         self.put_job(context, job);
@@ -444,15 +442,13 @@ impl Catalog {
     /// Checks that `node` can be given an attempt of `job`.
     pub(crate) fn check_target(&self, node: NodeId, job: &Job) -> Result<(), Rejection> {
         let Some(target) = self.nodes.get(&node) else {
-            return Err(Rejection::NotFound {
-                what: format!("node {node}"),
-            });
+            return Err(Rejection::not_found(format!("node {node}")));
         };
         if target.draining {
-            return Err(Rejection::WrongState {
-                what: format!("node {}", target.name),
-                state: "draining".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("node {}", target.name),
+                "draining",
+            ));
         }
         self.check_pool_access(node, job)
     }
@@ -548,7 +544,7 @@ impl Catalog {
         let failure = Failure::new(
             FailureClass::Cancelled,
             FailureCode::Cancelled,
-            "The work was cancelled; retry it to go on.",
+            texts::CANCELLED.at(self.level(), &[]),
             "",
         );
         let job = self.without_pieces(context, job);
@@ -577,9 +573,7 @@ impl Catalog {
         self.jobs
             .get(&id)
             .map(|job| (**job).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("job {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("job {id}")))
     }
 }
 

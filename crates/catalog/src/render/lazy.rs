@@ -47,7 +47,7 @@ impl Catalog {
         };
         is_selected
             && !self.video(video).is_some_and(|video| is_archived(video))
-            && self.level().renders_on_demand()
+            && self.level.renders_on_demand()
             && probe.video.random_access
             && !probe.is_audio()
     }
@@ -72,10 +72,7 @@ impl Catalog {
         id: VideoId,
     ) -> Result<Reply, Rejection> {
         let mut video = self.video_or_refuse(id)?;
-        let not_ready = || Rejection::WrongState {
-            what: format!("video {id}"),
-            state: "not ready".to_owned(),
-        };
+        let not_ready = || Rejection::wrong_state(format!("video {id}"), "not ready");
         let published = video.published.and_then(|id| self.generation(id));
         let is_lazy = published.ok_or_else(not_ready)?.is_lazy;
         // The render for another audio choice is lazy too, so it has to be replaced.

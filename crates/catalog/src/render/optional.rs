@@ -45,7 +45,7 @@ impl Catalog {
         {
             return;
         }
-        if self.level().omits_optional_units()
+        if self.level.omits_optional_units()
             && let Kind::Unit { generation, unit } = job.kind
             && is_optional(unit)
             && let Ok(mut generation) = self.generation_or_refuse(generation)

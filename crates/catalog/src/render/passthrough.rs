@@ -3,8 +3,11 @@
 //! A copy can only be cut at keyframes of the source. The lower renditions are encoded anyway, so
 //! they are cut at the same frames, and players can switch between all renditions.
 
+use protocol::format_level::FormatLevel;
 use protocol::media::probe::Probe;
 use protocol::media::{KeepTop, Ladder, Rendition, SHORTEST_SEGMENT_MS};
+
+use crate::legacy::texts;
 
 /// The source is copied only if its bit rate is at most this multiple of the ladder rung's. Players
 /// with a slower connection use the lower renditions.
@@ -20,6 +23,7 @@ pub(crate) fn cuts(
     ladder: &Ladder,
     probe: &Probe,
     renditions: &[Rendition],
+    level: FormatLevel,
 ) -> Result<Vec<u64>, String> {
     let video = &probe.video;
     if ladder.keep_top == KeepTop::Never || video.codec != "h264" {
@@ -29,29 +33,23 @@ pub(crate) fn cuts(
         return Err(refused.clone());
     }
     let [top, _, ..] = renditions else {
-        return Err("there is no smaller rendition to check it by".to_owned());
+        return Err(texts::NO_SMALLER_RENDITION.at(level, &[]));
     };
     if top.resolution != video.coded || top.resolution != video.display {
-        return Err(format!(
-            "the source has {} pixels and the rung {}",
-            video.coded, top.resolution
-        ));
+        return Err(texts::OTHER_RESOLUTION.at(level, &[&video.coded, &top.resolution]));
     }
     if !video.random_access || video.variable_frame_rate || video.hdr {
-        return Err("it cannot be entered at its key pictures".to_owned());
+        return Err(texts::NOT_SEEKABLE.at(level, &[]));
     }
     let most = top.video_kbps.saturating_mul(KBPS_MULTIPLE);
     if probe.web.kbps > most {
-        return Err(format!(
-            "it has {} kbit/s, more than {most}",
-            probe.web.kbps
-        ));
+        return Err(texts::BIT_RATE_TOO_HIGH.at(level, &[&probe.web.kbps, &most]));
     }
-    segments(ladder, probe)
+    segments(ladder, probe, level)
 }
 
 /// Chooses segments of about the target length, starting only at the source's entry points.
-fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
+fn segments(ladder: &Ladder, probe: &Probe, level: FormatLevel) -> Result<Vec<u64>, String> {
     let rate = probe.video.frame_rate;
     let target = rate.frames_in_ms(ladder.segment_ms.into());
     // Never shorter than a GOP: the encoder needs a full GOP between two keyframes.
@@ -61,7 +59,7 @@ fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
     let frames = probe.video.frames;
     let entries = &probe.web.entries;
     if entries.first() != Some(&0) {
-        return Err("its first picture is no key picture that stands alone".to_owned());
+        return Err(texts::NO_FIRST_KEYFRAME.at(level, &[]));
     }
     let mut cuts = vec![0];
     let mut from = 0;
@@ -77,7 +75,7 @@ fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
             let next = later.clone().find(|entry| *entry >= from + least);
             let ms = rate.frame_to_ns(next.unwrap_or(frames) - from) / 1_000_000;
             let (s, tenths) = (ms / 1000, ms / 100 % 10);
-            return Err(format!("its key pictures lie up to {s}.{tenths} s apart"));
+            return Err(texts::KEYFRAMES_TOO_FAR_APART.at(level, &[&s, &tenths]));
         };
         cuts.push(next);
         from = next;
@@ -133,7 +131,7 @@ mod tests {
         probe.video.frames = 900;
         probe.web.entries = entries.to_vec();
         probe.web.kbps = 14_000;
-        cuts(&ladder(), &probe, &top(5000))
+        cuts(&ladder(), &probe, &top(5000), FormatLevel::SIXTH)
     }
 
     fn ladder() -> Ladder {
@@ -184,9 +182,9 @@ mod tests {
             let (mut probe, mut ladder) = (probe(), ladder());
             probe.web.entries = (0..60).map(|n| n * 30).collect();
             probe.web.kbps = 14_000;
-            assert!(cuts(&ladder, &probe, &top(5000)).is_ok());
+            assert!(cuts(&ladder, &probe, &top(5000), FormatLevel::SIXTH).is_ok());
             change(&mut probe, &mut ladder);
-            cuts(&ladder, &probe, &top(5000)).unwrap_err()
+            cuts(&ladder, &probe, &top(5000), FormatLevel::SIXTH).unwrap_err()
         };
         assert_eq!(with(|_, ladder| ladder.keep_top = KeepTop::Never), "");
         assert_eq!(with(|probe, _| probe.video.codec = "hevc".to_owned()), "");

@@ -128,7 +128,7 @@ impl Catalog {
             Ordering::Equal => true,
             Ordering::Greater => false,
         };
-        self.level().shares_decodes()
+        self.level.shares_decodes()
             && preset.can_share_decode()
             && is_plain_video
             && is_worth_the_delay

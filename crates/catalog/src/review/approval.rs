@@ -148,7 +148,11 @@ impl Catalog {
         let is_guest = matches!(reviewer, Reviewer::Guest(_));
         let most = APPROVALS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 };
         let others = self.approvals(video).len() + usize::from(known.is_none());
-        limits::at_most("the number of verdicts", count(others), count(most))?;
+        limits::at_most(
+            "the number of approvals on this video",
+            count(others),
+            count(most),
+        )?;
         let link = match context.by.map(|by| by.who) {
             Some(Principal::Guest { review_link, .. }) => self
                 .review_link(review_link)
@@ -209,9 +213,7 @@ impl Catalog {
             return Err(link_denies());
         }
         let timeline = self.timeline(TimelineId::Stringout(stringout_id(id)));
-        timeline.ok_or_else(|| Rejection::NotFound {
-            what: format!("string-out {id}"),
-        })
+        timeline.ok_or_else(|| Rejection::not_found(format!("string-out {id}")))
     }
 
     fn announce_stringout_approval(

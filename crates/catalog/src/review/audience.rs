@@ -127,10 +127,6 @@ impl Catalog {
 
     /// Records the private guests that earlier format levels know only by their visits.
     pub(crate) fn record_earlier_private_guests(&mut self) {
-        if !self.level.records_private_guests() {
-            return;
-        }
-
         let guests: Vec<_> = self
             .review_links()
             .filter(|link| link.has_stringouts())

@@ -194,7 +194,7 @@ impl Catalog {
         replies: &mut usize,
     ) -> Option<()> {
         let frames = carried_comment.frames?;
-        self.check_frames("the marker", to, frames).ok()?;
+        self.check_frames("the comment", to, frames).ok()?;
         let comments = count(self.comments_of_video(to).count() + 1);
         limits::at_most("", comments, count(COMMENTS_PER_VIDEO_MAX)).ok()?;
         self.check_room(context, to, &old.text).ok()?;

@@ -15,6 +15,7 @@ use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
 use crate::notify::mail::NoticeSubject;
 use crate::outcome::{self, Effect, Rejection};
+use crate::rejection::Reason;
 
 /// Maximum number of top-level comments per video.
 pub const COMMENTS_PER_VIDEO_MAX: usize = 2_000;
@@ -231,11 +232,11 @@ impl Catalog {
                 }) {
                 Ok(outcome::Reply::Already)
             } else {
-                Err(exists(format!("marker {}", known.id)))
+                Err(Rejection::exists(format!("comment {}", known.id)))
             };
         }
-        self.check_frames("the marker", comment.video, comment.frames)?;
-        limits::check_text("the marker's text", &comment.text, TEXT_MAX_CHARS)?;
+        self.check_frames("the comment", comment.video, comment.frames)?;
+        limits::check_text("the comment", &comment.text, TEXT_MAX_CHARS)?;
         check_author(&comment.author)?;
         self.check_number_of_comments(context, comment.video)?;
         self.check_room(context, comment.video, &comment.text)?;
@@ -273,7 +274,7 @@ impl Catalog {
         let mut comment = old.clone();
         let is_edited = frames.is_some() || text.is_some();
         if let Some(frames) = frames {
-            self.check_frames("the marker", comment.video, frames)?;
+            self.check_frames("the comment", comment.video, frames)?;
             comment.frames = frames;
         }
         if let Some(colour) = colour {
@@ -281,7 +282,7 @@ impl Catalog {
         }
         if let Some(text) = text.filter(|text| *text != comment.text) {
             check_previous(previous.as_deref(), &comment.text)?;
-            limits::check_text("the marker's text", &text, TEXT_MAX_CHARS)?;
+            limits::check_text("the comment", &text, TEXT_MAX_CHARS)?;
             self.check_room(context, comment.video, &text)?;
             comment.text = text;
             comment.edited_at = Some(context.at);
@@ -352,7 +353,7 @@ impl Catalog {
         video: VideoId,
     ) -> Result<(), Rejection> {
         limits::at_most(
-            "the video's number of markers",
+            "the video's number of comments",
             count(self.comments_of_video(video).count() + 1),
             room(context, count(COMMENTS_PER_VIDEO_MAX)),
         )
@@ -360,7 +361,7 @@ impl Catalog {
 
     pub(crate) fn check_number_of_replies(&self, comment: CommentId) -> Result<(), Rejection> {
         limits::at_most(
-            "the marker's number of comments",
+            "the comment's number of replies",
             count(self.replies_of_comment(comment).count() + 1),
             count(REPLIES_PER_COMMENT_MAX),
         )
@@ -385,7 +386,7 @@ impl Catalog {
             return if same {
                 Ok(outcome::Reply::Already)
             } else {
-                Err(exists(format!("comment {id}")))
+                Err(Rejection::exists(format!("comment {id}")))
             };
         }
         check_reply(&text)?;
@@ -475,7 +476,7 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         let there = self.index.comments.bytes.get(&video).copied().unwrap_or(0);
         limits::at_most(
-            "the video's markers and comments' number of bytes",
+            "the length of all comments on this video in bytes",
             there + count(text.len()),
             room(context, TEXTS_PER_VIDEO_MAX_BYTES),
         )
@@ -484,15 +485,13 @@ impl Catalog {
     pub(crate) fn comment_or_refuse(&self, id: CommentId) -> Result<Comment, Rejection> {
         self.comment(id)
             .cloned()
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("marker {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("comment {id}")))
     }
 
     pub(crate) fn reply_or_refuse(&self, id: ReplyId) -> Result<Reply, Rejection> {
-        self.reply(id).cloned().ok_or_else(|| Rejection::NotFound {
-            what: format!("comment {id}"),
-        })
+        self.reply(id)
+            .cloned()
+            .ok_or_else(|| Rejection::not_found(format!("comment {id}")))
     }
 
     // These functions insert records and keep the indexes up to date.
@@ -536,10 +535,7 @@ fn room(context: &Context, limit: u64) -> u64 {
 /// Rejects a reply that is empty or otherwise invalid.
 fn check_reply(text: &str) -> Result<(), Rejection> {
     if text.trim().is_empty() {
-        return Err(Rejection::WrongState {
-            what: "the comment".to_owned(),
-            state: "empty".to_owned(),
-        });
+        return Err(Reason::Empty("the comment".to_owned()).into());
     }
     limits::check_text("the comment", text, TEXT_MAX_CHARS)
 }
@@ -549,10 +545,7 @@ fn check_previous(previous: Option<&str>, current: &str) -> Result<(), Rejection
     if previous.is_none_or(|previous| previous == current) {
         return Ok(());
     }
-    Err(Rejection::WrongState {
-        what: "the text".to_owned(),
-        state: "changed by somebody else meanwhile".to_owned(),
-    })
+    Err(Reason::CommentChanged.into())
 }
 
 fn check_author(author: &str) -> Result<(), Rejection> {
@@ -560,8 +553,4 @@ fn check_author(author: &str) -> Result<(), Rejection> {
         return Ok(());
     }
     limits::check_line("the author's name", author, AUTHOR_MAX_CHARS)
-}
-
-fn exists(what: String) -> Rejection {
-    Rejection::Exists { what }
 }

@@ -80,10 +80,10 @@ impl Catalog {
         }
         let least = if shape == Shape::Pen { 1 } else { 2 };
         if points.len() < least {
-            return Err(Rejection::WrongState {
-                what: "the drawing".to_owned(),
-                state: "without enough points".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "the drawing",
+                "incomplete; it has too few points",
+            ));
         }
         let (strokes, before) = self
             .strokes(comment)
@@ -91,12 +91,12 @@ impl Catalog {
                 (strokes + 1, points + one.points.len())
             });
         limits::at_most(
-            "the marker's number of drawings",
+            "the comment's number of drawings",
             count(strokes),
             count(STROKES_PER_COMMENT_MAX),
         )?;
         limits::at_most(
-            "the number of points in the marker's drawings",
+            "the number of points in this comment's drawings",
             count(before + points.len()),
             count(POINTS_PER_COMMENT_MAX),
         )?;
@@ -152,9 +152,7 @@ impl Catalog {
         id: StrokeId,
     ) -> Result<Reply, Rejection> {
         if self.reviews.strokes.remove(&(comment, id)).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("drawing {id}"),
-            });
+            return Err(Rejection::not_found(format!("drawing {id}")));
         }
         context.wake(Effect::CommentChanged(comment));
         Ok(Reply::Done)

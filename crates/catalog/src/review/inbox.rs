@@ -139,8 +139,7 @@ impl Catalog {
                 text,
                 author,
                 is_by_guest: matches!(by, Some(AuthorId::Guest(_))),
-                // Earlier format levels store no read state, so an unread item would stay unread.
-                is_read: !self.level.stores_read_state() || state.has_read(at, post),
+                is_read: state.has_read(at, post),
             })
         })
     }
@@ -232,8 +231,8 @@ impl Catalog {
         };
         match &reader {
             Reader::User(user) if self.user(*user).is_none() => {
-                let what = format!("person {user}");
-                return Err(Rejection::NotFound { what });
+                let what = format!("user {user}");
+                return Err(Rejection::not_found(what));
             }
             Reader::User(_) => {}
             Reader::Named(name) => {

@@ -154,7 +154,7 @@ impl Catalog {
         let OrderSubclips { video, subclips } = command;
         self.video_or_refuse(video)?;
         limits::at_most(
-            "the list's number of subclips",
+            "the number of subclips in one request",
             count(subclips.len()),
             count(limits::SUBCLIPS_PER_VIDEO_MAX),
         )?;
@@ -163,9 +163,9 @@ impl Catalog {
                 .subclip(*id)
                 .is_none_or(|subclip| subclip.video != video)
             {
-                return Err(Rejection::NotFound {
-                    what: format!("clip {id} in video {video}"),
-                });
+                return Err(Rejection::not_found(format!(
+                    "subclip {id} in video {video}"
+                )));
             }
         }
         let mut reply = Reply::Already;

@@ -18,6 +18,7 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::Map;
+use crate::rejection::Reason;
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
 /// Maximum number of requested reviewers per video.
@@ -74,9 +75,7 @@ impl Catalog {
         match &command.reviewer {
             Reviewer::User(user) if command.is_requested => {
                 if !self.can_approve(*user, project) {
-                    return Err(Rejection::NotFound {
-                        what: format!("person {user} among the reviewers of the project"),
-                    });
+                    return Err(Reason::NotAReviewer.into());
                 }
             }
             Reviewer::User(_) | Reviewer::Guest(_) => {}
@@ -88,7 +87,7 @@ impl Catalog {
         }
         let others = of_video(&self.reviews.requests, command.video).count();
         limits::at_most(
-            "the number of people who are asked for a verdict",
+            "the number of reviewers asked to approve this video",
             count(others + 1),
             count(REQUESTED_REVIEWERS_MAX),
         )?;

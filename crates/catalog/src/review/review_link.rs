@@ -23,6 +23,7 @@ use crate::limits::{self, count};
 use crate::notify::event::{Event, EventDetail};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::{Map, Set};
+use crate::rejection::Reason;
 
 /// Maximum number of review links, including expired and disabled ones.
 const REVIEW_LINKS_MAX: usize = 50_000;
@@ -331,7 +332,7 @@ impl Catalog {
 
     /// Whether guests get only the frames of a link's subclips. Earlier format levels don't record
     /// whether a user has chosen otherwise.
-    pub const fn restricts_subclips(&self, review_link: &ReviewLink) -> bool {
+    pub fn restricts_subclips(&self, review_link: &ReviewLink) -> bool {
         review_link.options.restricts_subclips || !self.level.restricts_subclips()
     }
 
@@ -417,7 +418,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         limits::at_most(
-            "the number of links",
+            "the number of review links",
             count(self.reviews.review_links.review_links.len() + 1),
             count(REVIEW_LINKS_MAX),
         )?;
@@ -443,7 +444,7 @@ impl Catalog {
             created_at: context.at,
             created_by,
             created_with,
-            approves_stringouts: self.level().approves_stringouts(),
+            approves_stringouts: self.level.approves_stringouts(),
             options: command.options,
         };
         self.check_review_link(context, &review_link, true)?;
@@ -504,19 +505,23 @@ impl Catalog {
         review_link: &ReviewLink,
         has_new_items: bool,
     ) -> Result<(), Rejection> {
-        limits::check_line("the link's title", &review_link.title, TITLE_MAX_CHARS)?;
+        limits::check_line(
+            "the title of the review link",
+            &review_link.title,
+            TITLE_MAX_CHARS,
+        )?;
         limits::check_text(
-            "the link's welcome",
+            "the welcome message",
             &review_link.welcome,
             WELCOME_MAX_CHARS,
         )?;
         let is_past = review_link.ends_at.is_some_and(|end| end <= context.at);
         if is_past && review_link.ended_at.is_none() {
-            return Err(refused("the link's end", "in the past"));
+            return Err(Reason::ExpiryInPast.into());
         }
         if let Some(LinkPasswordHash(hash)) = &review_link.password {
             limits::at_most(
-                "the passphrase's number of bytes",
+                "the length of the password hash in bytes",
                 count(hash.len()),
                 count(PASSWORD_MAX_BYTES),
             )?;
@@ -526,18 +531,18 @@ impl Catalog {
         }
         let stringouts = &review_link.options.stringouts;
         if review_link.items.is_empty() && stringouts.is_empty() {
-            return Err(refused("the link", "without a video"));
+            return Err(Reason::EmptyReviewLink.into());
         }
         limits::at_most(
-            "the link's number of items",
+            "the review link's number of items",
             count(review_link.items.len() + stringouts.len()),
             count(ITEMS_MAX),
         )?;
         for id in stringouts {
             if self.stringout(*id).map(|it| it.project) != Some(review_link.project) {
-                return Err(Rejection::NotFound {
-                    what: format!("string-out {id} in the link's project"),
-                });
+                return Err(Rejection::not_found(format!(
+                    "string-out {id} in the link's project"
+                )));
             }
         }
         for item in &review_link.items {
@@ -546,12 +551,12 @@ impl Catalog {
                     ReviewLinkItem::Video(id) | ReviewLinkItem::NewestOf(id) => {
                         format!("video {id}")
                     }
-                    ReviewLinkItem::Subclip(id) => format!("clip {id}"),
+                    ReviewLinkItem::Subclip(id) => format!("subclip {id}"),
                     ReviewLinkItem::Bin(id) => format!("bin {id}"),
                 };
-                return Err(Rejection::NotFound {
-                    what: format!("{what} in the project of the link"),
-                });
+                return Err(Rejection::not_found(format!(
+                    "{what} in the review link's project"
+                )));
             }
         }
         Ok(())
@@ -570,9 +575,7 @@ impl Catalog {
     pub(super) fn review_link_or_refuse(&self, id: ReviewLinkId) -> Result<ReviewLink, Rejection> {
         self.review_link(id)
             .cloned()
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("link {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("review link {id}")))
     }
 
     fn forget_review_link(&mut self, id: ReviewLinkId) {
@@ -746,9 +749,9 @@ impl Catalog {
         if !self.shares_video(&review_link, video)
             && self.shared_timeline(&review_link, video).is_none()
         {
-            return Err(Rejection::NotFound {
-                what: format!("video {video} behind this link"),
-            });
+            return Err(Rejection::not_found(format!(
+                "video {video} in this review link"
+            )));
         }
         let leading = Leading {
             review_link: review_link.id,
@@ -794,12 +797,7 @@ impl Catalog {
 }
 
 pub(super) fn link_denies() -> Rejection {
-    Rejection::Denied("this link does not allow it, or has ended".to_owned())
-}
-
-fn refused(what: &str, state: &str) -> Rejection {
-    Rejection::WrongState {
-        what: what.to_owned(),
-        state: state.to_owned(),
-    }
+    Rejection::Denied(
+        "this review link doesn't allow this action, or is no longer active".to_owned(),
+    )
 }

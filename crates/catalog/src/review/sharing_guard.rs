@@ -28,6 +28,7 @@ use crate::editing::proxy::Proxy;
 use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::editing::subclip::Subclip;
+use crate::legacy::rules::LevelRules;
 use crate::library::video::Video;
 use crate::outcome::Rejection;
 use crate::rejection::Reason;
@@ -362,7 +363,7 @@ impl Catalog {
     }
 
     fn outputs_of_link(&self, link: &ReviewLink, level: FormatLevel) -> Vec<Outputs> {
-        if !level.guards_transcripts_and_renders() {
+        if !LevelRules(level).guards_transcripts_and_renders() {
             return Vec::new();
         }
 

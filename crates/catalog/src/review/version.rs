@@ -17,6 +17,7 @@ use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::Map;
+use crate::rejection::Reason;
 
 /// Maximum number of versions per stack.
 pub(crate) const VERSIONS_MAX: usize = 200;
@@ -177,10 +178,7 @@ impl Catalog {
         self.check_not_document_of(self.video(video).map(|new| new.project), onto)?;
         let project = self.video_or_refuse(onto)?.project;
         if self.video_or_refuse(video)?.project != project {
-            return Err(Rejection::WrongState {
-                what: format!("video {video}"),
-                state: "in another project".to_owned(),
-            });
+            return Err(Reason::VersionInOtherProject.into());
         }
         let stacks = &self.reviews.stacks;
         let mut target = stacks.of(onto).cloned().unwrap_or_else(|| Stack {
@@ -304,8 +302,7 @@ impl Catalog {
             // An earlier format level may have left a version in another project's trash.
             let counts = |id| {
                 self.video(id).is_some()
-                    || (self.level().keeps_files_with_video()
-                        && project_of(id) == project_of(*video))
+                    || (self.level.keeps_files_with_video() && project_of(id) == project_of(*video))
             };
             let stays = |id: &VideoId| counts(*id) && !moved.contains(id);
             if stack.videos.iter().any(stays) {

@@ -162,9 +162,10 @@ impl Catalog {
         check_folder(&folder)?;
         let there = self.sequence_in_place(storage, &folder, &sequence.pattern);
         if folder != sequence.folder && there.is_some() {
-            return Err(Rejection::Exists {
-                what: format!("a sequence {:?} in that folder", video.filename),
-            });
+            return Err(Rejection::exists(format!(
+                "a sequence {:?} in that folder",
+                video.filename
+            )));
         }
         // Retry the work that failed or was put off while the frames were away.
         sequence.is_outdated |=

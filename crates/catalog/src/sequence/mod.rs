@@ -353,8 +353,5 @@ impl Catalog {
 }
 
 fn refusal(filename: &str, state: &str) -> Rejection {
-    Rejection::WrongState {
-        what: format!("the video {filename:?}"),
-        state: state.to_owned(),
-    }
+    Rejection::wrong_state(format!("the video {filename:?}"), state)
 }

@@ -63,10 +63,7 @@ impl Catalog {
                 sequence.expected_frames.clone_from(&open.expected_frames);
             }
             if sequence.expected.is_some_and(|it| it.first > it.last) {
-                return Err(Rejection::WrongState {
-                    what: "the frame range".to_owned(),
-                    state: "reversed".to_owned(),
-                });
+                return Err(Rejection::wrong_state("the frame range", "reversed"));
             }
             check_length(sequence.numbers())?;
             sequence.is_outdated |= sequence.probed.is_some();
@@ -98,9 +95,7 @@ impl Catalog {
         open: &OpenSequence,
     ) -> Result<(Video, Sequence), Rejection> {
         if self.original(open.video).is_some() {
-            return Err(Rejection::Exists {
-                what: format!("video {}", open.video),
-            });
+            return Err(Rejection::exists(format!("video {}", open.video)));
         }
         let (project, filename) = (context.project(), open.pattern.to_string());
         if project != ProjectId::LIBRARY {

@@ -104,9 +104,10 @@ fn check_layer(video: &Video, sequence: &Sequence, settings: &Settings) -> Resul
         (Some(layer), Some(header))
             if settings.layer != sequence.settings.layer && !header.layers.contains(layer) =>
         {
-            Err(Rejection::NotFound {
-                what: format!("layer {layer:?} in {:?}", video.filename),
-            })
+            Err(Rejection::not_found(format!(
+                "layer {layer:?} in {:?}",
+                video.filename
+            )))
         }
         _ => Ok(()),
     }
@@ -247,18 +248,16 @@ impl Catalog {
 
     fn check_settings(&self, settings: &Settings) -> Result<(), Rejection> {
         if settings.frame_rate.is_some_and(|rate| !is_supported(rate)) {
-            return Err(Rejection::WrongState {
-                what: "the frame rate".to_owned(),
-                state: format!("not between 1 and {FRAME_RATE_MAX} frames per second"),
-            });
+            return Err(Rejection::wrong_state(
+                "the frame rate",
+                format!("not between 1 and {FRAME_RATE_MAX} frames per second"),
+            ));
         }
         if let Some(layer) = &settings.layer {
             limits::check_line("the layer", layer, LAYER_CHARS)?;
         }
         match settings.view.and_then(lut_of) {
-            Some(lut) if self.lut(lut).is_none() => Err(Rejection::NotFound {
-                what: format!("LUT {lut}"),
-            }),
+            Some(lut) if self.lut(lut).is_none() => Err(Rejection::not_found(format!("LUT {lut}"))),
             _ => Ok(()),
         }
     }

@@ -103,7 +103,7 @@ impl Catalog {
     /// Whether the limits on the contents of subtitle files apply to `file`. A file that was
     /// attached before they existed must stay readable.
     pub fn has_subtitle_limits(&self, file: VideoId) -> bool {
-        self.level().limits_subtitle_files()
+        self.level.limits_subtitle_files()
             && self
                 .attachments_of_file(file)
                 .all(|attachment| attachment.has_limits)

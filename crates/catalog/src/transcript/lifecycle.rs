@@ -24,7 +24,7 @@ impl Video {
 impl Catalog {
     /// Whether a new file with this name is stored without being probed, even if it is on no card.
     pub(crate) fn stores_only(&self, filename: &str) -> bool {
-        self.level().has_transcripts() && name::is_stored_only(filename)
+        self.level.has_transcripts() && name::is_stored_only(filename)
     }
 
     /// Whether a sidecar file stays in the library when it leaves its last card.
@@ -54,7 +54,7 @@ impl Catalog {
     pub(crate) fn check_new_name(&self, file: &Video, new: &str) -> Result<(), Reason> {
         let loses_kind = (file.is_subtitle_file() && !name::is_subtitle_file(new))
             || (file.is_speech_model() && !name::is_speech_model(new));
-        if loses_kind && self.level().has_transcripts() {
+        if loses_kind && self.level.has_transcripts() {
             return Err(Reason::FileKindRenamed);
         }
         Ok(())
@@ -71,7 +71,7 @@ impl Catalog {
     pub(crate) fn has_standalone_subtitles(&self, project: ProjectId) -> bool {
         let ids = self.index.videos.subtitles.files.iter();
         let mut files = ids.filter_map(|id| self.video(*id));
-        self.level().has_transcripts()
+        self.level.has_transcripts()
             && files.any(|file| file.project == project && file.is_standalone())
     }
 

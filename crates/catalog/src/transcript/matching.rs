@@ -127,7 +127,7 @@ impl<'a> Matcher<'a> {
 
     /// A guest's video neither takes a member's file, nor keeps it from a member's video.
     fn nearest(&mut self, file: &Video, scopes: &[Scope<'a>]) -> Result<Match, Unattached> {
-        if !self.catalog.level().confirms_guest_videos() || self.catalog.is_from_guest(file.id) {
+        if !self.catalog.level.confirms_guest_videos() || self.catalog.is_from_guest(file.id) {
             return self.nearest_of(Uploaders::All, file, scopes);
         }
 
@@ -213,7 +213,7 @@ fn scopes<'a>(catalog: &Catalog, file: &'a Video) -> Vec<Vec<Scope<'a>>> {
         });
     }
     // Every card of a camera has the same source folder, so a card's subtitle files don't use it.
-    if catalog.level().pairs_sidecars() && (file.is_media() || file.is_standalone()) {
+    if catalog.level.pairs_sidecars() && (file.is_media() || file.is_standalone()) {
         for folder in file.source_folders.as_slice() {
             all.push(vec![Scope::SourceFolder(folder), Scope::Project]);
         }
@@ -233,7 +233,7 @@ fn is_from_sibling_folder(catalog: &Catalog, file: &Video, video: &Video) -> boo
         .source_folders
         .first()
         .zip(video.source_folders.first());
-    catalog.level().pairs_sidecars()
+    catalog.level.pairs_sidecars()
         && folders.is_some_and(|(own, other)| Place::new(own).contradicts(&Place::new(other)))
 }
 
@@ -305,9 +305,6 @@ impl Catalog {
         let ids = self.index.videos.unattached.files.iter();
         ids.filter_map(move |id| {
             let file: &Video = self.video(*id)?.as_ref();
-            if !self.level().has_transcripts() {
-                return None;
-            }
             let why = match self.attachments_of_file(*id).next() {
                 Some(_) => Unattached::Removed,
                 None => match matcher
@@ -390,9 +387,9 @@ impl Catalog {
                 && (&old.slots, &old.in_place) == (&new.slots, &new.in_place)
                 && old.is_stored_only == new.is_stored_only
                 && old.detect == new.detect
-                && (old.source_folders == new.source_folders || !self.level().pairs_sidecars())
+                && (old.source_folders == new.source_folders || !self.level.pairs_sidecars())
         });
-        if is_same || !self.level().has_transcripts() {
+        if is_same || !self.level.has_transcripts() {
             return;
         }
         for file in old.into_iter().chain(new) {
@@ -423,7 +420,7 @@ impl Catalog {
                     .all(|own| video.slots.iter().all(|slot| slot.card != own.card))
         };
 
-        self.level().keeps_subtitles_on_cards()
+        self.level.keeps_subtitles_on_cards()
             && self.video(subtitles).is_some_and(|file| is_elsewhere(file))
             && self
                 .attachments_in_library(subtitles)
@@ -443,7 +440,7 @@ impl Catalog {
     /// Queues the subtitle files of a card that has just become complete.
     pub(crate) fn queue_subtitles_of_card(&self, context: &mut Context, id: CardId) {
         let has_count = self.card(id).is_some_and(|card| card.files.is_some());
-        if self.level().has_transcripts() && has_count && self.has_all_files(id) {
+        if self.level.has_transcripts() && has_count && self.has_all_files(id) {
             let files = self.files_of_card(id).map(|(_, file)| file);
             let files = files.filter(|file| file.is_subtitle_file());
             context.subtitle_files.extend(files.map(|file| file.id));
@@ -452,10 +449,8 @@ impl Catalog {
 
     /// Queues the subtitle files that earlier format levels only stored.
     pub(crate) fn queue_all_subtitles(&self, context: &mut Context) {
-        if self.level().has_transcripts() {
-            let files = &self.index.videos.subtitles.files;
-            context.subtitle_files.extend(files);
-        }
+        let files = &self.index.videos.subtitles.files;
+        context.subtitle_files.extend(files);
     }
 
     /// Matches the queued files. This runs after each command.

@@ -24,7 +24,7 @@ impl Catalog {
         context: &mut Context,
         moved: &BTreeSet<VideoId>,
     ) {
-        if !self.level().keeps_files_with_video() {
+        if !self.level.keeps_files_with_video() {
             return;
         }
 

@@ -7,6 +7,7 @@ use super::card::{AddFile, CardCommand};
 use crate::access::caller::Caller;
 use crate::access::users::{Permission, Permissions};
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::{Catalog, Command, limits};
 
 /// The refusal for [`Catalog::must_name_project`], as a clause.
@@ -31,12 +32,16 @@ impl Catalog {
         let command = Command::OpenUpload(open.clone());
         self.authorize(caller.by(), &command, self.level())?;
         limits::check_filename(&open.filename, &self.settings)?;
-        limits::at_most(
-            "the file's size in bytes",
-            open.size_bytes,
-            self.settings.upload_max_bytes,
-        )?;
+        self.check_upload_size(open.size_bytes)?;
         self.check_project_quota(caller.project(), open.size_bytes)
+    }
+
+    pub(super) fn check_upload_size(&self, given: u64) -> Result<(), Reason> {
+        let limit = self.settings.upload_max_bytes;
+        if given > limit {
+            return Err(Reason::FileTooLarge { given, limit });
+        }
+        Ok(())
     }
 
     /// Checks the permission to add a file to a card, and to replace the file at its path.

@@ -159,30 +159,6 @@ impl Catalog {
         self.index.videos.by_slot.get(slot).copied()
     }
 
-    /// Returns the sidecar files that `command` would leave without a card, and whether removing
-    /// them would also remove the card.
-    pub(crate) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
-        match command {
-            CardCommand::File(file) => {
-                let before = self.file_at(&Slot::of(&file.location));
-                let before = before
-                    .filter(|id| Some(*id) != file.video)
-                    .and_then(|id| self.video(id));
-                let before = before.filter(|video| video.is_sidecar() && video.slots.len() == 1);
-                (before.map(|video| video.id).into_iter().collect(), false)
-            }
-            CardCommand::Rename(..) | CardCommand::Manifest(_) => (BTreeSet::new(), false),
-            CardCommand::Delete { card } => {
-                let files = self.files_of_card(*card).map(|(_, file)| file);
-                let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
-                    file.is_sidecar() && file.slots.iter().all(|slot| slot.card == *card)
-                });
-                let is_gone = !own.is_empty() && others.is_empty();
-                (own.iter().map(|file| file.id).collect(), is_gone)
-            }
-        }
-    }
-
     pub(crate) fn change_cards(
         &mut self,
         context: &mut Context,
@@ -208,7 +184,7 @@ impl Catalog {
             files: declared,
             expected,
         } = location;
-        limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
+        limits::check_line("the card name", &name, CARD_NAME_MAX_CHARS)?;
         check_path(&path)?;
         let slot = Slot { card, path };
         let video = id.map(|id| self.video_or_refuse(id)).transpose()?;
@@ -225,12 +201,12 @@ impl Catalog {
             return Ok(if has_changed { Reply::Done } else { counted });
         }
         // Without a video, a hash only reports a change.
-        if id.is_none() && expected.is_some() && self.level().forgets_filled_files() {
+        if id.is_none() && expected.is_some() && self.level.forgets_filled_files() {
             return Ok(Reply::Already);
         }
         if let Some(video) = &video {
             limits::at_most(
-                "the file's number of places on cards",
+                "the number of times that this file appears on cards",
                 count(video.slots.len() + 1),
                 count(SLOTS_PER_VIDEO_MAX),
             )?;
@@ -250,7 +226,7 @@ impl Catalog {
             (**known).clone()
         } else {
             limits::at_most(
-                "the library's number of cards",
+                "the number of cards in all projects",
                 count(self.cards.len() + 1),
                 count(CARDS_MAX),
             )?;
@@ -303,7 +279,7 @@ impl Catalog {
         id: CardId,
         name: String,
     ) -> Result<Reply, Rejection> {
-        limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
+        limits::check_line("the card name", &name, CARD_NAME_MAX_CHARS)?;
         let card = self.cards.get_mut(&id);
         let Some(card) = card.filter(|card| card.name != name) else {
             return Ok(Reply::Already);
@@ -337,7 +313,7 @@ impl Catalog {
     pub(super) fn expect_content(&mut self, slot: &Slot, expected: Option<BlobHash>) -> bool {
         let is_filled = expected.is_some_and(|hash| hash != BlobHash::of(b""));
         if is_filled
-            && self.level().forgets_filled_files()
+            && self.level.forgets_filled_files()
             && let Some(card) = self.cards.get_mut(&slot.card)
             && card.empty.contains(&slot.path)
         {
@@ -373,7 +349,7 @@ impl Catalog {
             // A folder named `Sub` can hold proxies outside a camera's own folders too.
             return self.clips_of(slot).next().is_none();
         }
-        if !self.level().imports_audio_and_raw() {
+        if !self.level.imports_audio_and_raw() {
             return false;
         }
         if rules.is_audio(&slot.path) {
@@ -455,9 +431,7 @@ impl Catalog {
 
     fn delete_card(&mut self, context: &mut Context, id: CardId) -> Result<Reply, Rejection> {
         if self.card(id).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("card {id}"),
-            });
+            return Err(Rejection::not_found(format!("card {id}")));
         }
         let slots: Vec<(Slot, VideoId)> = self
             .files_of_card(id)
@@ -499,10 +473,8 @@ impl Catalog {
 }
 
 pub(super) fn check_path(path: &str) -> Result<(), Rejection> {
-    card::check_path(path).map_err(|_| Rejection::WrongState {
-        what: "the path".to_owned(),
-        state: "none of a file on a card".to_owned(),
-    })
+    card::check_path(path)
+        .map_err(|_| Rejection::wrong_state("the path", "not a valid path to a file on a card"))
 }
 
 #[cfg(test)]

@@ -283,9 +283,8 @@ impl Catalog {
     }
 
     fn link_or_refuse(&self, id: UploadLinkId) -> Result<&UploadLink, Rejection> {
-        self.upload_link(id).ok_or_else(|| Rejection::NotFound {
-            what: format!("upload link {id}"),
-        })
+        self.upload_link(id)
+            .ok_or_else(|| Rejection::not_found(format!("upload link {id}")))
     }
 }
 

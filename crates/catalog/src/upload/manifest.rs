@@ -146,7 +146,7 @@ impl Catalog {
     /// then, even if a video beside it has that name too.
     pub(super) fn is_audio_of_listed_shot(&self, slot: &Slot) -> bool {
         let manifest = self.manifests.get(&slot.card);
-        let Some(manifest) = manifest.filter(|_| self.level().lists_shots_on_cards()) else {
+        let Some(manifest) = manifest.filter(|_| self.level.lists_shots_on_cards()) else {
             return false;
         };
         let start = slot.path.rfind('/').map_or(0, |slash| slash + 1);
@@ -225,7 +225,7 @@ impl Catalog {
             count(ENTRIES_MAX),
         )?;
         limits::at_most(
-            "the library's number of cards",
+            "the number of cards in all projects",
             count(self.manifests.len()),
             count(2 * CARDS_MAX),
         )

@@ -103,26 +103,18 @@ impl Catalog {
             });
         }
         if self.video_of_upload(upload).is_some() {
-            return Err(Rejection::Exists {
-                what: format!("upload {upload}"),
-            });
+            return Err(Rejection::exists(format!("upload {upload}")));
         }
         // The video id must be unused. That includes videos in the trash, because they can be
         // restored.
         if self.original(video).is_some() {
-            return Err(Rejection::Exists {
-                what: format!("video {video}"),
-            });
+            return Err(Rejection::exists(format!("video {video}")));
         }
         limits::check_filename(&command.filename, &self.settings)?;
         duplicate::check_intake(command.intake.as_deref())?;
+        self.check_upload_size(size_bytes)?;
         limits::at_most(
-            "the file's size in bytes",
-            size_bytes,
-            self.settings.upload_max_bytes,
-        )?;
-        limits::at_most(
-            "the number of open uploads",
+            "the number of unfinished uploads",
             count(self.uploads.len() + 1),
             count(limits::UPLOADS_MAX),
         )?;
@@ -199,10 +191,10 @@ impl Catalog {
             if known == blob {
                 return Ok(Reply::Already);
             }
-            return Err(Rejection::WrongState {
-                what: format!("upload {upload}"),
-                state: "complete with other content".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("upload {upload}"),
+                "already finished with different content",
+            ));
         }
         let id = video.id;
         let can_edit = self.can_keep_upload(id);
@@ -270,10 +262,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let video = self.video_of_upload_or_refuse(upload)?;
         if video.blob.is_some() {
-            return Err(Rejection::WrongState {
-                what: format!("upload {upload}"),
-                state: "complete".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("upload {upload}"),
+                "already finished",
+            ));
         }
         self.remove_upload(context, upload);
         self.remove_unfinished(context, video.id);
@@ -283,8 +275,6 @@ impl Catalog {
     pub(super) fn video_of_upload_or_refuse(&self, upload: UploadId) -> Result<Video, Rejection> {
         self.video_of_upload(upload)
             .map(|video| (**video).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("upload {upload}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("upload {upload}")))
     }
 }

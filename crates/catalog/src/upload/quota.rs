@@ -8,6 +8,7 @@ use super::OpenUpload;
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Opens an upload that is charged to an account.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -38,19 +39,17 @@ impl Catalog {
             return self.open_upload(context, open, key);
         }
         if key.is_some_and(|key| self.upload_by_key(&key).is_some()) {
-            return Err(Rejection::Exists {
-                what: "an upload of this very file".to_owned(),
-            });
+            return Err(Reason::AlreadyUploading.into());
         }
-        let account = self.account(&token).ok_or_else(|| Rejection::NotFound {
-            what: "API token".to_owned(),
-        })?;
+        let account = self
+            .account(&token)
+            .ok_or_else(|| Rejection::not_found("such API token; it may have been revoked"))?;
         let hash = account.hash;
         let (video, size_bytes) = (open.video, open.size_bytes);
         let used_bytes = account.used_bytes.saturating_add(size_bytes);
         if let Some(quota_bytes) = account.quota_bytes {
             let owner = format!("API token {:?}", account.name);
-            Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
+            check_quota(owner, used_bytes, quota_bytes)?;
         }
         let reply = self.open_upload(context, open, key)?;
         self.count_link_upload(&hash);
@@ -95,7 +94,7 @@ impl Catalog {
             && let Some(quota_bytes) = project.quota_bytes
         {
             let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
-            Rejection::check_quota(&format!("project {:?}", project.name), bytes, quota_bytes)?;
+            check_quota(format!("project {:?}", project.name), bytes, quota_bytes)?;
         }
         Ok(())
     }
@@ -118,4 +117,16 @@ impl Catalog {
     pub fn charges(&self) -> impl Iterator<Item = &Charge> {
         self.charges.values()
     }
+}
+
+/// Refuses if `given` bytes exceed the quota of `owner`, such as a project.
+fn check_quota(owner: String, given: u64, limit: u64) -> Result<(), Reason> {
+    if given > limit {
+        return Err(Reason::OverQuota {
+            owner,
+            given,
+            limit,
+        });
+    }
+    Ok(())
 }

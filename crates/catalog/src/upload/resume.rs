@@ -13,6 +13,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 use crate::render::job::{Job, Kind};
 
 /// Changes to uploads and originals. Append only.
@@ -114,10 +115,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut video = self.video_of_upload_or_refuse(upload)?;
         if video.blob.is_none() {
-            return Err(Rejection::WrongState {
-                what: format!("upload {upload}"),
-                state: "unfinished".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("upload {upload}"),
+                "not finished yet",
+            ));
         }
         if video.has_terminated(upload) {
             return Ok(Reply::Already);
@@ -152,9 +153,7 @@ impl Catalog {
         if let Some(known) = self.upload_by_key(&key)
             && known.id != open.upload
         {
-            return Err(Rejection::Exists {
-                what: "an upload of this very file".to_owned(),
-            });
+            return Err(Reason::AlreadyUploading.into());
         }
         self.open_upload(context, open, Some(key))
     }
@@ -175,10 +174,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if open.node != from {
-            return Err(Rejection::WrongState {
-                what: format!("upload {upload}"),
-                state: format!("at node {} by now", open.node),
-            });
+            return Err(Rejection::wrong_state(
+                format!("upload {upload}"),
+                format!("now on node {}", open.node),
+            ));
         }
         open.node = to;
         open.mirror = None;
@@ -211,10 +210,10 @@ impl Catalog {
         } = command;
         let mut open = self.upload_or_refuse(upload)?;
         if open.node != node || mirror.is_some_and(|mirror| mirror.node == node) {
-            return Err(Rejection::WrongState {
-                what: format!("upload {upload}"),
-                state: format!("at node {}", open.node),
-            });
+            return Err(Rejection::wrong_state(
+                format!("upload {upload}"),
+                format!("being handled by node {}", open.node),
+            ));
         }
         if open.mirror == mirror {
             return Ok(Reply::Already);
@@ -239,9 +238,7 @@ impl Catalog {
         limits::check_filename(&filename, &self.settings)?;
         check_intake(intake.as_deref())?;
         let project = context.project();
-        let not_stored = || Rejection::NotFound {
-            what: "original with these bytes".to_owned(),
-        };
+        let not_stored = || Rejection::not_found("original with this content; upload the file");
 
         if let Some(intake) = intake.as_deref()
             && self.video(id).is_none()
@@ -285,9 +282,7 @@ impl Catalog {
             _ => return Err(not_stored()),
         };
         if self.original(id).is_some() {
-            return Err(Rejection::Exists {
-                what: format!("video {id}"),
-            });
+            return Err(Rejection::exists(format!("video {id}")));
         }
         self.check_project_quota(project, size_bytes)?;
 
@@ -314,8 +309,6 @@ impl Catalog {
     fn upload_or_refuse(&self, upload: UploadId) -> Result<Upload, Rejection> {
         let open = self.uploads.get(&upload);
         open.map(|open| (**open).clone())
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("upload {upload}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("upload {upload}")))
     }
 }

@@ -40,9 +40,9 @@ impl Catalog {
         self.usage_samples.values()
     }
 
-    /// Whether the day of `now` has no sample yet, and the format level can store one.
+    /// Whether the day of `now` has no sample yet.
     pub fn needs_usage_sample(&self, now: Timestamp) -> bool {
-        self.level.manages_storage() && !self.usage_samples.contains_key(&day(now.max(self.at)))
+        !self.usage_samples.contains_key(&day(now.max(self.at)))
     }
 
     /// A sample of the current state, for the total of [`Self::usage`].

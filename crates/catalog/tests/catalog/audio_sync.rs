@@ -417,36 +417,6 @@ fn a_shared_recording_is_protected_by_both_projects_and_moves_with_its_last_vide
     assert_eq!(library.used(4), Some(video));
 }
 
-#[test]
-fn the_proposer_protects_a_recording_that_an_older_format_level_left_behind() {
-    let mut library = with_two_recordings();
-    library.settle(1, 2, Some(0), Choice::Use).unwrap();
-    let video = video_id(2);
-    for command in [
-        create(0, true),
-        create(1, false),
-        commands::create_project(project(1), "Coast"),
-        member(1, 1, AccessLevel::Manager),
-        commands::move_video(video, project(1)),
-    ] {
-        library.apply(Command::Users(command)).unwrap();
-    }
-
-    let used = Reason::UsedInOtherProject("a.mov".to_owned());
-    for command in [
-        Command::Trash(TrashCommand::Put { video }),
-        Command::DeleteVideo { video },
-    ] {
-        let refusal = |user| {
-            let caller = catalog::access::caller::Caller::Client(actor(user, 1));
-            let proposals = library.world.catalog.proposals(caller, command.clone());
-            proposals.err()
-        };
-        assert_eq!(refusal(1), Some(used.clone().into()));
-        assert_eq!(refusal(0), None);
-    }
-}
-
 /// A library with video 1 and recordings 2 and 3.
 fn with_two_recordings() -> Library {
     let mut library = Library::new();

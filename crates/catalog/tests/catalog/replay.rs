@@ -2,14 +2,15 @@
 
 use catalog::invariant;
 use catalog::library::trash::TrashCommand;
+use catalog::rejection::{Kind, Reason};
 use catalog::snapshot::Record;
-use catalog::{Catalog, Command, Stamp};
+use catalog::{Catalog, Command, Request, Stamp};
 use proptest::prelude::*;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::time::Span;
 use testkit::commands;
-use testkit::world::{World, at_ms, bytes_of, some_command};
+use testkit::world::{World, add, at_ms, bytes_of, complete, node, some_command, video_id};
 
 type Step = (u8, u16, u8, i16);
 
@@ -242,4 +243,61 @@ fn random_logs_reach_every_stage() {
         "virtual",
     ];
     assert_eq!(seen.into_iter().collect::<Vec<_>>(), all);
+}
+
+#[test]
+fn level_6_stores_the_released_words_of_a_failure_and_level_7_rewords_them() {
+    let mut world = World::at_level(FormatLevel::SIXTH);
+    let must = |world: &mut World, command| world.apply(at_ms(1), command).reply.expect("accepted");
+    must(&mut world, commands::announce(node(1)));
+    add(&mut world, 1, "a.mov", 0);
+    complete(&mut world, 1);
+    let job = world.catalog.jobs().next().expect("a probe").id;
+    let messages = |catalog: &Catalog| {
+        let failures = [
+            catalog.job(job).unwrap().failure.as_ref(),
+            catalog.video(video_id(1)).unwrap().failure.as_deref(),
+        ];
+        failures.map(|failure| failure.unwrap().message.clone())
+    };
+
+    must(&mut world, Command::CancelJob { job });
+    assert_eq!(
+        messages(&world.catalog),
+        ["The work was cancelled; retry it to go on."; 2]
+    );
+
+    must(&mut world, commands::raise_level(FormatLevel::SIXTH.next()));
+    assert_eq!(
+        messages(&world.catalog),
+        ["The job was cancelled. Retry it to continue."; 2]
+    );
+    world.assert_invariants();
+}
+
+#[test]
+fn a_reply_at_level_6_has_the_sentence_of_a_newer_reason() {
+    let refusal = |level| {
+        let request = Request {
+            id: None,
+            once: None,
+            by: None,
+            command: commands::open(1, "", 1, node(1).id),
+        };
+        let outcome = Catalog::at_level(level).apply_once(Stamp::new(1, at_ms(0)), request);
+        outcome.reply.unwrap_err()
+    };
+
+    assert_eq!(
+        refusal(FormatLevel::NEWEST),
+        Reason::Empty("the file name".to_owned()).into()
+    );
+
+    let older = refusal(FormatLevel::SIXTH);
+    assert!(codec::encode_at(FormatLevel::SIXTH, &older).is_ok());
+    assert_eq!(older.kind(), Kind::WrongState);
+    assert_eq!(
+        older.to_string(),
+        "the request is refused: the file name can't be empty"
+    );
 }

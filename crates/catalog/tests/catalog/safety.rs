@@ -49,7 +49,8 @@ fn studio() -> Studio {
 }
 
 fn at_both_levels() -> [Studio; 2] {
-    [FormatLevel::SECOND, FormatLevel::THIRD].map(|level| Studio::new(level, Proposer::Current, 0))
+    [FormatLevel::THIRD, FormatLevel::PREVIOUS]
+        .map(|level| Studio::new(level, Proposer::Current, 0))
 }
 
 impl Studio {
@@ -160,13 +161,7 @@ fn drawing(number: u64, points: usize) -> Draw {
 
 #[test]
 fn a_lock_follows_a_video_into_another_project() {
-    let [mut older, mut studio] = at_both_levels();
-    let video = older.upload(LOCKED, None);
-    assert!(
-        older.by(MANAGER, move_to(video, OPEN)).is_err(),
-        "level 2 can't store the lock"
-    );
-
+    let mut studio = studio();
     let video = studio.upload(LOCKED, None);
     studio.by(MANAGER, move_to(video, OPEN)).unwrap();
     assert!(studio.by(MANAGER, Command::DeleteVideo { video }).is_err());
@@ -175,7 +170,12 @@ fn a_lock_follows_a_video_into_another_project() {
         .unwrap();
     let purge = trash(TrashCommand::Delete { video });
     let refused = studio.by(MANAGER, purge.clone()).unwrap_err();
-    assert!(refused.to_string().contains("locked until"), "{refused}");
+    assert!(
+        refused
+            .to_string()
+            .contains("locked against permanent deletion until"),
+        "{refused}"
+    );
     studio.wait(TRASH_KEPT_FOR);
     assert!(
         studio.apply(None, purge.clone()).is_err(),
@@ -200,14 +200,12 @@ fn forgetting_a_card_moves_its_camera_raw_to_the_trash() {
         studio
             .by(EDITOR, trash(TrashCommand::Restore { video: raw }))
             .unwrap();
-        if studio.catalog.level() == FormatLevel::THIRD {
-            let paths: Vec<&str> = studio
-                .catalog
-                .files_of_card(card)
-                .map(|file| file.0)
-                .collect();
-            assert_eq!(paths, ["A001.braw"]);
-        }
+        let paths: Vec<&str> = studio
+            .catalog
+            .files_of_card(card)
+            .map(|file| file.0)
+            .collect();
+        assert_eq!(paths, ["A001.braw"]);
     }
 }
 
@@ -265,17 +263,15 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
             (WITHDRAWN_TEXT, false)
         );
         assert!(studio.catalog.reply(reply_id(1)).is_some());
-        if studio.catalog.level() == FormatLevel::THIRD {
-            studio.by(MANAGER, delete_comment()).unwrap();
-            studio
-                .by(
-                    MANAGER,
-                    trash(TrashCommand::RestoreThread(video, comment_id(1))),
-                )
-                .unwrap();
-            assert_eq!(studio.catalog.comment(comment_id(1)).unwrap().text, "n1x");
-            assert!(studio.catalog.reply(reply_id(1)).is_some());
-        }
+        studio.by(MANAGER, delete_comment()).unwrap();
+        studio
+            .by(
+                MANAGER,
+                trash(TrashCommand::RestoreThread(video, comment_id(1))),
+            )
+            .unwrap();
+        assert_eq!(studio.catalog.comment(comment_id(1)).unwrap().text, "n1x");
+        assert!(studio.catalog.reply(reply_id(1)).is_some());
     }
 }
 
@@ -363,17 +359,15 @@ fn a_restricted_project_stays_hidden_from_administrators_when_closed_or_removed(
         assert!(is_denied(&studio.by(ADMIN, change(false, Some(false)))));
         assert_eq!(studio.log(MANAGER), ["project.change Project 3"]);
         assert_eq!(studio.log(ADMIN), [""; 0]);
-        if studio.catalog.level() == FormatLevel::THIRD {
-            studio
-                .by(
-                    MANAGER,
-                    users(UserCommand::RemoveProject {
-                        project: project(RESTRICTED),
-                    }),
-                )
-                .unwrap();
-            assert_eq!(studio.log(ADMIN), [""; 0]);
-        }
+        studio
+            .by(
+                MANAGER,
+                users(UserCommand::RemoveProject {
+                    project: project(RESTRICTED),
+                }),
+            )
+            .unwrap();
+        assert_eq!(studio.log(ADMIN), [""; 0]);
     }
 }
 
@@ -460,7 +454,8 @@ fn editors_upload_luts_from_level_4_but_only_administrators_rename_them() {
 
 #[test]
 fn a_removed_users_name_is_lost_below_level_7() {
-    for mut studio in at_both_levels() {
+    for level in [FormatLevel::SECOND, FormatLevel::THIRD] {
+        let mut studio = Studio::new(level, Proposer::Current, 0);
         studio
             .by(ADMIN, users(crate::users::create(9, false)))
             .unwrap();

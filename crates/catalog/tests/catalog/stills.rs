@@ -2,7 +2,6 @@
 
 use catalog::Command;
 use catalog::command::CreateSubclip;
-use catalog::legacy::limits::check_supported;
 use catalog::library::video::Status;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::format_level::FormatLevel;
@@ -74,14 +73,6 @@ fn only_files_uploaded_at_format_level_3_become_videos() {
     assert_eq!(upload(&mut world, 31, 3, "Sub/b.mp4"), Status::Probing);
     upload(&mut world, 32, 3, "c.braw");
     assert_eq!(upload(&mut world, 33, 3, "Sub/c.mp4"), Status::Kept);
-}
-
-#[test]
-fn an_image_is_refused_below_format_level_3() {
-    let failure = check_supported(&photo(), FormatLevel::SECOND).unwrap_err();
-    assert_eq!(failure.code.name(), "still_picture");
-    assert!(check_supported(&photo(), FormatLevel::THIRD).is_ok());
-    assert!(check_supported(&probe(1920, 1080, 1, false), FormatLevel::SECOND).is_ok());
 }
 
 #[test]

@@ -33,6 +33,7 @@ use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::editing::pull::PullCommand;
 use crate::expectation::Expectation;
+use crate::legacy::rules::LevelRules;
 use crate::library::annotation::Annotate;
 use crate::library::fields::ChangeFields;
 use crate::library::trash::TrashCommand;
@@ -168,7 +169,7 @@ impl Catalog {
         if let Some((by, authorization)) = by.zip(authorization.as_ref()) {
             self.check_permissions(&by, authorization, rules)?;
         }
-        if rules.has_safeguards() {
+        if LevelRules(rules).has_safeguards() {
             self.check_safeguards(by, command)?;
             self.check_link_command(by, command)?;
         }
@@ -210,7 +211,7 @@ impl Catalog {
         }
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
-            Requirement::Node => !rules.has_safeguards(),
+            Requirement::Node => !LevelRules(rules).has_safeguards(),
             Requirement::Own(user) => permissions.is_admin || permissions.user == Some(*user),
             Requirement::In(act, projects) => projects
                 .iter()
@@ -229,7 +230,7 @@ impl Catalog {
                 // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&permissions, *project)
-                    || (!rules.has_safeguards() && is_closed && permissions.is_admin)
+                    || (!LevelRules(rules).has_safeguards() && is_closed && permissions.is_admin)
             }
             Requirement::Held(project) => self.manages_held(&permissions, *project),
             Requirement::AnyEditor => self.edits_any_project(&permissions),
@@ -239,7 +240,7 @@ impl Catalog {
             return Ok(());
         }
         Err(Rejection::Denied(
-            "your account has no right to do this".to_owned(),
+            "you don't have permission to do this".to_owned(),
         ))
     }
 

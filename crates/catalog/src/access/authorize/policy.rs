@@ -39,7 +39,7 @@ impl Catalog {
         });
         let is_toggle = matches!(action, Action::PolicyChange)
             && self.is_policy_toggle(new)
-            && self.level().lets_managers_disable_policies();
+            && self.level.lets_managers_disable_policies();
         let restricted = new.project.filter(|id| {
             is_toggle
                 && self

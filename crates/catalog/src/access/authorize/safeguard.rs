@@ -52,11 +52,10 @@ impl Catalog {
                     if file.is_planned_sidecar() {
                         return Err(Reason::ProjectHasSidecars(file.id).into());
                     }
-                    return Err(Rejection::WrongState {
-                        what: "the project".to_owned(),
-                        state: "not empty; move or delete its videos and forget its cards first"
-                            .to_owned(),
-                    });
+                    return Err(Rejection::wrong_state(
+                        "the project",
+                        "not empty; move or delete its videos and remove its cards first",
+                    ));
                 }
                 Ok(())
             }
@@ -161,10 +160,10 @@ impl Catalog {
         self.require(&permissions, Permission::Edit, projects)?;
         let video = file.video.and_then(|id| self.video(id));
         if video.is_some_and(|video| video.sequence.is_some() || video.pack.is_some()) {
-            return Err(Rejection::WrongState {
-                what: "the file".to_owned(),
-                state: "an image sequence, which can't be on a card".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "the file",
+                "an image sequence, which can't be on a card",
+            ));
         }
         // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
         // so this id may belong to a card in another project.
@@ -177,10 +176,7 @@ impl Catalog {
             && replaced.is_some()
             && (card::is_video(path) || card::is_raw(path))
         {
-            return Err(Rejection::WrongState {
-                what: format!("the card's file {path:?}"),
-                state: "a recording, and the new file is empty".to_owned(),
-            });
+            return Err(Reason::EmptyReplacement(path.to_string()).into());
         }
         Ok(())
     }
@@ -212,7 +208,7 @@ impl Catalog {
     fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
         let is_human = matches!(author, Some(AuthorId::User(_) | AuthorId::Guest(_)));
         if is_human && author != self.author_of(by) {
-            return Err(denied("only its author can edit the text of a comment"));
+            return Err(denied("only the author of a comment can edit its text"));
         }
         Ok(())
     }
@@ -225,9 +221,7 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
         match bins.find(|bin| !self.permissions_of(by).sees(bin.project)) {
-            Some(bin) => Err(Rejection::NotFound {
-                what: format!("bin {}", bin.id),
-            }),
+            Some(bin) => Err(Rejection::not_found(format!("bin {}", bin.id))),
             None => Ok(()),
         }
     }
@@ -268,9 +262,7 @@ impl Catalog {
         match granted
             .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(permissions, **id))
         {
-            Some((project, _)) => Err(Rejection::NotFound {
-                what: format!("project {project}"),
-            }),
+            Some((project, _)) => Err(Rejection::not_found(format!("project {project}"))),
             None => Ok(()),
         }
     }

@@ -109,7 +109,7 @@ impl Catalog {
             return Err(Reason::NoFolder(folder).into());
         }
         limits::at_most(
-            "the list's number of videos",
+            "the number of videos in one request",
             count(videos.len()),
             count(MOVED_MAX),
         )?;
@@ -125,7 +125,7 @@ impl Catalog {
         to: ProjectId,
         into: Option<FolderId>,
     ) -> Result<Reply, Rejection> {
-        let moving = if self.level().moves_video_context() {
+        let moving = if self.level.moves_video_context() {
             // A recording has card files and parts of its own.
             let items = self.with_inputs(self.with_versions(&videos, to), to);
             self.with_inputs(self.with_card_files(items), to)
@@ -166,7 +166,7 @@ impl Catalog {
         into: Option<FolderId>,
     ) {
         let id = video.id;
-        let bins = if self.level().moves_video_context() {
+        let bins = if self.level.moves_video_context() {
             self.remember_move(context, &video, to)
         } else {
             Vec::new()
@@ -174,7 +174,7 @@ impl Catalog {
         self.log_move(context, &video, to);
         self.queue_index_updates(&video);
         video.project = to;
-        if self.level().reconciles_archives()
+        if self.level.reconciles_archives()
             && let Some(archival) = video.archival.as_deref_mut()
         {
             archival.project_as_of = Some(context.moved_at.unwrap_or(context.at));
@@ -194,7 +194,7 @@ impl Catalog {
 
     /// Writes the audit log entries of a moved file, in both projects.
     fn log_move(&mut self, context: &mut Context, video: &Video, to: ProjectId) {
-        let is_logged = self.level().audits_each_video() && video.pack.is_none();
+        let is_logged = self.level.audits_each_video() && video.pack.is_none();
         if let Some(by) = context.by.filter(|_| is_logged) {
             let mut entry = Authorization::on(video, Permission::Manage, Action::VideoMove);
             entry.project = to;

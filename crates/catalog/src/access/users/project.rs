@@ -14,6 +14,7 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::SiteRules;
+use crate::rejection::Reason;
 
 /// Name of the default project, which holds every video that is not in another project.
 pub const LIBRARY_NAME: &str = "Library";
@@ -135,16 +136,11 @@ impl Catalog {
             return if known.name == name {
                 Ok(Reply::Already)
             } else {
-                Err(Rejection::Exists {
-                    what: format!("project {id}"),
-                })
+                Err(Rejection::exists(format!("project {id}")))
             };
         }
         if !self.has_users() {
-            return Err(Rejection::WrongState {
-                what: "the cluster".to_owned(),
-                state: "without people; add an administrator first".to_owned(),
-            });
+            return Err(Reason::NoUsers.into());
         }
         self.check_project_name(&name, None)?;
         limits::at_most(
@@ -182,7 +178,7 @@ impl Catalog {
         );
         set(&mut project.editors_share, command.editors_share);
         set(&mut project.is_restricted, command.is_restricted);
-        if old.is_restricted && !project.is_restricted && self.level().reconciles_archives() {
+        if old.is_restricted && !project.is_restricted && self.level.reconciles_archives() {
             project.unrestricted_at = Some(context.at);
         }
         set(&mut project.is_closed, command.is_closed);
@@ -193,10 +189,7 @@ impl Catalog {
                 .locked_until
                 .is_some_and(|known| until < known && context.at < known)
             {
-                return Err(Rejection::WrongState {
-                    what: format!("the lock of project {:?}", project.name),
-                    state: "set for longer; it can only be extended".to_owned(),
-                });
+                return Err(Reason::LockShortened(project.name.clone()).into());
             }
 
             let running = self.end_of_lock(&project).filter(|end| context.at < *end);
@@ -211,14 +204,16 @@ impl Catalog {
             project.copies = Some(copies).filter(|copies| *copies > 0);
         }
         if let Some(share) = command.share {
-            limits::at_most("the project's share", share.into(), SHARE_MAX.into())?;
+            limits::at_most(
+                "the project's render weight",
+                share.into(),
+                SHARE_MAX.into(),
+            )?;
             project.share = share.max(1);
         }
         if let Some(name) = command.preset {
             if !name.is_empty() && self.preset(&name).is_none() {
-                return Err(Rejection::NotFound {
-                    what: format!("preset {name:?}"),
-                });
+                return Err(Rejection::not_found(format!("preset called {name:?}")));
             }
             project.preset = Some(name).filter(|name| !name.is_empty());
         }
@@ -275,17 +270,15 @@ impl Catalog {
         id: ProjectId,
     ) -> Result<Reply, Rejection> {
         let project = self.project_or_refuse(id)?;
-        let refused = |state: &str| Rejection::WrongState {
-            what: format!("project {:?}", project.name),
-            state: state.to_owned(),
-        };
+        let refused =
+            |state: &str| Rejection::wrong_state(format!("project {:?}", project.name), state);
         if id == ProjectId::LIBRARY {
-            return Err(refused("the one of all other videos"));
+            return Err(refused("the default project and can't be removed"));
         }
         let in_trash = self.trash().any(|one| one.video.project == id);
         if self.count_in_project(id) > 0 || in_trash {
             return Err(refused(
-                "not empty; move or delete its videos first, in the trash too",
+                "not empty; move or delete its videos and empty its trash first",
             ));
         }
         if self.speech_model().is_some_and(|model| model.project == id) {
@@ -318,7 +311,7 @@ impl Catalog {
         self.forget_speech_rule_of(id);
         self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);
-        if project.is_restricted && self.level().has_detailed_audit_log() {
+        if project.is_restricted && self.level.has_detailed_audit_log() {
             self.users.were_restricted.insert(id);
         }
         self.users.remove_project(id);
@@ -340,9 +333,7 @@ impl Catalog {
         match member {
             Member::User(user) => drop(self.user_or_refuse(user)?),
             Member::Group(group) if self.group(group).is_none() => {
-                return Err(Rejection::NotFound {
-                    what: format!("group {group}"),
-                });
+                return Err(Rejection::not_found(format!("group {group}")));
             }
             Member::Group(_) => {}
         }
@@ -424,17 +415,16 @@ impl Catalog {
     pub(crate) fn project_or_refuse(&self, id: ProjectId) -> Result<Project, Rejection> {
         self.project(id)
             .cloned()
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("project {id}"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("project {id}")))
     }
 
     fn check_project_name(&self, name: &str, own: Option<ProjectId>) -> Result<(), Rejection> {
-        limits::check_line("the project's name", name, NAME_MAX_CHARS)?;
+        limits::check_line("the project name", name, NAME_MAX_CHARS)?;
         match self.project_called(name) {
-            Some(other) if Some(other.id) != own => Err(Rejection::Exists {
-                what: format!("a project called {:?}", other.name),
-            }),
+            Some(other) if Some(other.id) != own => Err(Rejection::exists(format!(
+                "a project called {:?}",
+                other.name
+            ))),
             _ => Ok(()),
         }
     }

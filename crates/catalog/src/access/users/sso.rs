@@ -13,6 +13,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Maximum number of single sign-on identities per user.
 const IDENTITIES_MAX: usize = 5;
@@ -112,7 +113,7 @@ impl Catalog {
         let printable = full_name.chars().filter(|c| !c.is_control());
         let full_name: String = printable.take(NAME_MAX_CHARS).collect();
         limits::at_most(
-            "the length of the directory's account",
+            "the length of the account id from the identity provider",
             count(identity.issuer.len().max(identity.subject.len())),
             count(IDENTITY_MAX_BYTES),
         )?;
@@ -120,25 +121,20 @@ impl Catalog {
         if let (Some(known), Some(join)) = (known, join)
             && known != join
         {
-            return Err(Rejection::Exists {
-                what: "another person with this account of the directory".to_owned(),
-            });
+            return Err(Rejection::exists(
+                "another user with this single sign-on account",
+            ));
         }
         let id = known.or(join).unwrap_or(new);
         if let Some(hash) = invitation {
             let invited = self.invited(&hash, context.at);
             if invited.is_none_or(|invited| invited.id != id) {
-                return Err(Rejection::WrongState {
-                    what: "the link".to_owned(),
-                    state: "used or expired".to_owned(),
-                });
+                return Err(Reason::InvitationExpired.into());
             }
         }
         if known.is_none() && join.is_none() {
             if self.user(new).is_some() {
-                return Err(Rejection::Exists {
-                    what: format!("person {new}"),
-                });
+                return Err(Rejection::exists(format!("user {new}")));
             }
             self.create_user(
                 context,
@@ -152,14 +148,11 @@ impl Catalog {
         }
         let mut user = self.user_or_refuse(id)?;
         if user.is_disabled {
-            return Err(Rejection::WrongState {
-                what: user.name,
-                state: "disabled".to_owned(),
-            });
+            return Err(Reason::UserDisabled(user.name).into());
         }
         if known.is_none() {
             limits::at_most(
-                "the person's number of directory accounts",
+                "the user's number of single sign-on accounts",
                 count(user.identities.len() + 1),
                 count(IDENTITIES_MAX),
             )?;

@@ -15,6 +15,7 @@ use crate::access::account::{Account, AccountKind};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// Maximum number of users.
 const USERS_MAX: usize = 10_000;
@@ -160,21 +161,16 @@ impl Catalog {
             return if known.name == name {
                 Ok(Reply::Already)
             } else {
-                Err(Rejection::Exists {
-                    what: format!("person {id}"),
-                })
+                Err(Rejection::exists(format!("user {id}")))
             };
         }
         if !self.has_users() && !is_admin {
-            return Err(Rejection::WrongState {
-                what: "the first person".to_owned(),
-                state: "not an administrator".to_owned(),
-            });
+            return Err(Reason::FirstUserNotAdmin.into());
         }
         self.check_user_name(&name, None)?;
         check_full_name(&full_name)?;
         limits::at_most(
-            "the number of people",
+            "the number of users",
             count(self.users.users.len() + 1),
             count(USERS_MAX),
         )?;
@@ -274,10 +270,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut user = self.user_or_refuse(command.user)?;
         if user.is_disabled {
-            return Err(Rejection::WrongState {
-                what: user.name,
-                state: "disabled".to_owned(),
-            });
+            return Err(Reason::UserDisabled(user.name).into());
         }
         user.invitation = Some(checked(context, command.invitation));
         self.users.users.insert(user.id, user);
@@ -300,14 +293,11 @@ impl Catalog {
         if let Some(hash) = invitation {
             let invited = self.invited(&hash, context.at);
             if invited.is_none_or(|invited| invited.id != id) {
-                return Err(Rejection::WrongState {
-                    what: "the link".to_owned(),
-                    state: "used or expired".to_owned(),
-                });
+                return Err(Reason::InvitationExpired.into());
             }
         }
         limits::at_most(
-            "the length of the password's hash",
+            "the length of the password hash in bytes",
             count(password.len()),
             count(PASSWORD_MAX_BYTES),
         )?;
@@ -342,10 +332,7 @@ impl Catalog {
         }
         let user = self.user_or_refuse(id)?;
         if user.is_disabled {
-            return Err(Rejection::WrongState {
-                what: user.name,
-                state: "disabled".to_owned(),
-            });
+            return Err(Reason::UserDisabled(user.name).into());
         }
         limits::check_text("the label", &label, NAME_MAX_CHARS)?;
         let at = context.at;
@@ -393,20 +380,25 @@ impl Catalog {
         if self.group(group.id) == Some(&group) {
             return Ok(Reply::Already);
         }
-        limits::check_line("the group's name", &group.name, NAME_MAX_CHARS)?;
+        limits::check_line("the group name", &group.name, NAME_MAX_CHARS)?;
         if let Some(name) = &group.sso_name {
-            limits::check_line("the group's name in the directory", name, NAME_MAX_CHARS)?;
+            limits::check_line(
+                "the group's name at the identity provider",
+                name,
+                NAME_MAX_CHARS,
+            )?;
         }
         let name = folded(&group.name);
         let is_other = |other: &Group| other.id != group.id && folded(&other.name) == name;
         if self.groups().any(is_other) {
-            return Err(Rejection::Exists {
-                what: format!("a group called {:?}", group.name),
-            });
+            return Err(Rejection::exists(format!(
+                "a group called {:?}",
+                group.name
+            )));
         }
         let before = self.group(group.id).map(|group| group.members.len());
         limits::at_most(
-            "the group's number of people",
+            "the group's number of members",
             count(group.members.len()),
             // Allow the group to keep its current size, because single sign-on may already have
             // grown it beyond the limit.
@@ -430,9 +422,7 @@ impl Catalog {
         id: GroupId,
     ) -> Result<Reply, Rejection> {
         if self.users.groups.remove(&id).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("group {id}"),
-            });
+            return Err(Rejection::not_found(format!("group {id}")));
         }
         self.forget_member(super::Member::Group(id));
         context.wake(Effect::AccessChanged);
@@ -440,9 +430,9 @@ impl Catalog {
     }
 
     pub(super) fn user_or_refuse(&self, id: UserId) -> Result<User, Rejection> {
-        self.user(id).cloned().ok_or_else(|| Rejection::NotFound {
-            what: format!("person {id}"),
-        })
+        self.user(id)
+            .cloned()
+            .ok_or_else(|| Rejection::not_found(format!("user {id}")))
     }
 
     pub(super) fn revoke_credentials(
@@ -460,10 +450,10 @@ impl Catalog {
         let is_admin = |user: &&User| user.is_admin && !user.is_disabled;
         let is_needed = self.user(id).as_ref().is_some_and(is_admin);
         if is_needed && !self.users().filter(is_admin).any(|other| other.id != id) {
-            return Err(Rejection::WrongState {
-                what: "this person".to_owned(),
-                state: "the last administrator".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "this user",
+                "the last administrator; make another user an administrator first",
+            ));
         }
         Ok(())
     }
@@ -471,9 +461,9 @@ impl Catalog {
     fn check_user_name(&self, name: &str, own: Option<UserId>) -> Result<(), Rejection> {
         limits::check_line("the name", name, NAME_MAX_CHARS)?;
         match self.user_by_name(name) {
-            Some(other) if Some(other.id) != own => Err(Rejection::Exists {
-                what: format!("a person called {:?}", other.name),
-            }),
+            Some(other) if Some(other.id) != own => {
+                Err(Rejection::exists(format!("a user called {:?}", other.name)))
+            }
             _ => Ok(()),
         }
     }

@@ -192,7 +192,7 @@ impl Catalog {
             let site = self
                 .archive(&policy.archive)
                 .and_then(|archive| archive.details.site.as_deref());
-            self.level().backs_up_held_uploads()
+            self.level.backs_up_held_uploads()
                 && policy.keep_local
                 && !policy.is_disabled
                 && site.is_none_or(|site| self.allows_original_at(project, site))
@@ -221,7 +221,7 @@ impl Catalog {
         let file = self.original(id).filter(|_| self.is_held_upload(id))?;
         // A restricted project's files stay out of shared archives even after it is removed.
         let is_excluded = policy.project.is_none() && self.is_restricted(file.project);
-        let backs_up = policy.keep_local && self.level().backs_up_held_uploads();
+        let backs_up = policy.keep_local && self.level.backs_up_held_uploads();
         (backs_up && !is_excluded).then_some(file)
     }
 
@@ -235,7 +235,7 @@ impl Catalog {
     fn put_policy(&mut self, policy: Policy) -> Result<Reply, Rejection> {
         limits::check_line("the policy's name", &policy.name, NAME_MAX_CHARS)?;
         self.archive_or_refuse(&policy.archive)?;
-        let is_toggle = self.level().toggles_retained_policies() && self.is_policy_toggle(&policy);
+        let is_toggle = self.level.toggles_retained_policies() && self.is_policy_toggle(&policy);
         // The default project has no record until the first user exists.
         if let Some(project) = policy.project.filter(|id| *id != ProjectId::LIBRARY)
             && !is_toggle

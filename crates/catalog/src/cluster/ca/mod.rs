@@ -254,9 +254,6 @@ impl Catalog {
         let is_voter = node.role == Role::Voter;
         // This comes last, because it fails for as long as the key is lost.
         let fetch = (is_voter && !has_key).then_some(Step::FetchKey);
-        if !self.level.manages_ca() {
-            return fetch;
-        }
         let can_create = || has_key || self.ca_key_holders().is_empty();
         if !self.ca.node_keys.contains_key(&id) {
             Some(Step::RecordKey)

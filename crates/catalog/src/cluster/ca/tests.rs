@@ -115,17 +115,12 @@ impl Cluster {
 const ALL: [u64; 5] = [1, 2, 3, 4, 5];
 
 #[test]
-fn promoted_voters_fetch_the_key_and_report_it_from_level_4() {
-    for (level, holders) in [
-        (FormatLevel::THIRD, vec![1]),
-        (FormatLevel::FOURTH, vec![1, 2, 3]),
-    ] {
-        let mut cluster = Cluster::new(level);
-        assert_eq!(cluster.holders(), [1]);
-        cluster.run(&ALL);
-        assert_eq!(cluster.with_key, BTreeSet::from([1, 2, 3]));
-        assert_eq!(cluster.holders(), holders);
-    }
+fn promoted_voters_fetch_the_key_and_report_it() {
+    let mut cluster = Cluster::new(FormatLevel::NEWEST);
+    assert_eq!(cluster.holders(), [1]);
+    cluster.run(&ALL);
+    assert_eq!(cluster.with_key, BTreeSet::from([1, 2, 3]));
+    assert_eq!(cluster.holders(), [1, 2, 3]);
 }
 
 #[test]

@@ -58,10 +58,10 @@ impl Catalog {
     /// Refuses if `node` is a pool worker whose pool can't run `job`.
     pub(crate) fn check_pool_access(&self, node: NodeId, job: &Job) -> Result<(), Rejection> {
         match self.pool_of_worker(node) {
-            Some(pool) if !self.pool_can_run(pool, job) => Err(Rejection::WrongState {
-                what: format!("the pool {:?}", pool.name),
-                state: format!("not allowed to run job {}", job.id),
-            }),
+            Some(pool) if !self.pool_can_run(pool, job) => Err(Rejection::wrong_state(
+                format!("the pool {:?}", pool.name),
+                format!("not allowed to run job {}", job.id),
+            )),
             _ => Ok(()),
         }
     }

@@ -13,7 +13,7 @@ pub const TOKEN_ADDRESSES: usize = 5;
 
 impl Catalog {
     pub(super) fn addresses_for_pool_token(&self) -> Vec<String> {
-        if !self.level().stores_pool_addresses() {
+        if !self.level.stores_pool_addresses() {
             return Vec::new();
         }
         let voters = self

@@ -30,9 +30,7 @@ impl Catalog {
         match self.pool_of_token(&token) {
             Some(pool) if pool.name == change.name => return Ok(Reply::Already),
             Some(_) => {
-                return Err(Rejection::Exists {
-                    what: "this pool token".to_owned(),
-                });
+                return Err(Rejection::exists("this pool token"));
             }
             None => {}
         }
@@ -71,9 +69,9 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut pool = self.pool_or_refuse(name)?.clone();
         if pool.tokens.remove(&token).is_none() {
-            return Err(Rejection::NotFound {
-                what: format!("such token in the pool {name:?}"),
-            });
+            return Err(Rejection::not_found(format!(
+                "such token in the pool {name:?}"
+            )));
         }
         for worker in self.worker_ids(|worker| worker.token == token) {
             self.remove_worker(context, worker, Departure::Left);
@@ -123,9 +121,8 @@ impl Catalog {
     }
 
     pub(crate) fn pool_or_refuse(&self, name: &str) -> Result<&Pool, Rejection> {
-        self.pool(name).ok_or_else(|| Rejection::NotFound {
-            what: format!("pool called {name:?}"),
-        })
+        self.pool(name)
+            .ok_or_else(|| Rejection::not_found(format!("pool called {name:?}")))
     }
 
     fn new_pool(&self, name: &str, created_at: Timestamp) -> Result<Pool, Rejection> {
@@ -192,10 +189,10 @@ fn check_name(name: &str) -> Result<(), Rejection> {
     {
         return Ok(());
     }
-    Err(Rejection::WrongState {
-        what: "the pool name".to_owned(),
-        state: format!(
+    Err(Rejection::wrong_state(
+        "the pool name",
+        format!(
             "not valid; use up to {POOL_NAME_MAX_CHARS} lower-case letters, digits, hyphens and underscores, and start with a letter or digit"
         ),
-    })
+    ))
 }

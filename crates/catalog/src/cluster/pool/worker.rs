@@ -9,6 +9,7 @@ use crate::cluster::node::{Node, Role};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 use crate::render::attempt::Loss;
 use crate::render::job::Job;
 
@@ -32,21 +33,13 @@ impl Catalog {
             levels,
         } = command;
         let role = Role::Worker;
-        let pool = self.pool_of_token(&token).ok_or_else(|| Rejection::NotFound {
-            what: "such pool token; it may have been revoked, so create a new one with `reelmesh tokens create --pool NAME`".to_owned(),
-        })?;
+        let pool = self.pool_of_token(&token).ok_or_else(|| Rejection::not_found("such pool token; it may have been revoked, so create a new one with `reelmesh tokens create --pool NAME`"))?;
         let is_same = |worker: &&PoolWorker| worker.key == key && worker.token == token;
         if let Some(node) = self.pool_workers().find(is_same).map(|worker| worker.node) {
             return Ok(Reply::NodeAdmitted { node, role });
         }
         if pool.tokens[&token].is_expired(context.at) {
-            return Err(Rejection::WrongState {
-                what: "the pool token".to_owned(),
-                state: format!(
-                    "expired; create a new one with `reelmesh tokens create --pool {}`",
-                    pool.name
-                ),
-            });
+            return Err(Reason::PoolTokenExpired(pool.name.clone()).into());
         }
         self.check_levels(levels)?;
         self.check_room_for_worker(pool)?;
@@ -77,12 +70,12 @@ impl Catalog {
         context: &mut Context,
         announced: Node,
     ) -> Result<Reply, Rejection> {
-        let known = self
-            .node(announced.id)
-            .ok_or_else(|| Rejection::WrongState {
-                what: format!("worker {}", announced.id),
-                state: "no longer in its pool; join again as a new worker".to_owned(),
-            })?;
+        let known = self.node(announced.id).ok_or_else(|| {
+            Rejection::wrong_state(
+                format!("worker {}", announced.id),
+                "no longer in its pool; join again as a new worker",
+            )
+        })?;
         let mut node = Node {
             version: announced.version,
             slots: announced.slots,

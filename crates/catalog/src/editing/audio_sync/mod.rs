@@ -22,6 +22,7 @@ use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::persistent::{Map, Set};
+use crate::rejection::Reason;
 
 /// Maximum number of videos in one command from the leader.
 pub const AT_ONCE: usize = 200;
@@ -242,7 +243,7 @@ impl Catalog {
             let is_elsewhere = self
                 .video(found.video)
                 .is_some_and(|video| video.project != project);
-            if is_elsewhere && self.level().keeps_files_with_video() {
+            if is_elsewhere && self.level.keeps_files_with_video() {
                 continue;
             }
 
@@ -258,7 +259,7 @@ impl Catalog {
             {
                 continue;
             }
-            if self.level().ranks_audio_matches() {
+            if self.level.ranks_audio_matches() {
                 self.rank_audio_match(context, recording, found);
             } else {
                 self.put_unranked_audio_match(context, recording, found);
@@ -284,9 +285,9 @@ impl Catalog {
         let Some(start) = start_ns.or_else(|| Some(known?.start_ns)) else {
             let audio = self.video_or_refuse(recording)?.filename;
             let footage = self.video_or_refuse(video)?.filename;
-            return Err(Rejection::NotFound {
-                what: format!("place of {audio:?} in {footage:?}; say where it begins"),
-            });
+            return Err(Rejection::not_found(format!(
+                "sync point for {audio:?} in {footage:?}; specify where the audio starts"
+            )));
         };
         self.check_offset(video, recording, start)?;
         let is_moved = known.is_none_or(|pair| pair.start_ns != start);
@@ -365,30 +366,20 @@ impl Catalog {
         recording: VideoId,
         start_ns: i64,
     ) -> Result<(), Rejection> {
-        let refused = |what: String, state: &str| Rejection::WrongState {
-            what,
-            state: state.to_owned(),
-        };
         let footage = self.video_or_refuse(video)?;
         let audio = self.recording_or_refuse(recording)?;
         let is_audio = |video: &Video| video.probe.as_deref().is_none_or(Probe::is_audio);
         if is_audio(&footage) {
-            return Err(refused(
-                format!("{:?}", footage.filename),
-                "without pictures",
-            ));
+            return Err(Reason::NoVideoTrack(footage.filename).into());
         }
         let ends = i128::from(start_ns) + i128::from(duration_ns(&audio));
         if ends <= 0 || i128::from(start_ns) >= i128::from(duration_ns(&footage)) {
-            return Err(refused(
-                format!("{:?}", audio.filename),
-                "over before the video begins, or begins after its end",
-            ));
+            return Err(Reason::NoOverlap(audio.filename).into());
         }
         let pairs = self.synced_audio.of_video(video);
         let others = pairs.filter(|pair| pair.recording != recording).count();
         limits::at_most(
-            "the number of recordings for a video",
+            "the number of audio files synced to this video",
             count(others + 1),
             count(PER_VIDEO_MAX),
         )
@@ -398,10 +389,10 @@ impl Catalog {
         let video = self.video_or_refuse(id)?;
         match video.probe.as_deref() {
             Some(probe) if probe.is_audio() => Ok(video),
-            _ => Err(Rejection::WrongState {
-                what: format!("{:?}", video.filename),
-                state: "no recording with only sound".to_owned(),
-            }),
+            _ => Err(Rejection::wrong_state(
+                format!("the file {:?}", video.filename),
+                "not an audio-only file, or has not been analysed yet",
+            )),
         }
     }
 

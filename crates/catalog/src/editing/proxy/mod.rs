@@ -328,9 +328,7 @@ impl Catalog {
             return if known.video == video && known.preset.name == preset {
                 Ok(Reply::Already)
             } else {
-                Err(Rejection::Exists {
-                    what: format!("proxy {id}"),
-                })
+                Err(Rejection::exists(format!("proxy {id}")))
             };
         }
         let preset = self.preset_or_refuse(&preset)?;
@@ -350,15 +348,12 @@ impl Catalog {
         self.check_not_document(video)?;
         let record = self.video_or_refuse(video)?;
         let probe = record.probe.as_deref();
-        let probe = probe.ok_or_else(|| Rejection::WrongState {
-            what: format!("video {video}"),
-            state: "not looked into yet".to_owned(),
-        })?;
+        let probe = probe.ok_or(Reason::NotAnalysed)?;
         if probe.is_still() {
-            return Err(Rejection::WrongState {
-                what: format!("{:?}", record.filename),
-                state: "a still image, which needs no edit proxy".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("{:?}", record.filename),
+                "a still image, which needs no edit proxy",
+            ));
         }
         // Refuse a preset that does not suit the source before a job is queued.
         preset
@@ -412,25 +407,23 @@ impl Catalog {
             .iter()
             .any(|reserved| reserved.name == preset.name)
         {
-            return Err(Rejection::WrongState {
-                what: format!("preset {:?}", preset.name),
-                state: "built in".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("preset {:?}", preset.name),
+                "built in and can't be changed or deleted",
+            ));
         }
         if let Some(lut) = preset.lut
             && !self.proxy_tables.luts.contains(lut)
         {
-            return Err(Rejection::NotFound {
-                what: format!("look {lut}"),
-            });
+            return Err(Rejection::not_found(format!("LUT {lut}")));
         }
         if let Some(logo) = preset.logo_image()
             && new_logo != Some(logo)
             && self.logo(logo).is_none()
         {
-            return Err(Rejection::NotFound {
-                what: format!("logo {logo}"),
-            });
+            return Err(Rejection::not_found(format!(
+                "logo {logo}; upload its PNG file again"
+            )));
         }
         let known = self.proxy_tables.presets.get(&preset.name);
         if known.is_some_and(|known| known.is_like(&preset)) {
@@ -451,22 +444,25 @@ impl Catalog {
         let preset = self.preset_or_refuse(name)?;
         let is_in_use = |project: &Project| project.preset.as_ref() == Some(&preset.name);
         if self.projects().any(is_in_use) {
-            return Err(Rejection::WrongState {
-                what: format!("preset {name:?}"),
-                state: "the one of a project; choose another one there first".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("preset {name:?}"),
+                "a project's default; choose another preset for that project first",
+            ));
         }
         if let Some(rule) = self.rules().find(|rule| rule.preset == preset.name) {
-            return Err(Rejection::WrongState {
-                what: format!("preset {name:?}"),
-                state: format!("the one of the rule {:?}; change that first", rule.name),
-            });
+            return Err(Rejection::wrong_state(
+                format!("preset {name:?}"),
+                format!(
+                    "used by the proxy rule {:?}; change or delete the rule first",
+                    rule.name
+                ),
+            ));
         }
         if self.proxy_tables.presets.remove(&preset.name).is_none() {
-            return Err(Rejection::WrongState {
-                what: format!("preset {name:?}"),
-                state: "built in".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("preset {name:?}"),
+                "built in and can't be changed or deleted",
+            ));
         }
         Ok(Reply::Done)
     }
@@ -560,9 +556,7 @@ impl Catalog {
 
     fn proxy_or_refuse(&self, id: ProxyId) -> Result<Proxy, Rejection> {
         let proxy = self.proxy(id).map(|proxy| (**proxy).clone());
-        proxy.ok_or_else(|| Rejection::NotFound {
-            what: format!("proxy {id}"),
-        })
+        proxy.ok_or_else(|| Rejection::not_found(format!("proxy {id}")))
     }
 
     /// The preset called `name`, if subclips and pulls of `video` can use it.
@@ -594,18 +588,17 @@ impl Catalog {
     }
 
     pub(crate) fn preset_or_refuse(&self, name: &str) -> Result<Preset, Rejection> {
-        self.preset(name).ok_or_else(|| Rejection::NotFound {
-            what: format!("preset {:?}", name.chars().take(40).collect::<String>()),
+        self.preset(name).ok_or_else(|| {
+            Rejection::not_found(format!(
+                "preset called {:?}",
+                name.chars().take(40).collect::<String>()
+            ))
         })
     }
 }
 
 fn unfit(preset: &Preset, error: &protocol::preset::Error) -> Rejection {
-    Rejection::WrongState {
-        what: format!(
-            "preset {:?}",
-            preset.name.chars().take(40).collect::<String>()
-        ),
-        state: format!("not usable: {error}"),
-    }
+    let name = preset.name.chars().take(40).collect();
+    let why = error.to_string();
+    Reason::UnusablePreset { name, why }.into()
 }

@@ -207,9 +207,7 @@ impl Catalog {
     fn rules_that_share_decodes(&self) -> impl Iterator<Item = &Rule> {
         self.rules().filter(|rule| {
             let preset = self.preset(&rule.preset);
-            rule.is_on
-                && self.level.shares_decodes()
-                && preset.is_some_and(|preset| preset.can_share_decode())
+            rule.is_on && preset.is_some_and(|preset| preset.can_share_decode())
         })
     }
 
@@ -333,15 +331,15 @@ impl Catalog {
             is_for_past,
             priority,
         } = put;
-        limits::check_line("the rule's name", &name, NAME_MAX_CHARS)?;
+        limits::check_line("the rule name", &name, NAME_MAX_CHARS)?;
         limits::at_most(
-            "the rule's number of filters",
+            "the proxy rule's number of filters",
             count(filter.len()),
             count(FILTERS_MAX),
         )?;
         for (name, value) in &filter {
-            limits::check_line("the name of a filter", name, NAME_MAX_CHARS)?;
-            limits::check_line("a filter", value, FILTER_MAX_CHARS)?;
+            limits::check_line("the filter name", name, NAME_MAX_CHARS)?;
+            limits::check_line("the filter value", value, FILTER_MAX_CHARS)?;
         }
         // The default project has no record until the first user is created.
         if let Some(project) = project.filter(|id| *id != ProjectId::LIBRARY) {
@@ -349,13 +347,14 @@ impl Catalog {
         }
         let preset = self.preset_or_refuse(&preset)?.name;
         if let Some(other) = self.rule_called(&name).filter(|other| other.id != id) {
-            return Err(Rejection::Exists {
-                what: format!("a rule called {:?}", other.name),
-            });
+            return Err(Rejection::exists(format!(
+                "a proxy rule called {:?}",
+                other.name
+            )));
         }
         let known = self.rule(id);
         let rules = self.rules.len() + usize::from(known.is_none());
-        limits::at_most("the number of rules", count(rules), count(RULES_MAX))?;
+        limits::at_most("the number of proxy rules", count(rules), count(RULES_MAX))?;
         let since = known.and_then(|known| known.since).unwrap_or(context.at);
         let by = context.by.filter(|_| self.level.guards_review_links());
         let rule = Rule {
@@ -393,10 +392,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let rule = self.rule_or_refuse(command.rule)?;
         if rule.revision != command.revision {
-            return Err(Rejection::WrongState {
-                what: format!("rule {}", rule.id),
-                state: "changed meanwhile".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("proxy rule {}", rule.id),
+                "different from the one that was being applied",
+            ));
         }
         limits::at_most(
             "the number of videos",
@@ -498,8 +497,8 @@ impl Catalog {
     }
 
     fn rule_or_refuse(&self, id: RuleId) -> Result<Rule, Rejection> {
-        self.rule(id).cloned().ok_or_else(|| Rejection::NotFound {
-            what: format!("rule {id}"),
-        })
+        self.rule(id)
+            .cloned()
+            .ok_or_else(|| Rejection::not_found(format!("proxy rule {id}")))
     }
 }

@@ -12,7 +12,7 @@ use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::ItemKind;
 
 use super::timeline::default_format;
-use super::{Item, Stringout, refusal};
+use super::{Item, Stringout};
 use crate::Catalog;
 use crate::limits::{self, SUBCLIP_NAME_MAX_CHARS, count};
 use crate::outcome::Rejection;
@@ -117,7 +117,7 @@ impl Catalog {
         let timeline = self.timeline_of(&stringout);
         if timeline.is_too_long() && timeline.duration_ns() > duration_before_ns {
             let state = format!("limited to {DURATION_MAX_HOURS} hours");
-            return Err(refusal("a string-out", state));
+            return Err(Rejection::wrong_state("a string-out", state));
         }
         Ok(stringout)
     }
@@ -138,12 +138,12 @@ impl Catalog {
         for new in items {
             let video = self.video(new.video);
             let video = video.filter(|video| video.project == stringout.project);
-            let video = video.ok_or_else(|| Rejection::NotFound {
-                what: format!("video {} in the string-out's project", new.video),
+            let video = video.ok_or_else(|| {
+                Rejection::not_found(format!("video {} in the string-out's project", new.video))
             })?;
-            let (kind, probe) = self
-                .as_item(video)
-                .ok_or_else(|| refusal(format!("{:?}", video.filename), "not an analysed video"))?;
+            let (kind, probe) = self.as_item(video).ok_or_else(|| {
+                Rejection::wrong_state(format!("{:?}", video.filename), "not an analysed video")
+            })?;
             let (frames, rate) = if kind == ItemKind::Still {
                 let rate = stringout.format().rate;
                 let default = rate.frames_in_ms(STILL_DEFAULT_MS);
@@ -205,7 +205,12 @@ impl Catalog {
                 item.is_whole &= item.frames == frames;
                 self.check_frames("the item", video.id, item.frames)?;
             }
-            None if is_trim => return Err(refusal("the item", "a gap, which can't be trimmed")),
+            None if is_trim => {
+                return Err(Rejection::wrong_state(
+                    "the item",
+                    "a gap, which can't be trimmed",
+                ));
+            }
             _ => {}
         }
         item.follows_newest = change.follows_newest.unwrap_or(item.follows_newest);
@@ -234,9 +239,7 @@ impl Stringout {
 
     fn position(&self, id: u32) -> Result<usize, Rejection> {
         let position = self.items.iter().position(|item| item.id == id);
-        position.ok_or_else(|| Rejection::NotFound {
-            what: format!("item {id} in the string-out"),
-        })
+        position.ok_or_else(|| Rejection::not_found(format!("item {id} in the string-out")))
     }
 
     fn position_before(&self, id: Option<u32>) -> Result<usize, Rejection> {
@@ -248,7 +251,7 @@ impl Stringout {
 fn held_frames(duration: u64, rate: FrameRate) -> Result<FrameRange, Rejection> {
     if !(1..=rate.frames_in_ms(STILL_MAX_MINUTES * 60_000)).contains(&duration) {
         let state = format!("not between one frame and {STILL_MAX_MINUTES} minutes");
-        return Err(refusal("the still's duration", state));
+        return Err(Rejection::wrong_state("the still's duration", state));
     }
     Ok(FrameRange {
         start: 0,
@@ -272,13 +275,13 @@ pub(super) fn is_supported(rate: FrameRate) -> bool {
 fn check_format(rate: Option<FrameRate>, size: Option<Resolution>) -> Result<(), Rejection> {
     if rate.is_some_and(|rate| !is_supported(rate)) {
         let state = format!("not a standard rate between 1 and {FPS_MAX} fps");
-        return Err(refusal("the frame rate", state));
+        return Err(Rejection::wrong_state("the frame rate", state));
     }
     let is_valid = |side: u32| SIDES.contains(&side) && side.is_multiple_of(2);
     if size.is_some_and(|size| !is_valid(size.width) || !is_valid(size.height)) {
         let (min, max) = (SIDES.start(), SIDES.end());
         let state = format!("not an even number between {min} and {max}");
-        return Err(refusal("the width or height", state));
+        return Err(Rejection::wrong_state("the width or height", state));
     }
     Ok(())
 }

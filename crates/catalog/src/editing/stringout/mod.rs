@@ -236,9 +236,8 @@ impl Catalog {
     }
 
     fn stringout_or_refuse(&self, id: StringoutId) -> Result<&Stringout, Rejection> {
-        self.stringout(id).ok_or_else(|| Rejection::NotFound {
-            what: format!("string-out {id}"),
-        })
+        self.stringout(id)
+            .ok_or_else(|| Rejection::not_found(format!("string-out {id}")))
     }
 
     pub(crate) fn trashed_stringout_or_refuse(
@@ -246,9 +245,7 @@ impl Catalog {
         id: StringoutId,
     ) -> Result<&Stringout, Rejection> {
         let trashed = self.any_stringout(id).filter(|it| it.trashed.is_some());
-        trashed.ok_or_else(|| Rejection::NotFound {
-            what: format!("string-out {id} in the trash"),
-        })
+        trashed.ok_or_else(|| Rejection::not_found(format!("string-out {id} in the trash")))
     }
 }
 
@@ -269,12 +266,5 @@ impl Stringout {
 
     fn refers_to(&self, video: VideoId) -> bool {
         self.items.iter().any(|item| item.video == video)
-    }
-}
-
-fn refusal(what: impl Into<String>, state: impl Into<String>) -> Rejection {
-    Rejection::WrongState {
-        what: what.into(),
-        state: state.into(),
     }
 }

@@ -17,7 +17,6 @@ use protocol::stringout::{Format, Piece};
 use protocol::time::Timestamp;
 
 use super::edit::DURATION_MAX_HOURS;
-use super::refusal;
 use super::timeline::{Timeline, TimelineId, hash};
 use crate::Catalog;
 use crate::context::Context;
@@ -223,7 +222,7 @@ impl Catalog {
         let mut stringout = self.stringout_or_refuse(id)?.clone();
         let timeline = self.timeline_of(&stringout);
         if let Some(state) = obstacle(&timeline) {
-            return Err(refusal("the string-out", state));
+            return Err(Rejection::wrong_state("the string-out", state));
         }
         let steps = self.steps(&timeline).into_iter();
         let failed = steps.filter(|step| self.failure_of(step).is_some());

@@ -45,7 +45,7 @@ impl Catalog {
         let indexed = file
             .library_folder
             .as_ref()
-            .filter(|_| self.level().has_folders())?;
+            .filter(|_| self.level.has_folders())?;
         let names = origin::names(&indexed.path);
         let top = FolderId::top(project);
 

@@ -20,7 +20,7 @@ impl Catalog {
     pub(crate) fn assign_folder(&mut self, context: &mut Context, file: &mut Video) {
         // An upload from a disconnected site can name a project that has been removed.
         let top = FolderId::top(file.project);
-        if !self.level().has_folders()
+        if !self.level.has_folders()
             || !file.belongs_in_folder()
             || self.project_of_folder(top).is_none()
         {
@@ -75,10 +75,6 @@ impl Catalog {
 
     /// Puts the files of a lower format level into the folders that they came from.
     pub(crate) fn assign_all_folders(&mut self, context: &mut Context) {
-        if !self.level().has_folders() {
-            return;
-        }
-
         let files = self.videos().filter(|file| lacks_folder(file));
         let ids: Vec<VideoId> = files.map(|file| file.id).collect();
         let mut remaining = Vec::new();

@@ -191,7 +191,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let project = self.folder_project_or_refuse(folder)?;
         limits::at_most(
-            "the list's number of videos",
+            "the number of videos in one request",
             count(named.len()),
             count(MOVED_MAX),
         )?;

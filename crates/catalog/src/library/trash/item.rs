@@ -132,7 +132,7 @@ impl Catalog {
     /// Adds an item to the trash. If the video's trash is full, format level 3 purges the oldest
     /// items, and later ones refuse.
     pub(super) fn put_item(&mut self, context: &mut Context, item: Item) -> Result<(), Rejection> {
-        if self.level().trashes_everything() {
+        if self.level.trashes_everything() {
             self.check_room_in_trash(&item)?;
         } else {
             // These items all have the same deletion lock, so only the first purge can be refused.

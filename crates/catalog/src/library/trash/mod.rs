@@ -483,9 +483,8 @@ impl Catalog {
     }
 
     fn trashed_or_refuse(&self, id: VideoId) -> Result<&Trashed, Rejection> {
-        self.trashed(id).ok_or_else(|| Rejection::NotFound {
-            what: format!("video {id} in the trash"),
-        })
+        self.trashed(id)
+            .ok_or_else(|| Rejection::not_found(format!("video {id} in the trash")))
     }
 
     /// Updates the record of a video in the trash, for example its list of copies.

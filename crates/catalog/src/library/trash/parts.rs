@@ -17,13 +17,13 @@ impl Catalog {
             .map(|pack| &pack.sequence)
             .or_else(|| file.span().owners.first());
         match owner.and_then(|id| self.original(*id)) {
-            Some(owner) => Err(Rejection::WrongState {
-                what: format!("file {:?}", file.filename),
-                state: format!(
+            Some(owner) => Err(Rejection::wrong_state(
+                format!("file {:?}", file.filename),
+                format!(
                     "part of the video {:?}, and is deleted with it",
                     owner.filename
                 ),
-            }),
+            )),
             None => Ok(()),
         }
     }

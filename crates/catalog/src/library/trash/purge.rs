@@ -91,7 +91,7 @@ impl Catalog {
         target: Target,
     ) -> Result<Authorization, Rejection> {
         let is_early = self.expiry_of(target).is_some_and(|until| at < until);
-        if is_early && by.is_none() && self.has_users() && self.level().trashes_everything() {
+        if is_early && by.is_none() && self.has_users() && self.level.trashes_everything() {
             return Err(Reason::NotExpired.into());
         }
 
@@ -113,9 +113,9 @@ impl Catalog {
                 return Ok(Authorization::in_project(it.project, act, action, &it.name));
             }
         };
-        let video = self.original(id).ok_or_else(|| Rejection::NotFound {
-            what: format!("video {id}"),
-        })?;
+        let video = self
+            .original(id)
+            .ok_or_else(|| Rejection::not_found(format!("video {id}")))?;
         self.require(&permissions, act, [video.project])?;
         if item.is_none() {
             self.check_other_projects(by, act, video)?;
@@ -208,7 +208,7 @@ impl Catalog {
 
     /// Lets go of the string-outs of a project that is being removed.
     pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
-        if self.level().trashes_everything() {
+        if self.level.trashes_everything() {
             return self.check_no_stringouts(project);
         }
         let own = self.stringouts().filter(|it| it.project == project);
@@ -251,7 +251,7 @@ impl Catalog {
         // Skip the checks of `purge` in two cases. An unfinished upload has no original to protect.
         // Below format level 3, this command must behave as it did at format level 1, which has
         // neither a trash nor deletion locks.
-        if !self.has_stored_media(&video) || !self.level().has_safeguards() {
+        if !self.has_stored_media(&video) || !self.level.has_safeguards() {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
@@ -260,19 +260,13 @@ impl Catalog {
 
     /// Refuses while the project has a deletion lock.
     pub(crate) fn check_project_lock(&self, id: ProjectId, at: Timestamp) -> Result<(), Rejection> {
-        let is_locked = |until: Option<Timestamp>| until.is_some_and(|until| at < until);
-        let project = self.project(id);
-        if let Some(project) = project.filter(|project| is_locked(self.end_of_lock(project))) {
-            return Err(Rejection::WrongState {
-                what: format!("project {:?}", project.name),
-                state: match self
-                    .end_of_lock(project)
-                    .filter(|_| self.level().has_safeguards())
-                {
-                    Some(until) => format!("locked against permanent deletion until {until}"),
-                    None => "locked, so that no original of it can be deleted for good".to_owned(),
-                },
-            });
+        if let Some(project) = self.project(id)
+            && let Some(until) = self.end_of_lock(project).filter(|until| at < *until)
+        {
+            return Err(Rejection::wrong_state(
+                format!("project {:?}", project.name),
+                format!("locked against permanent deletion until {until}"),
+            ));
         }
         Ok(())
     }
@@ -285,10 +279,12 @@ impl Catalog {
             return Err(Reason::LockedByOtherProject(until).into());
         }
         match self.locked_until(video).filter(|until| at < *until) {
-            Some(until) => Err(Rejection::WrongState {
-                what: format!("video {:?}", video.filename),
-                state: format!("locked until {until} by the project that it was moved from"),
-            }),
+            Some(until) => Err(Rejection::wrong_state(
+                format!("video {:?}", video.filename),
+                format!(
+                    "locked against permanent deletion until {until} by the project that it was moved from"
+                ),
+            )),
             None => Ok(()),
         }
     }
@@ -311,7 +307,7 @@ impl Catalog {
             self.remove_subclip(context, subclip);
         }
         self.remove_proxies_of_video(context, id);
-        if self.level().hands_over_links() {
+        if self.level.hands_over_links() {
             self.hand_over_links(id);
         }
         self.forget_version(id);

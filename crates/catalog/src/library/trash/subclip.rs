@@ -49,7 +49,7 @@ impl Catalog {
         let mut subclip = self.subclip_or_refuse(id)?;
         let files = [subclip.rendering.take(), subclip.rendered.take()];
         subclip.failure = None;
-        if self.level().trashes_everything() {
+        if self.level.trashes_everything() {
             let trashed = TrashedSubclip {
                 subclip: subclip.clone(),
                 deleted_at: context.at,

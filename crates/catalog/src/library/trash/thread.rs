@@ -62,7 +62,7 @@ impl Catalog {
         id: CommentId,
     ) -> Result<Reply, Rejection> {
         let comment = self.comment_or_refuse(id)?;
-        if !self.level().trashes_threads() {
+        if !self.level.trashes_threads() {
             self.remove_comment(context, id);
         } else if self.must_keep_thread(context.by, id) {
             self.withdraw(context, comment)?;
@@ -79,7 +79,7 @@ impl Catalog {
         let entry = self
             .video(comment.video)
             .map(|it| Authorization::on(it, act, action));
-        if !self.level().trashes_everything() {
+        if !self.level.trashes_everything() {
             self.remove_comment(context, comment.id);
         } else if self.trash_thread(context, comment).is_ok()
             && let Some(entry) = entry
@@ -95,7 +95,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let reply = self.reply_or_refuse(id)?;
         let parent = reply.comment;
-        if self.level().trashes_everything() {
+        if self.level.trashes_everything() {
             let comment = Comment {
                 id: CommentId::from_uuid(*id.as_uuid()),
                 text: reply.text,
@@ -175,7 +175,7 @@ impl Catalog {
         if let Some(withdrawn) = earlier.take_if(|_| thread.comment.text == WITHDRAWN_TEXT) {
             thread.comment = withdrawn.comment;
             thread.drawings.extend(withdrawn.drawings);
-            if self.level().trashes_everything() {
+            if self.level.trashes_everything() {
                 thread.kept_until = thread.kept_until.max(withdrawn.kept_until);
             }
         }
@@ -184,7 +184,7 @@ impl Catalog {
         }
         self.put_item(context, Item::Thread(Arc::new(thread)))?;
         // The author withdrew the comment and then gave it a new text. Keep both texts.
-        if let Some(mut earlier) = earlier.filter(|_| self.level().trashes_everything()) {
+        if let Some(mut earlier) = earlier.filter(|_| self.level.trashes_everything()) {
             let (index, sequence) = context.next_position();
             let id = CommentId::derived(context.at, index, sequence);
             earlier.comment.id = id;
@@ -207,10 +207,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut thread = self.thread_or_refuse(video, id)?.clone();
         if self.video(video).is_none() {
-            return Err(Rejection::WrongState {
-                what: "the comment's video".to_owned(),
-                state: "in the trash".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                "the comment's video",
+                "in the trash; restore the video first",
+            ));
         }
         if let Some(parent) = thread.reply_to {
             if self.comment(parent).is_some() {
@@ -228,7 +228,7 @@ impl Catalog {
             || replies.any(|reply| self.reply(reply.id).is_some())
         {
             let what = format!("comment {id}");
-            return Err(Rejection::Exists { what });
+            return Err(Rejection::exists(what));
         }
         if live.is_none() {
             self.check_number_of_comments(context, video)?;
@@ -284,8 +284,6 @@ impl Catalog {
         id: CommentId,
     ) -> Result<&TrashedThread, Rejection> {
         self.trashed_thread(video, id)
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("comment {id} in the trash"),
-            })
+            .ok_or_else(|| Rejection::not_found(format!("comment {id} in the trash")))
     }
 }

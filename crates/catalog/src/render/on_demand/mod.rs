@@ -74,7 +74,7 @@ impl Catalog {
     pub fn renders_on_demand(&self, generation: &Generation) -> bool {
         let video = self.video(generation.video);
         let probe = self.probe_of(generation);
-        self.level().renders_on_demand()
+        self.level.renders_on_demand()
             && generation.has_playlists()
             && generation.stage != Stage::Retired
             && !video.is_some_and(|video| generation.is_update_of(video))

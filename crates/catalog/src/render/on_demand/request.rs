@@ -182,9 +182,8 @@ impl<'a> Planner<'a> {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let id = request.generation;
-        let not_found = || Rejection::NotFound {
-            what: format!("segment {} in generation {id}", request.segment),
-        };
+        let not_found =
+            || Rejection::not_found(format!("segment {} in generation {id}", request.segment));
         let parent: &Generation = catalog
             .generation(id)
             .filter(|parent| catalog.renders_on_demand(parent))
@@ -196,10 +195,10 @@ impl<'a> Planner<'a> {
             return Err(not_found());
         }
         if parent.stage == Stage::Building && video.failure.is_some() {
-            return Err(Rejection::WrongState {
-                what: format!("the render of video {}", video.id),
-                state: "failed or cancelled".to_owned(),
-            });
+            return Err(Rejection::wrong_state(
+                format!("the render of video {}", video.id),
+                "failed or cancelled",
+            ));
         }
         let active = catalog.index.generations.active_renders.iter();
         Ok(Self {

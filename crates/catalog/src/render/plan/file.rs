@@ -32,7 +32,7 @@ impl Catalog {
         let pool_workers = self.possible_pool_workers(video.id);
         let machines = self.permanent_renderers().count() as u64 + pool_workers;
 
-        let is_split = self.level().renders_files_in_pieces()
+        let is_split = self.level.renders_files_in_pieces()
             && machines > 1
             && self.can_join()
             && probe.video.random_access

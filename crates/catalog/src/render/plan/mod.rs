@@ -21,6 +21,8 @@ use super::passthrough;
 use super::scheduler::view::is_hardware;
 use crate::Catalog;
 use crate::cluster::node::Node;
+use crate::legacy::rules::LevelRules;
+use crate::legacy::texts;
 pub use audio::{audio_encoded_frames, has_independent_audio};
 use pieces::{
     add_early_cut, gop_and_segment, merge_middle, pieces, pieces_between, segment_count,
@@ -66,7 +68,7 @@ impl PlanInputs {
     ) -> Result<Generation, Failure> {
         let (ladder, level) = (&self.ladder, self.level);
         let mut planned = generation(id, video, at, ladder, probe, self.renderers, level)?;
-        if level.has_extra_renditions() {
+        if LevelRules(level).has_extra_renditions() {
             add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
         if self.has_av1 {
@@ -95,7 +97,7 @@ fn generation(
         return Err(Failure::new(
             FailureClass::Input,
             FailureCode::NoFrames,
-            "The file has a video track without pictures; export it again.",
+            texts::NO_FRAMES.at(level, &[]),
             format!("{} frames of {}", track.frames, track.display),
         ));
     }
@@ -113,7 +115,7 @@ fn generation(
     };
     let shortest = track.frame_rate.frames_in_ms(SHORTEST_SEGMENT_MS);
     let mut renditions = renditions(ladder, track.display, track.frame_rate);
-    let (cuts, encoded_because) = match passthrough::cuts(ladder, probe, &renditions) {
+    let (cuts, encoded_because) = match passthrough::cuts(ladder, probe, &renditions, level) {
         Ok(cuts) => (
             add_early_cut(cuts, &probe.web.entries, gop_frames.into(), shortest),
             String::new(),
@@ -129,7 +131,7 @@ fn generation(
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
     };
-    if level.fits_pieces_to_slots() {
+    if LevelRules(level).fits_pieces_to_slots() {
         if cuts.is_empty() {
             let length = u64::from(segment_frames);
             let numbers = 0..segment_count(track.frames, length, shortest);
@@ -142,7 +144,7 @@ fn generation(
         pieces = merge_middle(&pieces, segment_frames, slots);
     }
     let has_one_audio_piece =
-        cuts.is_empty() && !track.random_access && !level.has_growing_playlists();
+        cuts.is_empty() && !track.random_access && !LevelRules(level).has_growing_playlists();
     let mut generation = Generation {
         id,
         video,
@@ -164,10 +166,14 @@ fn generation(
     } else if has_one_audio_piece {
         let end = track.frames;
         vec![FrameRange { start: 0, end }]
-    } else if !level.fits_pieces_to_slots() {
+    } else if !LevelRules(level).fits_pieces_to_slots() {
         audio::cumulative(&generation, probe)
     } else {
-        let machines = if level.spreads_audio() { nodes } else { 1 };
+        let machines = if LevelRules(level).spreads_audio() {
+            nodes
+        } else {
+            1
+        };
         audio::pieces(&generation, probe, machines)
     };
     generation.units = units_in_order(&generation)
@@ -209,7 +215,7 @@ impl Catalog {
         let renderers = Renderers {
             nodes: self.permanent_renderers().count() as u64,
             pool_workers,
-            merge_for_slots: slots.filter(|_| level.fits_pieces_to_slots()),
+            merge_for_slots: slots.filter(|_| LevelRules(level).fits_pieces_to_slots()),
         };
         let mut planned = self.plan_inputs(renderers).plan(id, video, at, probe)?;
         planned.is_lazy = is_lazy && planned.renditions.len() > 1;
@@ -226,7 +232,7 @@ impl Catalog {
     fn plan_inputs(&self, renderers: Renderers) -> PlanInputs {
         let (ladder, level) = (self.settings.ladder.clone(), self.level());
         PlanInputs {
-            has_av1: level.has_extra_renditions() && ladder.av1 && self.encodes_av1(),
+            has_av1: LevelRules(level).has_extra_renditions() && ladder.av1 && self.encodes_av1(),
             ladder,
             renderers,
             level,
@@ -273,7 +279,7 @@ impl Catalog {
             encoders.any(|name| Encoder::SvtAv1.is_element(name))
         };
         self.permanent_renderers().all(is_able)
-            && (!self.level().has_pools() || self.permanent_members().any(is_able))
+            && (!self.level.has_pools() || self.permanent_members().any(is_able))
     }
 }
 

@@ -77,10 +77,9 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
     let Some(probe) = probe.filter(|probe| probe.is_read_in_parts()) else {
         return size_bytes;
     };
-    // Nodes fetch the whole file for each piece at format level 1, and for cumulative audio.
+    // Nodes fetch the whole file for cumulative audio.
     let frames = match unit {
-        Unit::Piece(_) if catalog.level().reads_partial_originals() => frames_of(generation, unit),
-        Unit::FilePiece(_) | Unit::FileAudio => frames_of(generation, unit),
+        Unit::Piece(_) | Unit::FilePiece(_) | Unit::FileAudio => frames_of(generation, unit),
         Unit::Subclip if probe.video.random_access && generation.stringout.is_none() => {
             frames_of(generation, unit)
         }

@@ -197,7 +197,7 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
     let rules = Rules::new(view, now);
     let released = view.attempts().filter_map(|job| {
         let reason = if lease::is_expired(job, now) {
-            format!("the lease of its node lapsed at {}", job.lease_until)
+            format!("the node's lease on the job expired at {}", job.lease_until)
         } else if job.is_forbidden {
             "its pool is no longer allowed to render the video".to_owned()
         } else {

@@ -222,7 +222,7 @@ pub fn on_demand_obstacle(
     let nodes = catalog.members();
     let nodes: Vec<NodeView> = nodes
         .map(|node| {
-            let mut view = NodeView::of(node, reports.get(&node.id), catalog, now);
+            let mut view = NodeView::of(node, reports.get(&node.id), now);
             view.seen_at.get_or_insert(now);
             view
         })

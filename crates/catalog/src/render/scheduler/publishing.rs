@@ -32,11 +32,9 @@ pub fn playlist_writer(
     now: Timestamp,
 ) -> Option<NodeId> {
     let leader = leader?;
-    // Older versions report no problems, and write playlists only while they are the leader.
-    if !catalog.level().reports_publish_problems()
-        || reports
-            .get(&leader)
-            .is_none_or(|report| report.publish_problem.is_none())
+    if reports
+        .get(&leader)
+        .is_none_or(|report| report.publish_problem.is_none())
     {
         return Some(leader);
     }

@@ -14,7 +14,6 @@ use super::obstacle::{Obstacle, PoolObstacle, Rules, load_of};
 use super::placement::Planned;
 use super::view::{Load, NodeView, View, WaitingJob};
 use crate::cluster::node::Role;
-use crate::legacy::wording::reword;
 use crate::render::job::{Job, Phase, SpeedBasis};
 use crate::transcript::recognition::NO_ENGINE;
 
@@ -357,8 +356,7 @@ fn retry_sentence(job: &WaitingJob) -> String {
     match &job.failed {
         None => format!("Scheduled to start at {time} UTC or later."),
         Some((_, failure)) => {
-            let message = reword(&failure.message);
-            let message = message.trim_end_matches('.');
+            let message = failure.message.trim_end_matches('.');
             format!("Will retry at {time} UTC. Last error: {message}.")
         }
     }

@@ -110,7 +110,7 @@ pub struct WaitingJob {
     pub original_bytes: u64,
     /// Estimated encoding work.
     pub megapixels: u64,
-    /// `None` below format level 3, and for jobs whose speed isn't measured.
+    /// `None` for jobs whose speed isn't measured.
     pub workload: Option<Workload>,
     /// Earliest time of the next assignment.
     pub due: Timestamp,
@@ -394,18 +394,12 @@ impl Load {
 const LINK_BYTES_PER_S: u64 = 50 << 20;
 /// Encoding rate of one core, measured with the settings of the worker.
 const CORE_MEGAPIXELS_PER_S: u64 = 90;
-/// Assumed speed-up of a hardware encoder on a node that reports no GPUs, or below format level 3.
+/// Assumed speed-up of a hardware encoder on a node that reports no GPUs.
 const HARDWARE_GAIN: u64 = 4;
 
 impl NodeView {
-    pub(super) fn of(
-        node: &Node,
-        report: Option<&StatusReport>,
-        catalog: &Catalog,
-        now: Timestamp,
-    ) -> Self {
-        let measured = report.filter(|_| catalog.level().schedules_by_speed());
-        let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
+    pub(super) fn of(node: &Node, report: Option<&StatusReport>, now: Timestamp) -> Self {
+        let gpus = report.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
         let cores = u64::from(node.cpu_cores.max(1));
         let software = (cores * CORE_MEGAPIXELS_PER_S / u64::from(node.slots.max(1))).max(1);
@@ -454,10 +448,10 @@ impl NodeView {
             gpus: Gpus::of(gpus),
             speech_engine: report.and_then(|report| report.speech_engine),
             memory_for_jobs_bytes: machine.memory_for_jobs_bytes(),
-            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.clone()),
+            throughputs: report.map_or_else(Vec::new, |report| report.throughputs.clone()),
             rest: report.and_then(|report| report.rest),
             hold: report.and_then(|report| report.hold),
-            publish_problem: measured.and_then(|report| report.publish_problem.clone()),
+            publish_problem: report.and_then(|report| report.publish_problem.clone()),
             barred: BTreeMap::new(),
             load: Load::default(),
         }
@@ -544,17 +538,15 @@ impl View {
             .filter_map(|id| Some((*id, describe(catalog.companion_of(catalog.job(*id)?)?))))
             .collect();
         view.families = families(catalog, &view.nodes, &view.waiting);
-        if catalog.level().duplicates_slow_jobs() {
-            view.duplicable = view
-                .running
-                .values()
-                .filter_map(|attempt| {
-                    let job = catalog.job(attempt.id)?;
-                    duplicate::is_eligible(&view, attempt, job.kind, now)
-                        .then(|| (job.id, describe(job)))
-                })
-                .collect();
-        }
+        view.duplicable = view
+            .running
+            .values()
+            .filter_map(|attempt| {
+                let job = catalog.job(attempt.id)?;
+                duplicate::is_eligible(&view, attempt, job.kind, now)
+                    .then(|| (job.id, describe(job)))
+            })
+            .collect();
         for node in catalog.nodes().map(|node| node.id) {
             let kept: BTreeSet<GenerationId> = catalog
                 .generations_rendered_on(node)
@@ -659,7 +651,7 @@ impl View {
         vitals: &BTreeMap<NodeId, StatusReport>,
         now: Timestamp,
     ) -> Self {
-        let node_view = |node: &Node| NodeView::of(node, vitals.get(&node.id), catalog, now);
+        let node_view = |node: &Node| NodeView::of(node, vitals.get(&node.id), now);
         let mut view = Self {
             nodes: catalog
                 .members()
@@ -838,8 +830,7 @@ impl WaitingJob {
             is_one_of_several: is_one_of_several(catalog, job),
             original_bytes,
             megapixels: estimate::megapixels(catalog, job),
-            workload: estimate::workload(catalog, job)
-                .filter(|_| catalog.level().schedules_by_speed()),
+            workload: estimate::workload(catalog, job),
             due: job.not_before,
             failed: job.failure.clone().map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),
@@ -895,7 +886,7 @@ fn cached_originals(
     view: &View,
     now: Timestamp,
 ) -> BTreeMap<VideoId, Vec<NodeId>> {
-    if view.pools.is_empty() || !catalog.level().caches_originals() {
+    if view.pools.is_empty() {
         return BTreeMap::new();
     }
 

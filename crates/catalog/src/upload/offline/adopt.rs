@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use protocol::Record;
 use protocol::failure::Failure;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;
@@ -71,8 +70,7 @@ impl Catalog {
         probe: &Probe,
     ) -> Result<Render, Failure> {
         let mut probe = Box::new(probe.clone());
-        let level = Some(self.level()).filter(|level| level.has_audio_roles());
-        limits::fit_into_command(&mut probe, level.unwrap_or(FormatLevel::THIRD));
+        limits::fit_into_command(&mut probe, self.level());
         let render = Render {
             generation,
             video,

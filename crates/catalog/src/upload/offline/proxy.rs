@@ -55,10 +55,6 @@ impl Catalog {
     /// The rules and videos for which the disconnected `node` may have to render a proxy. They
     /// include proxies that the cluster had queued before the outage.
     pub fn offline_proxy_candidates(&self, node: NodeId) -> Vec<(RuleId, VideoId)> {
-        if !self.level.renders_proxies_offline() {
-            return Vec::new();
-        }
-
         let queued = self.proxies().filter(|proxy| self.is_replaceable(proxy));
         let queued = queued.filter_map(|proxy| Some((proxy.rule?, proxy.video)));
         let mut all: Vec<(RuleId, VideoId)> = queued.collect();

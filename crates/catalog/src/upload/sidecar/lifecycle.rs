@@ -29,7 +29,7 @@ impl Catalog {
     /// The cardless sidecar files that move with `videos`, because no other video has them.
     pub(crate) fn sidecar_files_of(&self, videos: &BTreeSet<VideoId>) -> BTreeSet<VideoId> {
         let mut files = BTreeSet::new();
-        if !self.level().pairs_sidecars() {
+        if !self.level.pairs_sidecars() {
             return files;
         }
 

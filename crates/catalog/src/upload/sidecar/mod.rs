@@ -160,7 +160,7 @@ impl Catalog {
 
     /// Queues `new` if it may pair with other files than `old` did.
     pub(crate) fn queue_pairing(&self, context: &mut Context, old: Option<&Video>, new: &Video) {
-        let is_enabled = self.level().pairs_sidecars() && !self.is_local_view();
+        let is_enabled = self.level.pairs_sidecars() && !self.is_local_view();
         if is_enabled && !old.is_some_and(|old| location::pairs_alike(old, new)) {
             context.files_to_pair.insert(new.id);
         }

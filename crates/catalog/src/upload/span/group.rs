@@ -87,7 +87,7 @@ impl Catalog {
     pub(super) fn folder_group(&self, own: &Video) -> Option<Group<'_>> {
         let folder = own
             .recording_folder()
-            .filter(|_| self.level().joins_outside_cards())?;
+            .filter(|_| self.level.joins_outside_cards())?;
         let ids = self.index.sidecars.joinable.get(&folder)?;
         let mut all: Vec<&Video> = ids
             .iter()

@@ -216,7 +216,7 @@ impl Catalog {
     }
 
     fn joins_recordings(&self) -> bool {
-        self.level().joins_recordings() && !self.is_local_view()
+        self.level.joins_recordings() && !self.is_local_view()
     }
 
     /// Makes the video `owner` let go of a part. Returns the file if no other video needs it.

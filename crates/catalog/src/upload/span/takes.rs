@@ -49,7 +49,7 @@ impl Video {
 impl Catalog {
     /// Whether `file` is named like one track of a take, and its ingest detects takes.
     pub(super) fn is_track_file(&self, file: &Video) -> bool {
-        self.joins_recordings() && self.level().joins_takes() && file.track_name().is_some()
+        self.joins_recordings() && self.level.joins_takes() && file.track_name().is_some()
     }
 
     /// The runs of the takes in a group. A file with several paths counts only at its first.

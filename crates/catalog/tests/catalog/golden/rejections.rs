@@ -4,7 +4,8 @@ use catalog::Rejection;
 use catalog::expectation::Subject;
 use catalog::rejection::Reason;
 use protocol::codec;
-use protocol::format_level::FormatLevel;
+use protocol::format_level::{FormatLevel, FormatLevels};
+use protocol::id::NodeId;
 use protocol::transcript::TranscriptId;
 use testkit::golden::Golden;
 use testkit::world::{at_ms, reply_id, subclip_id};
@@ -83,12 +84,77 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::OnlyCameraProxy,
         Reason::OriginIsFilling,
         Reason::AuditLogFull,
+        Reason::Empty(name()),
+        Reason::NotPrintable(name()),
+        Reason::TooLong {
+            what: name(),
+            given,
+            limit,
+        },
+        Reason::FileTooLarge { given, limit },
+        Reason::OverQuota {
+            owner: name(),
+            given,
+            limit,
+        },
+        Reason::AlreadyUploading,
+        Reason::EmptyReplacement(name()),
+        Reason::NoUsers,
+        Reason::FirstUserNotAdmin,
+        Reason::UserDisabled(name()),
+        Reason::InvitationExpired,
+        Reason::LockShortened(name()),
+        Reason::UnknownJoinToken,
+        Reason::JoinTokenUsed,
+        Reason::JoinTokenExpired,
+        Reason::PoolTokenExpired(name()),
+        Reason::UnsupportedLevel {
+            levels: FormatLevels::default(),
+            level: FormatLevel::SIXTH,
+        },
+        Reason::NeedsLevel {
+            needed: FormatLevel::SIXTH,
+            level: FormatLevel::SIXTH,
+        },
+        Reason::OnlyCopy {
+            name: name(),
+            videos: given,
+        },
+        Reason::NodeRemoved(NodeId(1)),
+        Reason::BinInItself(name()),
+        Reason::BinTooLarge { given, limit },
+        Reason::CommaInTag,
+        Reason::NotAnalysed,
+        Reason::EmptyRange(name()),
+        Reason::OutPointAfterEnd { given, limit },
+        Reason::NoVideoTrack(name()),
+        Reason::NoOverlap(name()),
+        Reason::LutOnHdr(name()),
+        Reason::UnusableLut(name()),
+        Reason::UnusablePreset {
+            name: name(),
+            why: name(),
+        },
+        Reason::CommentChanged,
+        Reason::NotAReviewer,
+        Reason::VersionInOtherProject,
+        Reason::ExpiryInPast,
+        Reason::EmptyReviewLink,
+        Reason::InvalidWebhookUrl,
+        Reason::NoWebhookEvents,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);
     let is_complete = format!("{next:?}").contains("Reason has no variant");
     assert!(is_complete, "append a sample of the new reason");
     for (code, reason) in samples.into_iter().enumerate() {
-        golden.check(&format!("rejection_{code}"), &Rejection::from(reason));
+        let rejection = Rejection::from(reason);
+        golden.check(&format!("rejection_{code}"), &rejection);
+
+        // Version 0.4.0 must be able to decode it, and give the same HTTP status.
+        let older = rejection.clone().for_level(FormatLevel::SIXTH);
+        assert!(codec::encode_at(FormatLevel::SIXTH, &older).is_ok());
+        assert_eq!(older.kind(), rejection.kind());
+        assert_eq!(older.is_over_quota(), rejection.is_over_quota());
     }
 }

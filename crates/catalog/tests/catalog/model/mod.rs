@@ -141,13 +141,6 @@ fn leading_to_missing_bugs<'a>(samples: &'a [Command], report: &Report) -> Vec<&
         .collect()
 }
 
-/// Asserts that an older format level breaks no rules but those that need a newer one.
-fn assert_lacks_only(level: FormatLevel, lacking: &[Broken]) {
-    let mut broken = run(level, Proposer::Current, seeds(2), |_| false).broken;
-    broken.retain(|rule, _| !lacking.contains(rule));
-    assert!(broken.is_empty(), "{broken:#?}");
-}
-
 #[test]
 fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
     // Every new kind of command changes all sequences, so more of them run if that leaves a kind out.
@@ -174,28 +167,12 @@ fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
 }
 
 #[test]
-fn level_4_breaks_no_rule() {
-    assert_lacks_only(FormatLevel::FOURTH, &[]);
-}
-
-/// The rules that need the records of format level 4.
-const NEED_LEVEL_4: [Broken; 5] = [
-    Broken::LostWithoutTrash(Sort::Comment),
-    Broken::LostWithoutTrash(Sort::Subclip),
-    Broken::PurgedEarly,
-    Broken::DeletedWithoutEntry,
-    Broken::ChangedAutomatically,
-];
-
-#[test]
-fn level_3_lacks_only_what_needs_new_records() {
-    assert_lacks_only(FormatLevel::THIRD, &NEED_LEVEL_4);
-}
-
-#[test]
-fn level_2_lacks_only_what_needs_new_records() {
-    let lacking = [&NEED_LEVEL_4[..], &[Broken::ChangeWithoutEntry]].concat();
-    assert_lacks_only(FormatLevel::SECOND, &lacking);
+fn the_previous_format_level_breaks_no_rule() {
+    let broken = run(FormatLevel::PREVIOUS, Proposer::Current, seeds(2), |_| {
+        false
+    })
+    .broken;
+    assert!(broken.is_empty(), "{broken:#?}");
 }
 
 /// Control run: the model must find the known bugs of release `f5b1a520`. `apply` still has that

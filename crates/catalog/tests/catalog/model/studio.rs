@@ -192,7 +192,7 @@ impl Studio {
             let comment = ReviewCommand::CreateComment(new_comment(self.rng.fresh(), videos[0]));
             self.must(Some(actor(2, number)), Command::Review(comment));
             self.review_link(number, videos.map(ReviewLinkItem::Video).into(), None);
-            if self.catalog.level().keeps_files_with_video() {
+            if self.catalog.level() >= FormatLevel::FIFTH {
                 self.add_subtitles(number, videos);
             }
         }
@@ -213,10 +213,10 @@ impl Studio {
             self.advance();
         }
         self.add_preconditions();
-        if self.catalog.level().manages_storage() {
+        if self.catalog.level() >= FormatLevel::FOURTH {
             self.fill_archives();
         }
-        if self.catalog.level().has_intake() {
+        if self.catalog.level() >= FormatLevel::FIFTH {
             self.add_common_files();
         }
         self.accepted.clear();

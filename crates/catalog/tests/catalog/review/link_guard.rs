@@ -1,6 +1,5 @@
 //! Tests that what guests get changes only with the permission to share it.
 
-use catalog::access::caller::Caller;
 use catalog::command::{ChangeSubclip, CreateSubclip};
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
@@ -255,17 +254,6 @@ fn the_audio_choice_of_a_shared_file_needs_permission_to_share() {
     let command = choose(video_id(20), channel(0));
     assert!(is_denied(&world.apply(Some(editor()), command.clone())));
     world.must(Some(actor(MANAGER)), command);
-}
-
-#[test]
-fn the_proposing_node_protects_links_below_level_4() {
-    for (link, command) in changes() {
-        let mut world = studio(FormatLevel::THIRD);
-        world.must(Some(actor(MANAGER)), link);
-        let propose = |by| world.catalog.proposals(Caller::Client(by), command.clone());
-        assert!(is_denied(&propose(editor()).map(|_| Reply::Done)));
-        propose(actor(MANAGER)).expect("accepted");
-    }
 }
 
 #[test]

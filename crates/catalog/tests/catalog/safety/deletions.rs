@@ -131,14 +131,14 @@ fn confirm(time: Timestamp) -> Command {
 
 #[test]
 fn a_restore_restarts_the_trash_period() {
-    for level in [FormatLevel::FOURTH, FormatLevel::NEWEST] {
+    for level in [FormatLevel::SIXTH, FormatLevel::NEWEST] {
         let mut cluster = Cluster::at_level(level);
         cluster.trash();
 
         let restored = cluster.world.catalog.for_new_cluster().restored_at(day(32));
 
         assert_eq!(restored.trashed(video_id(1)).unwrap().kept_until, day(62));
-        assert_eq!(restored.are_deletions_held(), level.records_deletions());
+        assert!(restored.are_deletions_held());
     }
 }
 

@@ -152,7 +152,7 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
 
 #[test]
 fn a_full_trash_refuses_instead_of_dropping_its_oldest_comments() {
-    for mut studio in [FormatLevel::THIRD, FormatLevel::FOURTH].map(at) {
+    for mut studio in [FormatLevel::FOURTH, FormatLevel::NEWEST].map(at) {
         let video = studio.upload(OPEN, None);
         let refused = (0..1000).find(|number| {
             let mut new = new_comment(*number, video);
@@ -168,23 +168,12 @@ fn a_full_trash_refuses_instead_of_dropping_its_oldest_comments() {
 }
 
 #[test]
-fn below_format_level_4_a_lock_refuses_deletions_that_would_be_permanent() {
-    for (project, is_accepted) in [(OPEN, true), (LOCKED, false)] {
-        let mut studio = at(FormatLevel::THIRD);
-        studio.reviewed(project);
-        for command in [delete_subclip(), delete_reply()] {
-            assert_eq!(studio.by(MANAGER, command).is_ok(), is_accepted);
-        }
-    }
-}
-
-#[test]
 fn a_project_with_stringouts_is_not_empty() {
     let id = StringoutId::derived(at_ms(0), 1, 1);
     let remove = users(UserCommand::RemoveProject {
         project: project(OPEN),
     });
-    for mut studio in [FormatLevel::THIRD, FormatLevel::FOURTH].map(at) {
+    for mut studio in [FormatLevel::FOURTH, FormatLevel::NEWEST].map(at) {
         let create = StringoutCommand::Create {
             stringout: id,
             name: "Selects".to_owned(),

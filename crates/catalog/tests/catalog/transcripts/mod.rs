@@ -339,11 +339,7 @@ fn editors_who_cannot_share_neither_add_nor_correct_shared_subtitles() {
     library.must(attach(1, 10));
     let correction = correct(1, 10, None, Some("one"));
 
-    // At format level 4, only the proposing node refuses it.
-    let account = catalog::access::users::account_of(crate::users::user(RESTRICTED_EDITOR));
-    let caller = catalog::access::caller::Caller::Client(commands::actor(account, project(1)));
-    let proposed = library.0.catalog.proposals(caller, correction.clone());
-    assert!(proposed.is_err());
+    // A log of format level 4 can have it.
     assert_eq!(library.0.by(RESTRICTED_EDITOR, correction), Ok(Reply::Done));
 
     library.must(commands::raise_level(FormatLevel::FOURTH.next()));

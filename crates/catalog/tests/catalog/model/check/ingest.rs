@@ -2,6 +2,7 @@
 
 use catalog::library::video::Video;
 use catalog::upload::link::is_link_account;
+use protocol::format_level::FormatLevel;
 use protocol::id::UploadId;
 
 use super::*;
@@ -9,7 +10,7 @@ use super::*;
 impl Step<'_> {
     pub(super) fn check_ingest(&self, rules: &mut Rules) {
         let (before, after) = (self.before, self.after);
-        if !after.level().has_folders() {
+        if after.level() < FormatLevel::FIFTH {
             return;
         }
 

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 
 use catalog::editing::audio_sync::SyncState;
 use catalog::snapshot::Record;
+use protocol::format_level::FormatLevel;
 
 use super::*;
 
@@ -66,7 +67,7 @@ const UNBOUND_FIELDS: &[(&str, &str)] = &[
 /// The fields that refer to another project although no exception allows it, each with an example.
 pub(in crate::model) fn crossing_fields(catalog: &Catalog) -> BTreeMap<String, String> {
     let mut fields = BTreeMap::new();
-    if !catalog.level().keeps_files_with_video() {
+    if catalog.level() < FormatLevel::FIFTH {
         return fields;
     }
 
@@ -105,7 +106,7 @@ impl Step<'_> {
     /// Checks that an input was purged only as the other projects that used it allow.
     pub(super) fn check_shared_inputs(&self, rules: &mut Rules) {
         let (before, after) = (self.before, self.after);
-        if !before.level().keeps_files_with_video() {
+        if before.level() < FormatLevel::FIFTH {
             return;
         }
 

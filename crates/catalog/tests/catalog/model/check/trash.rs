@@ -6,6 +6,7 @@ use catalog::library::trash::TrashCommand;
 use catalog::library::video::Video;
 use catalog::review::comment::WITHDRAWN_TEXT;
 use protocol::cluster::settings::TRASH_KEPT_FOR;
+use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, ReplyId, StringoutId, SubclipId};
 
 use super::*;
@@ -99,7 +100,7 @@ impl Step<'_> {
 
     /// Nodes would set an original aside if the catalogue forgot it without a tombstone.
     pub(super) fn check_tombstones(&self, rules: &mut Rules) {
-        if !self.before.level().records_deletions() {
+        if self.before.level() < FormatLevel::FIFTH {
             return;
         }
 

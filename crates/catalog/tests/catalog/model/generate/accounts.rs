@@ -131,7 +131,7 @@ impl Generator<'_> {
             UserCommand::MoveVideos(_) => UserCommand::MoveVideos(MoveVideos {
                 videos: self.videos()?,
                 to: project,
-                into: if self.catalog.level().has_folders() && self.rng.one_in(3) {
+                into: if self.catalog.level() >= FormatLevel::FIFTH && self.rng.one_in(3) {
                     self.project_folder()
                 } else {
                     None

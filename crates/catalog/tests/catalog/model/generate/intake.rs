@@ -37,7 +37,7 @@ impl Generator<'_> {
 
     pub(super) fn sidecar(&mut self, command: &mut SidecarCommand) -> Option<()> {
         let catalog = self.catalog;
-        if !catalog.level().pairs_sidecars() {
+        if catalog.level() < FormatLevel::FIFTH {
             return None;
         }
         let checksum_tasks = catalog

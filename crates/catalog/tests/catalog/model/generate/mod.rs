@@ -75,7 +75,7 @@ impl<'a> Generator<'a> {
             Command::SetSettings { settings } => {
                 settings.clone_from(self.catalog.settings());
                 settings.copies = self.rng.pick(1..3)?;
-                if self.catalog.level().manages_storage() {
+                if self.catalog.level() >= FormatLevel::FOURTH {
                     settings.archive_copies = self.rng.maybe(3, |_| 2);
                 }
                 settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
@@ -159,7 +159,7 @@ impl<'a> Generator<'a> {
             Command::ChangeFields(it) => {
                 it.video = self.video()?;
                 it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
-                if self.catalog.level().has_field_labels() {
+                if self.catalog.level() >= FormatLevel::FIFTH {
                     it.labels = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
                 }
             }
@@ -235,7 +235,7 @@ impl<'a> Generator<'a> {
 
     /// An upload of a video, a common file, a shot's frames, or a WAV file that matches a shot by name.
     fn any_upload(&mut self) -> OpenUpload {
-        if self.catalog.level().has_intake()
+        if self.catalog.level() >= FormatLevel::FIFTH
             && self.rng.one_in(3)
             && let Some(open) = self.common_upload()
         {
