@@ -42,7 +42,6 @@ impl Gpu {
 pub enum Api {
     Nvidia,
     Va,
-    V4l2,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]

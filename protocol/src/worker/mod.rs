@@ -201,20 +201,18 @@ pub enum Encoder {
     Va = 2,
     VaLowPower = 3,
     Qsv = 4,
-    V4l2 = 5,
-    X264 = 6,
-    SvtAv1 = 7,
+    X264 = 5,
+    SvtAv1 = 6,
 }
 
 impl Encoder {
     /// All kinds, best first.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 7] = [
         Self::Nv,
         Self::NvCuda,
         Self::Va,
         Self::VaLowPower,
         Self::Qsv,
-        Self::V4l2,
         Self::X264,
         Self::SvtAv1,
     ];
@@ -238,7 +236,6 @@ impl Encoder {
             Self::Va => ("va", "h264enc"),
             Self::VaLowPower => ("va", "h264lpenc"),
             Self::Qsv => ("qsvh264", "enc"),
-            Self::V4l2 => ("v4l2", "h264enc"),
             Self::X264 => ("x264", "enc"),
             Self::SvtAv1 => ("svtav1", "enc"),
         }
@@ -817,7 +814,7 @@ mod tests {
             ("vah264enc", Some(Encoder::Va)),
             ("varenderD129h264lpenc", Some(Encoder::VaLowPower)),
             ("qsvh264device1enc", Some(Encoder::Qsv)),
-            ("v4l2video11h264enc", Some(Encoder::V4l2)),
+            ("v4l2video11h264enc", None),
             ("x264enc", Some(Encoder::X264)),
             ("vaapih264enc", None),
             ("nvh265enc", None),

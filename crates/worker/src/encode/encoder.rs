@@ -99,10 +99,7 @@ pub(crate) fn hardware(
         Encoder::Qsv => format!(
             "rate-control=vbr bitrate={kbps} max-bitrate={max_kbps} target-usage=4 gop-size={gop} idr-interval=0 b-frames=0"
         ),
-        Encoder::V4l2 | Encoder::X264 | Encoder::SvtAv1 => format!(
-            "extra-controls=\"controls,video_bitrate={},video_gop_size={gop}\"",
-            kbps * 1000,
-        ),
+        Encoder::X264 | Encoder::SvtAv1 => unreachable!("a GPU has no software encoder"),
     };
     let (element, name) = (&encoder.element, Pipeline::encoder(index));
     format!("{element} name={name} {settings}{requests} ! {H264_OUTPUT}")

@@ -11,12 +11,7 @@ use protocol::worker::Encoder;
 use super::visible::{self, Identity};
 
 /// Plug-ins whose elements each belong to one device.
-const PLUGINS: [(&str, Api); 4] = [
-    ("nvcodec", Api::Nvidia),
-    ("va", Api::Va),
-    ("qsv", Api::Va),
-    ("video4linux2", Api::V4l2),
-];
+const PLUGINS: [(&str, Api); 3] = [("nvcodec", Api::Nvidia), ("va", Api::Va), ("qsv", Api::Va)];
 
 /// The device file of NVIDIA's kernel driver itself. It exists only where that driver is loaded.
 pub(super) const NVIDIA_CONTROL: &str = "nvidiactl";
@@ -55,7 +50,6 @@ impl Device {
             (Api::Nvidia, _) => {
                 nvidia_field(&id, "Model:").unwrap_or_else(|| "NVIDIA GPU".to_owned())
             }
-            (Api::V4l2, _) => "V4L2 encoder".to_owned(),
             (_, "i915" | "xe") => "Intel GPU".to_owned(),
             (_, "amdgpu" | "radeon") => "AMD GPU".to_owned(),
             (_, "nouveau" | "nvidia") => "NVIDIA GPU".to_owned(),
@@ -256,7 +250,7 @@ fn add_element(devices: &mut Vec<Device>, api: Api, name: String) {
         let index = property("cuda-device-id").and_then(|value| value.get::<u32>().ok());
         index.unwrap_or(0)
     });
-    let path = property("device-path").or_else(|| property("device"));
+    let path = property("device-path");
     let path = path.and_then(|value| value.get::<String>().ok());
     let id = match (cuda_index, path) {
         (Some(index), _) => format!("nvidia{index}"),

@@ -36,7 +36,6 @@ pub(super) const fn gpu_caps(api: Api) -> &'static str {
     match api {
         Api::Nvidia => "video/x-raw(memory:CUDAMemory)",
         Api::Va => "video/x-raw(memory:VAMemory)",
-        Api::V4l2 => "video/x-raw",
     }
 }
 

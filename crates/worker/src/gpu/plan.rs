@@ -14,7 +14,7 @@ use protocol::media::probe::{Alpha, VideoTrack};
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::preset::EditCodec;
 use protocol::subclip::Mode;
-use protocol::worker::{Encoder, FileStep, LadderTask, ProxyTask, SubclipOutput, Task};
+use protocol::worker::{FileStep, LadderTask, ProxyTask, SubclipOutput, Task};
 
 use crate::codec;
 use crate::encode::encoder::{GOP_FRAMES_MAX, supports_size};
@@ -128,11 +128,7 @@ fn proxy_encoder<'a>(task: &ProxyTask, gpu: &'a Gpu) -> Result<&'a GpuEncoder, &
     if !supports_size(task.size) {
         return Err("the GPU's encoder doesn't support the proxy's frame size");
     }
-    let encoder = available_encoder(gpu)?;
-    if encoder.kind == Encoder::V4l2 {
-        return Err("V4L2 has no common control for a constant quantiser");
-    }
-    Ok(encoder)
+    available_encoder(gpu)
 }
 
 fn available_encoder(gpu: &Gpu) -> Result<&GpuEncoder, &'static str> {

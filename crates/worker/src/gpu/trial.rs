@@ -165,10 +165,8 @@ impl Trial<'_> {
             Ok(encoder) => gpu.encoder = Some(encoder),
             Err(problems) => gpu.problems = problems,
         }
-        if device.api != Api::V4l2 {
-            gpu.filters = self.filters(device, &mut gpu.problems);
-            self.decoders(device, &mut gpu);
-        }
+        gpu.filters = self.filters(device, &mut gpu.problems);
+        self.decoders(device, &mut gpu);
         if gpu.cuda_device.is_some() {
             rename_for_jobs(&mut gpu);
         }

@@ -194,7 +194,7 @@ pub(super) fn cuda_device(request: &Request) -> Option<&str> {
 /// The kinds of GPU that the worker needs access to.
 pub(super) fn gpu_apis(request: &Request) -> Vec<Api> {
     match &request.task {
-        Task::Hardware { gpus: true } => vec![Api::Nvidia, Api::Va, Api::V4l2],
+        Task::Hardware { gpus: true } => vec![Api::Nvidia, Api::Va],
         Task::GpuReport(gpu) => vec![gpu.api],
         Task::Engine(task) => task.gpus.clone(),
         _ => request.gpu.iter().map(|gpu| gpu.api).collect(),

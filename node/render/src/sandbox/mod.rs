@@ -190,15 +190,12 @@ impl Policy {
     /// Lets the child use this machine's GPUs of one kind.
     #[must_use]
     pub fn with_gpu(mut self, api: Api) -> Self {
-        let (prefixes, paths): (&[&str], &[&str]) = match api {
-            Api::Nvidia => (&["nvidia"], &Self::NVIDIA),
-            Api::Va => (&["dri"], &["/etc/libva.conf"]),
-            Api::V4l2 => (&["video", "media", "dma_heap"], &[]),
+        let (prefix, paths): (&str, &[&str]) = match api {
+            Api::Nvidia => ("nvidia", &Self::NVIDIA),
+            Api::Va => ("dri", &["/etc/libva.conf"]),
         };
         for entry in std::fs::read_dir("/dev").into_iter().flatten().flatten() {
-            let name = entry.file_name();
-            let name = name.to_string_lossy();
-            if prefixes.iter().any(|prefix| name.starts_with(prefix)) {
+            if entry.file_name().to_string_lossy().starts_with(prefix) {
                 self.devices.push(entry.path());
             }
         }
