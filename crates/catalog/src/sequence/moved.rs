@@ -55,22 +55,18 @@ impl Catalog {
         }
     }
 
-    /// The restricted project that a render folder's file belongs in, if it is the WAV file beside
-    /// the frames of a shot that was moved there.
-    pub fn project_for_audio(
+    /// The restricted project that a render folder's file belongs in, if it is beside the frames of a
+    /// shot that was moved there, and is named after it.
+    pub fn project_for_file(
         &self,
         storage: Option<&str>,
         folder: &str,
         filename: &str,
     ) -> Option<ProjectId> {
-        if !filename.to_ascii_lowercase().ends_with(".wav") {
-            return None;
-        }
-
         let is_its_shot = |shot: &Sequence| {
             shot.origin.source_storage() == storage
                 && shot.folder == folder
-                && shot.pattern.audio_match(folder, filename).is_some()
+                && is_named_after(shot.pattern.shot(folder), folder, filename)
         };
         self.moved
             .keys()
@@ -157,4 +153,20 @@ impl Catalog {
         });
         newest.is_some_and(|it| it.id != video.id)
     }
+}
+
+/// The shot `sh010_comp` has `sh010.wav`, `sh010_comp_h264.mov` and all files in a folder `sh010_comp`.
+/// Other files may belong to the other shots of a shared folder.
+fn is_named_after(shot: &str, folder: &str, filename: &str) -> bool {
+    let starts_with_words = |name: &str, words: &str| {
+        name.to_lowercase()
+            .strip_prefix(&words.to_lowercase())
+            .is_some_and(|rest| !words.is_empty() && !rest.starts_with(char::is_alphanumeric))
+    };
+    let stem = filename.rsplit_once('.').map_or(filename, |(stem, _)| stem);
+    let parent = folder.rsplit('/').next().unwrap_or(folder);
+
+    starts_with_words(shot, stem)
+        || starts_with_words(stem, shot)
+        || starts_with_words(parent, shot)
 }

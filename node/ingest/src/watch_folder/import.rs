@@ -216,14 +216,14 @@ impl Service {
         catalogue.read(|all| all.video(video).is_some())
     }
 
-    /// The folder's caller, or one in the restricted project of the shot whose WAV file this is.
+    /// The folder's caller, or one in the restricted project of the shot that the file belongs to.
     fn caller_for(&self, file: &ReadyFile) -> Caller {
         let catalogue = self.handle.catalogue();
         let parent = file.path.parent().unwrap_or_else(|| Path::new(""));
         let folder = self.options.source_folder(parent);
         let name = file.path.file_name().unwrap_or_default().to_string_lossy();
 
-        let project = catalogue.read(|all| all.project_for_audio(None, &folder, &name));
+        let project = catalogue.read(|all| all.project_for_file(None, &folder, &name));
         // A card has to keep its files.
         match project.filter(|_| file.location.is_none()) {
             Some(project) => self.caller.in_project(catalogue.node(), project),

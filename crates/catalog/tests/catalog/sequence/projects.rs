@@ -133,10 +133,13 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     assert_eq!(named(&world, EDITOR), Some(project(1)));
     assert_eq!(named(&world, REVIEWER), None);
 
-    let of_audio = |folder, name| world.catalog.project_for_audio(None, folder, name);
-    assert_eq!(of_audio("renders", "sh010.WAV"), Some(project(1)));
-    assert_eq!(of_audio("renders", "sh020.wav"), None);
-    assert_eq!(of_audio("other", "sh010.wav"), None);
+    let of_file = |folder, name| world.catalog.project_for_file(None, folder, name);
+    for name in ["sh010.WAV", "sh010.cdl", "SH010_h264.mov"] {
+        assert_eq!(of_file("renders", name), Some(project(1)), "{name}");
+    }
+    assert_eq!(of_file("renders", "sh020.wav"), None);
+    assert_eq!(of_file("renders", "sh0100.mov"), None);
+    assert_eq!(of_file("other", "sh010.wav"), None);
 }
 
 #[test]
