@@ -129,7 +129,8 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Whether releases before format level 6 refused an `instant` subclip of this source.
+/// Whether this source can be copied only with our own parsers, which [`Mode::Smart`] doesn't use.
+/// `apply` uses it, so a change needs a new format level.
 pub fn is_newly_copied(probe: &Probe) -> bool {
     let video = &probe.video;
     let is_remuxed = matches!(&*video.codec, "h264" | "h265" | "hevc")

@@ -75,7 +75,7 @@ pub enum Format {
     Standard = 0,
     /// `{"text": …}`, for the incoming webhooks of Slack and compatible services.
     Slack = 1,
-    /// An Adaptive Card, for Microsoft Teams workflows. Requires format level 3.
+    /// An Adaptive Card, for Microsoft Teams workflows.
     #[since(3)]
     Teams = 2,
 }

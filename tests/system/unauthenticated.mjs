@@ -48,7 +48,7 @@ async function command(words, env = {}) {
 
 const node = await TestNode.create(program, "closed", {
   settings: "[auth]\nrequire_token = true",
-  env: { REELMESH_LOG: "info,node::http::server=debug" },
+  env: { REELMESH_LOG: "info,node_api::server=debug" },
 });
 await node.start();
 // The node can be ready before it has logged its routes.
@@ -80,34 +80,34 @@ for (const route of ["connection", "sites", "originals", "originals/files", "hid
   assert.ok(closed.includes(`/api/v1/${route}`), `/api/v1/${route} needs a token`);
 assert.deepEqual(await fetchJson(`${front.url}/api/v1/ping`), { connected: true, accepts_uploads: true });
 
-const create = ["token", "create", "--api", "--name", "edit bay 3", "--to"];
+const create = ["token", "create", "--api", "--name", "edit bay 3", "--server"];
 const refused = await command([...create, front.url]);
 assert.equal(refused.code, 5, refused.stderr);
 assert.match(refused.stderr, /--api-token.*REELMESH_TOKEN/);
 const made = await command([...create, node.url]);
 assert.equal(made.code, 0, made.stderr);
-assert.equal((await command(["ls", "--to", node.url])).code, 0, "on the machine itself no token is needed");
+assert.equal((await command(["ls", "--server", node.url])).code, 0, "on the machine itself no token is needed");
 
 // A token gives access to the API, but not the rights of a local command.
 const env = { REELMESH_TOKEN: made.stdout };
-assert.equal((await command(["ls", "--to", front.url], env)).code, 0);
-for (const words of [["token", "ls"], ["token", "create", "--role=worker"], ["nodes", "remove", "closed"], ["delivery", "keys"]]) {
-  const { code, stderr } = await command([...words, "--to", front.url], env);
+assert.equal((await command(["ls", "--server", front.url], env)).code, 0);
+for (const words of [["token", "ls"], ["token", "create", "--role=worker"], ["nodes", "remove", "closed"], ["signing-keys", "ls"]]) {
+  const { code, stderr } = await command([...words, "--server", front.url], env);
   assert.equal(code, 5, `${words.join(" ")}: ${stderr}`);
 }
 say("commands on the machine work without a token; from elsewhere they need one, and those of an admin are refused");
 
 if (tls) {
-  const unknown = await command(["ls", "--to", front.secure], env);
+  const unknown = await command(["ls", "--server", front.secure], env);
   assert.equal(unknown.code, 5, unknown.stderr);
   assert.match(unknown.stderr, /issued by a CA that this machine does not trust[^]*SSL_CERT_FILE/);
-  const trusted = await command(["ls", "--to", front.secure], { ...env, SSL_CERT_FILE: front.authority });
+  const trusted = await command(["ls", "--server", front.secure], { ...env, SSL_CERT_FILE: front.authority });
   assert.equal(trusted.code, 0, trusted.stderr);
-  const wrong = await command(["ls", "--to", front.url.replace("http:", "https:")], env);
+  const wrong = await command(["ls", "--server", front.url.replace("http:", "https:")], env);
   assert.match(wrong.stderr, /use http:\/\/ instead/);
   say("https:// works with an authority that is trusted, and says what to do about one that is not");
 }
-const invited = await command(["people", "add", "ana@studio.example", "--admin", "--to", node.url]);
+const invited = await command(["users", "add", "ana@studio.example", "--admin", "--server", node.url]);
 assert.equal(invited.code, 0, invited.stderr);
 await askAll("people sign in");
 const page = await fetch(`${front.url}/`, { headers: { accept: "text/html" } });

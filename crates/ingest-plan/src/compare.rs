@@ -18,8 +18,6 @@ impl Draft {
         let (project, folder) = library.destination();
         self.plan.project = project;
         self.plan.destination = join(&folder, &self.plan.destination);
-        self.plan.uses_intake = library.level().has_intake();
-        let lists_shots = library.level().lists_shots_on_cards();
 
         let mut stored_card = None;
         if let Some(name) = self.card_name.clone() {
@@ -34,8 +32,6 @@ impl Draft {
                 CardLookup::Found(card) => card.clone(),
             };
 
-            // Without a manifest that lists the shots, the card must never be safe to erase.
-            let missing = self.skipped + if lists_shots { 0 } else { self.shots.len() };
             let paths = self
                 .card_files
                 .iter()
@@ -45,13 +41,13 @@ impl Draft {
                 id: card.id,
                 key: card.key.clone(),
                 name,
-                files: file_count(paths, missing),
+                files: file_count(paths, self.skipped),
             });
             stored_card = Some(card);
         }
 
         self.compare_files(listing, library, stored_card.as_ref());
-        self.compare_shots(listing, library, lists_shots && stored_card.is_some());
+        self.compare_shots(listing, library, stored_card.is_some());
         self.plan.is_final = self
             .plan
             .files
@@ -119,7 +115,6 @@ impl Draft {
                 continue;
             };
             let intake = &self.plan.intakes[intake];
-            let card = card.filter(|_| !file.is_off_card);
             let occupant = card.and_then(|card| card.paths.get(&listed.path).copied());
             self.plan
                 .warnings

@@ -70,7 +70,7 @@ impl Draft {
         let mut intakes = Intakes::new(listing, options, name.as_deref())?;
 
         let is_folder = name.is_some() || !is_upload;
-        // Scripts rely on a card having every file that isn't hidden, even `Thumbs.db`.
+        // With less detection, a card gets every file that isn't hidden, even `Thumbs.db`.
         let skips_system_files = is_upload && options.detect.with(Detect::SEQUENCES) == Detect::ALL;
         let (mut files, unusable) = roles::check_paths(listing, is_folder, skips_system_files);
         let camera_cards = camera_cards(listing, &files, name.as_deref());
@@ -155,19 +155,6 @@ impl Draft {
             card_files,
             skipped: unusable + unlisted,
         })
-    }
-
-    /// Takes the WAV files of shots off the card, for a cluster whose cards don't list shots. It
-    /// would hide such a file as the sidecar of a video with the same name.
-    pub fn take_shot_audio_off_card(&mut self) {
-        self.card_files.retain(|&index| {
-            let file = &mut self.plan.files[index];
-            file.is_off_card =
-                file.role == IngestRole::ShotAudio && file.action == IngestAction::Send;
-            // It counts as missing, so that it can't make up for its shot if a client adds it anyway.
-            self.skipped += usize::from(file.is_off_card);
-            !file.is_off_card
-        });
     }
 
     /// Whether the listing has nothing to upload but frames and their WAV files.

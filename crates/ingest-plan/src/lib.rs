@@ -73,9 +73,6 @@ pub fn plan(
     library: &dyn Library,
 ) -> Result<IngestPlan, Error> {
     let mut draft = Draft::new(listing, options, mode)?;
-    if !library.level().lists_shots_on_cards() {
-        draft.take_shot_audio_off_card();
-    }
     draft.compare(listing, library);
     Ok(draft.plan)
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api_types::upload::ingest::{ConfirmedFrame, IngestFile};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::sequence::FrameNumber;
 use protocol::sequence::list::{Frame, FrameList, Location};
@@ -12,8 +11,6 @@ use protocol::upload::Intake;
 
 /// The target project, as far as it concerns one listing.
 pub trait Library {
-    fn level(&self) -> FormatLevel;
-
     /// The project, and its name followed by the path of the folder `options.into`.
     fn destination(&self) -> (ProjectId, String);
 
@@ -113,15 +110,11 @@ impl StoredSequence {
     }
 }
 
-/// An empty library at the newest format level, with which a plan is final at once.
+/// An empty library, with which a plan is final at once.
 #[derive(Debug, Clone, Copy)]
 pub struct NoLibrary;
 
 impl Library for NoLibrary {
-    fn level(&self) -> FormatLevel {
-        FormatLevel::NEWEST
-    }
-
     fn destination(&self) -> (ProjectId, String) {
         (ProjectId::LIBRARY, "Library".to_owned())
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api_types::upload::ingest::{IngestFile, PlannedFile};
-use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::upload::{Detect, Intake};
@@ -15,7 +14,6 @@ const VIDEO: VideoId = VideoId::LEAST;
 
 /// A project in which every file with the content `x` is a duplicate.
 struct Project {
-    level: FormatLevel,
     card: StoredCard,
     sequences: Vec<StoredSequence>,
 }
@@ -23,7 +21,6 @@ struct Project {
 impl Project {
     fn new() -> Self {
         Self {
-            level: FormatLevel::NEWEST,
             card: StoredCard {
                 id: CardId::of_key("card"),
                 key: "card".to_owned(),
@@ -61,10 +58,6 @@ impl Project {
 }
 
 impl Library for Project {
-    fn level(&self) -> FormatLevel {
-        self.level
-    }
-
     fn destination(&self) -> (ProjectId, String) {
         NoLibrary.destination()
     }
@@ -194,31 +187,12 @@ fn skipped_data_counts_as_missing_from_the_card() {
 }
 
 #[test]
-fn a_shot_counts_as_missing_below_format_level_5() {
-    let library = Project {
-        level: FormatLevel::new(4),
-        ..Project::new()
-    };
-    let found = check(&library, Detect::SEQUENCES, "a.1.exr a.cdl", "Send Batch");
+fn the_audio_of_a_shot_is_on_its_card() {
+    let detect = Detect::CARD.with(Detect::SEQUENCES);
+    let files = "a.1.exr a.wav=y a.mov";
+    let found = check(&Project::new(), detect, files, "Send Send Send");
 
-    assert!(!found.uses_intake && !found.shots[0].needs_confirmation);
     assert_eq!(found.card.unwrap().files, 2);
-}
-
-#[test]
-fn the_audio_of_a_shot_is_on_no_card_below_format_level_5() {
-    for (level, is_off_card, files) in [(4, true, 3), (5, false, 2)] {
-        let library = Project {
-            level: FormatLevel::new(level),
-            ..Project::new()
-        };
-        let detect = Detect::CARD.with(Detect::SEQUENCES);
-        let found = check(&library, detect, "a.1.exr a.wav=y a.mov", "Send Send Send");
-
-        assert_eq!(found.files[1].is_off_card, is_off_card);
-        assert!(!found.files[2].is_off_card);
-        assert_eq!(found.card.unwrap().files, files);
-    }
 }
 
 #[test]

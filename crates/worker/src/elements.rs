@@ -253,7 +253,6 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "adpcm_ima_qt" => "avdec_adpcm_ima_qt",
         "wma1" => "avdec_wmav1",
         "wma2" => "avdec_wmav2",
-        // `Probe::limit_to` must list the codecs that older workers lack.
         "adpcm_g726" => "avdec_g726",
         "adpcm_swf" => "avdec_adpcm_swf",
         "nellymoser_asao" => "avdec_nellymoser",

@@ -8,7 +8,6 @@ use api_types::upload::ingest::{
 };
 use ingest_plan::{Error, Mode, NoLibrary};
 use node_base::listing::backlog::Backlog;
-use protocol::format_level::FormatLevel;
 use protocol::upload::card::is_image;
 use protocol::upload::{Detect, Intake};
 
@@ -70,23 +69,6 @@ pub(crate) fn was_ignored(backlog: &Backlog, path: &str, role: IngestRole) -> bo
         IngestRole::Media => is_image(path) && !backlog.has_stills,
         _ => !backlog.has_detect,
     }
-}
-
-/// Leaves out the files that a cluster at `level` would take for videos. They are imported later,
-/// once its format level has been raised.
-pub(crate) fn supported(mut detect: Detect, level: FormatLevel) -> Detect {
-    if !level.has_intake() {
-        detect = detect
-            .without(Detect::GRADES)
-            .without(Detect::CHECKSUMS)
-            .without(Detect::DOCUMENTS)
-            .without(Detect::SPANS)
-            .without(Detect::TAKES);
-    }
-    if !level.has_transcripts() {
-        detect = detect.without(Detect::SUBTITLES);
-    }
-    detect
 }
 
 /// Identifies the input of a plan, so that an unchanged folder isn't planned again.

@@ -68,7 +68,7 @@ impl LeaderTask for Service {
     }
 
     async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
-        if catalog.is_clock_confirmed() && catalog.level().stores_users() {
+        if catalog.is_clock_confirmed() {
             self.send_due(catalog.now()).await?;
         }
         Ok(())

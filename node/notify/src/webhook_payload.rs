@@ -16,7 +16,6 @@ use std::borrow::Cow;
 use catalog::Catalog;
 use catalog::access::caller::AuthorId;
 use catalog::editing::stringout::Stringout;
-use catalog::legacy::wording::reword;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
 use protocol::cluster::alert::Alert;
@@ -159,7 +158,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     };
     match &event.what {
         EventDetail::VideoReady | EventDetail::VersionAdded | EventDetail::Test => {}
-        EventDetail::VideoFailed { why } => data.text = Some(reword(why)),
+        EventDetail::VideoFailed { why } => data.text = Some(why.into()),
         EventDetail::CommentCreated { comment, text }
         | EventDetail::CommentResolved { comment, text } => {
             data.comment = Some(*comment);
@@ -262,7 +261,7 @@ fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String
     match &event.what {
         EventDetail::VideoReady => format!("{subject} is ready."),
         EventDetail::VideoFailed { why } => {
-            format!("{subject} failed to render: {}", escaped(&reword(why)))
+            format!("{subject} failed to render: {}", escaped(why))
         }
         EventDetail::CommentCreated { text, .. } => {
             format!("{author} commented on {subject}: {}", escaped(text))
@@ -302,9 +301,7 @@ pub(super) fn alert_sentences(alert: &Alert, has_ended: bool) -> String {
 
 /// Escapes text for Slack and HTML. Otherwise `<!channel>` would notify the whole channel.
 pub(super) fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
+    quick_xml::escape::partial_escape(text).into_owned()
 }
 
 /// The `webhook-signature` header: one signature for each secret.

@@ -310,19 +310,6 @@ mod tests {
     }
 
     #[test]
-    fn a_query_for_an_own_log_is_what_released_versions_send() {
-        let query = LogQuery {
-            job: job(1),
-            worker: None,
-        };
-        let level = protocol::format_level::FormatLevel::SECOND;
-        assert_eq!(
-            protocol::frame::encode(level, &query).unwrap(),
-            protocol::frame::encode(level, &job(1)).unwrap()
-        );
-    }
-
-    #[test]
     fn a_line_is_cut_and_cannot_move_a_cursor() {
         let logs = Logs::default();
         logs.log_line(job(0), &format!("\u{1b}[2J{}", "ä".repeat(LINE_MAX)));

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use catalog::legacy::wording;
+use bytesize::ByteSize;
 
 /// The space to keep free, and the writes in progress that will use some of the rest.
 #[derive(Debug)]
@@ -78,8 +78,8 @@ impl Reserve {
     fn full(&self, size_bytes: u64) -> io::Error {
         let text = format!(
             "No space left for {} in addition to limits.disk_reserve ({})",
-            wording::size(size_bytes),
-            wording::size(self.size_bytes)
+            ByteSize(size_bytes).display().si(),
+            ByteSize(self.size_bytes).display().si()
         );
         io::Error::new(io::ErrorKind::StorageFull, text)
     }

@@ -22,10 +22,6 @@ pub const FILTER_VAR: &str = "REELMESH_LOG";
 /// also return the error, which the node reports.
 const DEFAULT_FILTER: &str = "warn,openraft=error,openraft::raft::raft_inner=off,sled::tree=off,sled::pagecache::iobuf=off,node=info,coordinator=info,reelmesh=info";
 
-/// Table of renamed modules. Each line has a module's path in a released version, and its current
-/// path.
-const RELEASED_TARGETS: &str = include_str!("released-targets.txt");
-
 /// Format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Format {
@@ -53,7 +49,7 @@ pub enum Error {
 /// The filter is invalid, or logging was already started.
 pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
     let filter = filter.filter(|f| !f.is_empty()).unwrap_or(DEFAULT_FILTER);
-    let filter = EnvFilter::try_new(with_current_targets(filter))?;
+    let filter = EnvFilter::try_new(filter)?;
     let registry = tracing_subscriber::registry().with(filter);
     let stream = std::env::var("JOURNAL_STREAM").ok();
     if format == Format::Auto
@@ -95,40 +91,6 @@ pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Extends a log filter with the current paths of renamed modules, so that filters written for
-/// released versions keep working.
-fn with_current_targets(filter: &str) -> String {
-    let moves = || {
-        RELEASED_TARGETS
-            .lines()
-            .filter_map(|line| line.split_once(' '))
-    };
-    let split = |directive| {
-        str::split_at(
-            directive,
-            directive.find(['=', '[']).unwrap_or(directive.len()),
-        )
-    };
-    let mut directives: Vec<(&str, &str)> = filter.split(',').map(split).collect();
-    // Among directives for the same target the last one wins, so the most specific must come last.
-    directives.sort_by_key(|(target, _)| target.len());
-    let mut added = Vec::new();
-    for (target, rest) in directives
-        .into_iter()
-        .filter(|(target, _)| !target.is_empty())
-    {
-        // The lines are sorted, so the last match is the longest.
-        if let Some((old, new)) = moves().rfind(|(old, _)| target.starts_with(old)) {
-            added.push(format!("{new}{}{rest}", &target[old.len()..]));
-        }
-        let inside =
-            moves().filter(|(old, new)| old.starts_with(target) && !new.starts_with(target));
-        added.extend(inside.map(|(_, new)| format!("{new}{rest}")));
-    }
-    added.push(filter.to_owned());
-    added.join(",")
-}
-
 /// Whether `output` is connected to the journal. `stream` is the value of `JOURNAL_STREAM`: device
 /// and inode of that connection. Child processes inherit the variable, but may write elsewhere.
 fn is_journal(stream: Option<&str>, output: impl AsFd) -> bool {
@@ -143,52 +105,6 @@ mod tests {
     use std::os::unix::fs::MetadataExt;
 
     use super::*;
-
-    #[test]
-    fn filters_with_released_module_paths_select_the_same_code() {
-        let enabled = |filter: &str, target: &str| {
-            let targets: tracing_subscriber::filter::Targets =
-                with_current_targets(filter).parse().unwrap();
-            targets.would_enable(target, &tracing::Level::DEBUG)
-        };
-        assert!(enabled(
-            "info,node::http=debug",
-            "node_api::server::acceptor"
-        ));
-        assert!(!enabled("info,node::http=debug", "node_render::runner"));
-        assert!(enabled(
-            "info,node::jobs::runner=debug",
-            "node_render::runner::attempt"
-        ));
-        assert!(enabled(
-            "info,node::upload=debug",
-            "node_ingest::watch_folder"
-        ));
-        assert!(!enabled(
-            "node::upload::watch=warn,node::upload=debug",
-            "node_ingest::watch_folder"
-        ));
-        assert!(enabled("node=debug", "reelmesh::app"));
-        for released in [
-            "node::blob",
-            "node_core::blob",
-            "node_storage::blob",
-            "node_storage::gate",
-        ] {
-            let filter = format!("info,{released}::sweep=debug");
-            assert!(enabled(&filter, "node_storage::deletion_guard::sweep"));
-            assert!(!enabled(&filter, "node_storage::deletion_guard::gc"));
-        }
-        for target in ["node_auth::oidc", "node_cluster::ca", "node_storage::blob"] {
-            assert!(enabled("info,node_core=debug", target));
-        }
-        assert!(!enabled("info,node_core::blob=debug", "node_auth::oidc"));
-        assert!(enabled("node=info,node_api=debug", "node_api::access::sso"));
-        assert!(enabled(
-            "coordinator::raft::driver=debug",
-            "coordinator::raft::scheduling"
-        ));
-    }
 
     #[test]
     fn the_journal_is_recognised_by_device_and_inode() {

@@ -64,7 +64,7 @@ pub struct StatusReport {
     /// Whether other programs use so much of the CPU that its renders are slow.
     #[since(4)]
     pub is_cpu_busy: bool,
-    /// The settings with which it was started; `None` on a pool worker and in older versions.
+    /// The settings with which it was started; `None` on a pool worker.
     #[since(4)]
     pub started_with: Option<Fingerprints>,
     /// The archives that it is configured for.

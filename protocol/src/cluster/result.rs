@@ -35,7 +35,7 @@ pub struct Offer {
     pub is_last_resort: bool,
 }
 
-/// Requests a job log over `alpn::LOG`. Below format level 3, it is encoded like a [`JobId`].
+/// Requests a job log over `alpn::LOG`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct LogQuery {
     pub job: JobId,

@@ -8,7 +8,7 @@ const HOLD_ABOVE_NS: u64 = 500_000_000;
 /// Leaving out more audio than this causes a warning. Shorter parts are usually codec padding.
 const WARN_ABOVE_NS: u64 = 100_000_000;
 
-pub(crate) const HELD_NOTICE: &str =
+const HELD_NOTICE: &str =
     "The audio is longer than the video, so the last frame is held until the audio ends.";
 
 impl AudioTrack {
@@ -85,7 +85,7 @@ impl Probe {
 }
 
 /// Formats a duration in tenths of a second, such as `1.5 s`.
-pub(crate) fn seconds(ns: u64) -> String {
+fn seconds(ns: u64) -> String {
     let tenths = ns.saturating_add(50_000_000) / 100_000_000;
     format!("{}.{} s", tenths / 10, tenths % 10)
 }

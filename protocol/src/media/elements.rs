@@ -1,7 +1,7 @@
 //! Pure: the GStreamer elements that workers use, and what needs each of them.
 //!
-//! A node reports the ones that it lacks, so a node of an earlier release counts as having all of
-//! them. Elements that must pass a trial, for GPUs and AV1 renditions, are announced separately.
+//! A node reports the ones that it lacks. Elements that must pass a trial, for GPUs and AV1
+//! renditions, are announced separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -22,9 +22,6 @@ pub struct LeadIn {
 }
 
 impl LeadIn {
-    /// The remark for a video whose lead-in can't be stored.
-    pub const BELOW_LEVEL_3: &'static str = "The cluster is below format level 3, so this video may start with damaged frames or have its audio out of sync. Upgrade the cluster and upload the file again.";
-
     /// Whether frame 0 is not the first stored frame.
     pub fn skips_frames(&self) -> bool {
         let start = Self {

@@ -122,10 +122,10 @@ pub struct Ends {
     pub timestamps: Option<(u64, u64)>,
 }
 
-/// How workers start in the middle of a source that format level 2 can only read from its start.
+/// How workers start in the middle of a source.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Seeking {
-    /// Whether [`VideoTrack::random_access`] is set although older workers can't seek in the video.
+    /// Whether [`VideoTrack::random_access`] depends on `index`.
     pub video: bool,
     /// Whether decoding of every audio track can start near any sample. Not needed for AAC and PCM
     /// in MP4 and MOV, or for WAV and AIFF.
@@ -534,7 +534,6 @@ pub struct SourceTimecode {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format_level::FormatLevel;
 
     #[test]
     fn the_placeholder_track_is_as_long_as_the_audio() {
@@ -547,34 +546,6 @@ mod tests {
         assert_eq!(frames((25, 1), 2_000_020_833), 51);
         assert_eq!(frames((30_000, 1001), 1_001_000_000), 30);
         assert_eq!(frames((24_000, 1001), 41_708_333), 1);
-    }
-
-    #[test]
-    fn crop_mirroring_and_alpha_need_format_level_3() {
-        let mut video = VideoTrack::plain(FrameRate::new(25, 1).unwrap(), 0);
-        (video.coded, video.rotation) = (video.display, 90);
-        (video.geometry.crop.top, video.geometry.mirrored) = (10, true);
-        video.alpha = Alpha::Straight;
-        video.display = video.display_size();
-        let mut probe = Probe {
-            container: "mov".to_owned(),
-            web: Web::default(),
-            video,
-            audio: Vec::new(),
-            timecode: None,
-            reel: None,
-            found: Found::default(),
-            notices: Vec::new(),
-            warnings: Vec::new(),
-            subtitles: Vec::new(),
-        };
-        probe.limit_to(FormatLevel::THIRD);
-        assert_eq!(probe.video.display.to_string(), "80x160");
-        assert!(probe.notices.is_empty());
-        probe.limit_to(FormatLevel::SECOND);
-        assert_eq!(probe.video.display.to_string(), "90x160");
-        assert_eq!(probe.video.geometry, Geometry::default());
-        assert_eq!((probe.video.alpha, probe.notices.len()), (Alpha::None, 3));
     }
 
     #[test]

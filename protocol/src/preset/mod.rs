@@ -90,30 +90,27 @@ pub struct Lut {
 }
 
 /// Why a preset or a LUT cannot be used, as a clause.
-///
-/// The catalogue copies these texts into replicated rejections, so they must never change.
-/// `catalog::legacy::wording` rewords them for display.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("its name is not 1 to {NAME_MAX_BYTES} of a-z, 0-9 and -")]
+    #[error("its name must have 1 to {NAME_MAX_BYTES} characters, using only a-z, 0-9 and hyphens")]
     Name,
-    #[error("{0} lines are not between {LINES_MIN} and {LINES_MAX}")]
+    #[error("its height must be between {LINES_MIN} and {LINES_MAX} pixels, not {0}")]
     Lines(u32),
-    #[error("{codec} needs pictures of at least {smallest}, and the source has {source_size}")]
+    #[error("{codec} needs a frame size of at least {smallest}, but the source is {source_size}")]
     TooSmall {
         codec: EditCodec,
         smallest: Resolution,
         source_size: Resolution,
     },
-    #[error("a look has 2 to {LUT_SIZE_MAX} points an axis; this one has {0}")]
+    #[error("a LUT must have 2 to {LUT_SIZE_MAX} points per axis, but this one has {0}")]
     LutSize(u64),
-    #[error("a look of {size} points an axis has {expected} numbers; this one has {found}")]
+    #[error("a {size}-point LUT must have {expected} values, but this one has {found}")]
     LutTable {
         size: u8,
         expected: usize,
         found: usize,
     },
-    #[error("its name is not a line of 1 to 100 characters")]
+    #[error("its name must be a single line of 1 to 100 characters")]
     LutName,
     #[error(transparent)]
     Overlays(#[from] overlays::Error),
@@ -121,9 +118,8 @@ pub enum Error {
 
 impl Preset {
     /// Whether repeated frames are encoded separately, because each needs its own burned-in
-    /// text or the codec is not intra-only. For the plain timecode burn-in, only videos with held
-    /// frames qualify: below format level 3, nodes verify that a proxy has one encoded frame for
-    /// each stored one.
+    /// text or the codec is not intra-only. The node also sets it for a burned-in timecode at a
+    /// variable frame rate.
     pub fn encodes_repeats(&self, video: &VideoTrack) -> bool {
         let has_held_frames = video.held_frames > 0;
         let counts_frames = self

@@ -61,12 +61,10 @@ use crate::input::sample_reader::{SampleFeed, add_record};
 use crate::video::conform::split::with_field_images;
 
 /// Codecs whose decoders can start at any keyframe.
-const RANDOM_ACCESS_CODECS: [&str; 13] = [
-    "cineform", "dnxhd", "dv", "ffv1", "h264", "hevc", "huffyuv", "jpeg2000", "mjpeg", "mpeg4",
-    "png", "prores", "raw",
+const RANDOM_ACCESS_CODECS: [&str; 17] = [
+    "av1", "cineform", "dnxhd", "dv", "ffv1", "h264", "hevc", "huffyuv", "jpeg2000", "mjpeg",
+    "mpeg2", "mpeg4", "png", "prores", "raw", "vp8", "vp9",
 ];
-/// More such codecs, in which workers at format level 2 do not seek.
-const LEVEL_3_CODECS: [&str; 4] = ["av1", "mpeg2", "vp8", "vp9"];
 /// Maximum keyframe interval for random access. Beyond it, decoding from the previous keyframe
 /// costs more than random access saves.
 const RANDOM_ACCESS_GOP_MS: u64 = 20_000;
@@ -126,7 +124,6 @@ fn probe_video(
     check_sizes(stream, caps)?;
     let timeline = Timeline::read(&mut headers, scan, stream, &mut notices)?;
     let (video, profile, fallback) = video_track(request, &headers, scan, &timeline, &mut notices)?;
-    let has_index = timeline.has_index;
     let Headers {
         index,
         mxf,
@@ -141,7 +138,7 @@ fn probe_video(
         keys,
         ..
     } = timeline;
-    let seeking = seeking(&video, has_index, located.as_ref());
+    let seeking = seeking(&video, located.as_ref());
     let has_lost_frames = |it: &Located| it.frames.frames().any(|(_, frame)| frame.size == 0);
     let fallback = fallback.or_else(|| {
         let (path, code) = (RenderPath::Pieces, FailureCode::FramesLost);
@@ -288,15 +285,11 @@ fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Describes how workers seek in `video`. `has_index` is set for an MP4 or MOV file with an index.
-fn seeking(video: &VideoTrack, has_index: bool, located: Option<&Located>) -> Seeking {
+/// Describes how workers seek in `video`.
+fn seeking(video: &VideoTrack, located: Option<&Located>) -> Seeking {
     let located = located.filter(|it| video.random_access || it.index.hides_frames());
-    let is_level_2 = located.is_none()
-        && RANDOM_ACCESS_CODECS.contains(&video.codec.as_str())
-        && video.field_order == "progressive"
-        && (has_index || !video.variable_frame_rate);
     Seeking {
-        video: video.random_access && !is_level_2,
+        video: video.random_access && located.is_some(),
         audio: located.is_some_and(|it| !it.index.audio.is_empty()),
         index: located
             .and_then(|it| it.index.encode().ok())
@@ -345,7 +338,7 @@ fn supports_random_access(timeline: &Timeline, video: &VideoTrack) -> bool {
     let is_timed = timeline.has_times && video.field_order == "progressive";
     timeline.longest_gop.is_some_and(|gop| {
         gop <= video.frame_rate.frames_in_ms(RANDOM_ACCESS_GOP_MS)
-            && (RANDOM_ACCESS_CODECS.contains(&codec) || LEVEL_3_CODECS.contains(&codec))
+            && RANDOM_ACCESS_CODECS.contains(&codec)
             && (!video.variable_frame_rate || is_timed)
     })
 }

@@ -24,8 +24,6 @@ pub(super) struct Timeline {
     pub(super) longest_gop: Option<u64>,
     /// The samples of an MP4, MOV or OP-Atom file.
     pub(super) access: Option<FrameIndex>,
-    /// Whether this is an MP4 or MOV file with an index.
-    pub(super) has_index: bool,
     /// Whether workers can find the time of each frame without decoding.
     pub(super) has_times: bool,
 }
@@ -74,7 +72,6 @@ impl Timeline {
             skipped,
             keys,
             longest_gop,
-            has_index,
             has_times: has_index || blocks.is_some() || headers.located.is_some(),
             access: headers.access(),
         })

@@ -40,7 +40,7 @@ pub fn by_mode(probe: &Probe, frames: FrameRange, mode: Mode) -> Method {
 
     match mode {
         Mode::Instant => Method::Copy,
-        // Scripts rely on the format of `smart` subclips, so it doesn't copy located frames.
+        // The catalogue doesn't count such a `smart` subclip as an original, so it must be encoded.
         Mode::Smart if is_newly_copied(probe) || hides_frames(probe) => Method::H264,
         Mode::Smart if starts_closed_gop(probe, frames.start) => Method::Copy,
         Mode::Smart if can_smart_render(probe, frames) => Method::Smart,

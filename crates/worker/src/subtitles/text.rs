@@ -10,6 +10,8 @@
 
 use std::fmt::Write as _;
 
+use quick_xml::escape::partial_escape;
+
 /// Maximum length of a cue's text in bytes.
 const TEXT_MAX_BYTES: usize = 4096;
 
@@ -42,7 +44,7 @@ pub struct Cue {
 /// Converts the text of a packet to WebVTT; empty if nothing is displayed.
 pub fn cue_text(form: TextFormat, packet: &str) -> String {
     let text = match form {
-        TextFormat::Plain => escape(packet),
+        TextFormat::Plain => partial_escape(packet).into_owned(),
         TextFormat::Markup => convert_markup(packet),
         TextFormat::Ass => convert_ass(packet),
         TextFormat::WebmCue => convert_markup(packet.splitn(3, '\n').nth(2).unwrap_or(packet)),
@@ -102,19 +104,6 @@ pub fn segment(cues: &[Cue], from_ms: u64, to_ms: u64) -> String {
 fn timestamp(ms: u64) -> String {
     let (s, ms) = (ms / 1000, ms % 1000);
     format!("{:02}:{:02}:{:02}.{ms:03}", s / 3600, s / 60 % 60, s % 60)
-}
-
-fn escape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            other => out.push(other),
-        }
-    }
-    out
 }
 
 /// Converts markup: keeps the tags that WebVTT has too, drops others, and escapes the text.
@@ -205,7 +194,7 @@ fn convert_ass(event: &str) -> String {
     let mut rest = text;
     while let Some(at) = rest.find(['{', '\\']) {
         if !in_drawing {
-            out.push_str(&escape(&rest[..at]));
+            out.push_str(&partial_escape(&rest[..at]));
         }
         let tail = &rest[at..];
         if let Some((codes, after)) = tail.strip_prefix('{').and_then(|t| t.split_once('}')) {
@@ -236,7 +225,7 @@ fn convert_ass(event: &str) -> String {
         rest = &tail[used..];
     }
     if !in_drawing {
-        out.push_str(&escape(rest));
+        out.push_str(&partial_escape(rest));
     }
     for name in open.iter().rev() {
         let _ = write!(out, "</{name}>");

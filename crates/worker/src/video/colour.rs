@@ -279,7 +279,7 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
     format!("{rate},colorimetry=(string){}\"", notation(codes))
 }
 
-/// Whether every worker that renders `video` has the conversions of format level 5.
+/// A video that was probed below format level 5 keeps its conversions, so that its pieces match.
 pub(super) fn has_exact_conversions(video: &VideoTrack) -> bool {
     video.resolved_colour.is_some()
 }

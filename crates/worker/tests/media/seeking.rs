@@ -5,7 +5,6 @@ use std::fs;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::worker::{LadderTask, Task, Urgency};
@@ -67,8 +66,8 @@ fn check_ranges(input: &Path) -> Probe {
     let found = probe(input).unwrap_or_else(|error| panic!("{name}: {error}"));
     assert!(found.video.random_access, "{name}");
     let mut old = found.clone();
-    old.limit_to(FormatLevel::new(2));
-    assert!(!old.video.random_access, "{name}");
+    old.remove_seeking();
+    old.video.random_access = false;
     let whole = numbers(input, task(&old, None));
     let (whole, map) = whole.unwrap_or_else(|error| panic!("{name}: {error}"));
     assert_eq!(whole.len(), 84, "{name}");

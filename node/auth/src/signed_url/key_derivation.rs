@@ -18,7 +18,7 @@ use protocol::time::{Span, Timestamp};
 use super::grant::{Key, Scheme};
 
 /// Voters add the announced key early, by this percentage of a key's lifetime. Otherwise a leader
-/// with an older version could first add a random key, which no CDN would know.
+/// without the seed could first add a random key, which no CDN would know.
 const EARLY_PERCENT: u64 = 1;
 
 /// Seed from which the cluster's keys are derived. Never leaves the voters.

@@ -81,8 +81,8 @@ struct Due {
 
 /// Returns the key to add now, if any. `now` is the clock on the leader, and `None` on other nodes.
 ///
-/// Other voters use the cluster's time and also add the announced key, in case the leader runs an
-/// older version that would add a random one. Adding the same key twice changes nothing.
+/// Other voters use the cluster's time and also add the announced key, in case the leader lacks the
+/// seed and would add a random one. Adding the same key twice changes nothing.
 fn due(state: &Catalog, options: &Options, now: Option<Timestamp>) -> Option<Due> {
     if !state.is_playback_private() {
         return None;

@@ -59,7 +59,7 @@ impl Default for Auth {
     }
 }
 
-/// Defaults aren't serialised, because older nodes reject the keys.
+/// Defaults aren't serialised; see [`super::shared::OPTIONAL_KEYS`].
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -12,9 +12,7 @@ use crate::url_text::without_http_scheme;
 pub struct Http {
     /// Web origins that can upload from their own pages (CORS); `*` allows all.
     pub cors_origins: Vec<String>,
-    /// URL of the web UI behind a reverse proxy. Not serialised if unset, because older versions
-    /// reject a file with an unknown key.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// URL of the web UI behind a reverse proxy.
     pub public_url: Option<PublicUrl>,
     /// Names that the HTTPS CA covers besides those of the nodes. Not serialised if empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, address};
 
-/// Not serialised if it has only defaults, because older versions reject a file with an unknown
-/// section.
+/// Not serialised if it has only defaults, like the other optional sections.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mail {
@@ -20,11 +19,10 @@ pub struct Mail {
     pub tls: MailTls,
     /// Hour at which daily digests are sent, in UTC.
     pub digest_hour: u8,
-    /// Recipients of alerts. Not serialised if empty, because older versions reject the key.
+    /// Recipients of alerts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alerts_to: Vec<String>,
-    /// Replaces the password. Not serialised if unset, because older versions reject the key.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Replaces the password.
     pub oauth: Option<MailOauth>,
 }
 

@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 
-/// Not serialised if it has only defaults, because older versions reject a file with an unknown
-/// section.
+/// Not serialised if it has only defaults, like the other optional sections.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Notify {

@@ -39,7 +39,7 @@ pub const KEYS: [&str; 21] = [
     "render.segment",
 ];
 
-/// Their value is null for the default, which older nodes accept. Older clients don't send them.
+/// Their value is null for the default, and a client can omit them.
 pub const OPTIONAL_KEYS: [&str; 3] = [ARCHIVE_COPIES, DISABLE_PASSWORDS, REQUIRE_TOTP];
 const ARCHIVE_COPIES: &str = "cluster.archive_copies";
 pub const DISABLE_PASSWORDS: &str = "auth.disable_passwords";
@@ -49,7 +49,7 @@ const PRESETS: &str = "render.presets.";
 /// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
 /// Key of all `[[site]]` sections together, so that a section that is removed from the file is
-/// removed from the cluster. Without sections its value is null, which older nodes accept.
+/// removed from the cluster. Without sections its value is null.
 pub const SITES: &str = "site";
 
 impl Config {
@@ -67,8 +67,7 @@ impl Config {
             archive_copies: self.cluster.archive_copies,
             delivery_base_url: self.delivery.base_url.clone(),
             delivery_private: self.delivery.private || self.requires_token(),
-            // Store the default as `None`, because nodes at the first format level don't know this
-            // setting.
+            // Store the default as `None`, as in a catalogue that has never had this setting.
             trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != TRASH_KEPT_FOR),
             raw: self.render.raw.clone(),
             sites: site::to_catalog(&self.sites),

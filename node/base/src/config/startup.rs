@@ -20,10 +20,10 @@ const APPLIED: [&str; 5] = [
     "render.presets",
 ];
 
-/// Nodes report this fingerprint at every format level, because older versions of `apply` expect it.
+/// Nodes of version 0.4.0 report this fingerprint, although it needs no restart.
 const NODE_URLS: &str = "the other nodes' web UI addresses";
 
-/// The fingerprints of each online node, by its name; `None` if its version reports none.
+/// The fingerprints of each online node, by its name; `None` if it reports none.
 pub type StartedWith = BTreeMap<String, Option<Fingerprints>>;
 
 impl Config {
@@ -37,20 +37,17 @@ impl Config {
     }
 
     /// Sentences that name the nodes which must restart to match this file, and the settings.
-    /// With `announces_urls`, the nodes learn each other's addresses while they run.
-    pub fn restarts(&self, started_with: &StartedWith, announces_urls: bool) -> Vec<String> {
-        let mut nodes_by_keys: BTreeMap<Option<String>, Vec<&str>> = BTreeMap::new();
+    pub fn restarts(&self, started_with: &StartedWith) -> Vec<String> {
+        let mut nodes_by_keys: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for (name, running) in started_with {
-            let Some(expected) = self.fingerprints(name) else {
+            let Some((running, expected)) = running.clone().zip(self.fingerprints(name)) else {
                 continue;
             };
             let is_worker = self
                 .node(Some(name.as_str()))
                 .is_ok_and(|node| node.role == Role::Worker);
             let relevant = |mut fingerprints: Fingerprints| {
-                if announces_urls {
-                    fingerprints.remove(NODE_URLS);
-                }
+                fingerprints.remove(NODE_URLS);
                 if is_worker {
                     // Only the leader runs it, so a worker's file can omit it.
                     fingerprints.remove("delivery.purge_command");
@@ -58,22 +55,18 @@ impl Config {
                 fingerprints
             };
 
-            let (running, expected) = (running.clone().map(relevant), relevant(expected));
-            if running.as_ref() != Some(&expected) {
-                let keys = running.as_ref().map(|it| changed_keys(it, &expected));
+            let (running, expected) = (relevant(running), relevant(expected));
+            if running != expected {
+                let keys = changed_keys(&running, &expected);
                 nodes_by_keys.entry(keys).or_default().push(name);
             }
         }
-        let sentence = |(keys, nodes): (Option<String>, Vec<&str>)| {
+
+        let sentence = |(keys, nodes): (String, Vec<&str>)| {
             let nodes = nodes.join(", ");
-            match keys {
-                Some(keys) => format!(
-                    "To apply {keys}, copy this file to these nodes and restart them one at a time: {nodes}."
-                ),
-                None => format!(
-                    "If you changed a setting that isn't cluster-wide, restart these nodes, whose version doesn't report its settings: {nodes}."
-                ),
-            }
+            format!(
+                "To apply {keys}, copy this file to these nodes and restart them one at a time: {nodes}."
+            )
         };
         nodes_by_keys.into_iter().map(sentence).collect()
     }
@@ -139,12 +132,6 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         let writers = nodes.iter().filter(|it| folder.is_on(it));
         deliveries.push((folder, writers.map(|it| &it.name).collect::<BTreeSet<_>>()));
     }
-    // The web UI fails over to the other nodes, and uploads to them.
-    let others = nodes
-        .iter()
-        .filter(|it| it.name != node.name && it.has_catalogue());
-    let others = others.filter(|_| node.has_catalogue());
-    let urls: BTreeMap<_, _> = others.map(|it| (&it.name, it.page_url())).collect();
     let archives = config.archives_on(node);
     let archives = archives.iter().map(|it| (it, it.is_remote_from(node)));
     let lists = [
@@ -152,7 +139,6 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         ("[[watch]]", json!(watches)),
         ("[[in_place]]", json!((own_in_place, storage_names))),
         ("[[deliver]]", json!(deliveries)),
-        (NODE_URLS, json!(urls)),
     ];
     values.extend(lists.map(|(key, value)| (key.to_owned(), value)));
     values
@@ -220,35 +206,35 @@ mod tests {
         let started = ["a", "b"].map(|name| (name.to_owned(), before.fingerprints(name)));
         let started = StartedWith::from(started);
         let live = "site = \"x\"\n[render]\nkeep_location = true\n[limits]\nupload_size = \"1GiB\"";
-        assert_eq!(file(live).restarts(&started, true), [""; 0]);
+        assert_eq!(file(live).restarts(&started), [""; 0]);
         let restart = |keys: &str, nodes: &str| {
             format!(
                 "To apply {keys}, copy this file to these nodes and restart them one at a time: {nodes}."
             )
         };
         let added = file("[[node]]\nname = \"c\"\n[render]\nkeep_location = true");
-        assert_eq!(added.restarts(&started, true), [""; 0]);
-        assert_eq!(
-            added.restarts(&started, false),
-            [restart(NODE_URLS, "a, b")]
-        );
+        assert_eq!(added.restarts(&started), [""; 0]);
+        let mut of_previous = before.fingerprints("a").unwrap();
+        of_previous.insert(NODE_URLS.to_owned(), 1);
+        let previous = StartedWith::from([("a".to_owned(), Some(of_previous))]);
+        assert_eq!(added.restarts(&previous), [""; 0]);
         let purge = "role = \"worker\"\n[render]\nkeep_location = true\n[delivery]\npurge_command = [\"x\"]";
         assert_eq!(
-            file(purge).restarts(&started, true),
+            file(purge).restarts(&started),
             [
                 restart("delivery.purge_command", "a"),
                 restart("node.catalogue", "b")
             ]
         );
         let both = restart("render.keep_location", "a, b");
-        assert_eq!(file("").restarts(&started, true), [both]);
+        assert_eq!(file("").restarts(&started), [both]);
         let own =
             "slots = 1\n[render]\nkeep_location = true\n[[watch]]\nnode = \"b\"\npath = \"/in\"";
         let one = restart("[[watch]] and node.slots", "b");
-        assert_eq!(file(own).restarts(&started, true), [one]);
+        assert_eq!(file(own).restarts(&started), [one]);
         let archive = "[render]\nkeep_location = true\n[[archive]]\nnode = \"a\"\nurl = \"/nas\"";
         assert_eq!(
-            file(archive).restarts(&started, true),
+            file(archive).restarts(&started),
             [restart("[[archive]]", "a")]
         );
     }

@@ -34,7 +34,7 @@ pub fn read(path: &Path, location: CardLocation, size_bytes: u32) -> Option<(Fil
     (stamp(&file)? == before).then_some((listed, bytes))
 }
 
-/// Sends `files`, and returns the outcome of each. A node of an earlier release declines all.
+/// Sends `files`, and returns the outcome of each.
 ///
 /// # Errors
 /// The connection breaks, or the node refuses the batch.
@@ -44,9 +44,6 @@ pub async fn send(
     files: Vec<(File, Vec<u8>)>,
 ) -> Result<Vec<Outcome>, Error> {
     let level = level(connection);
-    if !level.uploads_batches() {
-        return Ok(vec![Outcome::Declined; files.len()]);
-    }
     let (list, contents): (Vec<File>, Vec<Vec<u8>>) = files.into_iter().unzip();
     let (mut send, mut recv) = connection.open_bi().await?;
     let announce = async {

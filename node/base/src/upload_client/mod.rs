@@ -118,7 +118,7 @@ pub struct Finished {
     pub was_there: bool,
     /// At least some data was sent.
     pub was_sent: bool,
-    /// Where the file is stored; `None` from older nodes.
+    /// Where the file is stored, if the node knows that.
     pub storage: Option<Storage>,
 }
 
@@ -294,11 +294,9 @@ async fn open_verified(
 
     let mut location = source.location().cloned();
     match &mut location {
-        Some(location) if level(connection).confirms_finished_uploads() => {
-            location.expected = Some(hash);
-        }
-        _ if hash == stored => return Ok(opened),
-        _ => {}
+        Some(location) => location.expected = Some(hash),
+        None if hash == stored => return Ok(opened),
+        None => {}
     }
 
     let is_fresh = hash != stored;

@@ -46,7 +46,7 @@ pub struct Source {
     pub project: Option<ProjectId>,
     /// Hash of the whole file, if the caller has already read it. It saves a read in comparisons.
     pub hash: Option<BlobHash>,
-    /// From the file's plan. It isn't sent to a node of an earlier release.
+    /// From the file's plan.
     pub intake: Option<Box<Intake>>,
     /// The image sequence that a pack of frames belongs to.
     pub(super) sequence: Option<VideoId>,

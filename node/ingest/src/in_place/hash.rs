@@ -24,7 +24,6 @@ use node_storage::blob::Store;
 use node_storage::blob::file_hash::FileHasher;
 use node_storage::blob::in_place::state;
 use parking_lot::Mutex;
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::time::Backoff;
 use protocol::upload::{ChunkHash, FileState};
@@ -126,7 +125,6 @@ impl HashRequests {
 
 /// The record of a hashed file.
 pub(super) fn hashed_file(
-    level: FormatLevel,
     video: VideoId,
     state: FileState,
     fingerprint: &Fingerprint,
@@ -135,9 +133,7 @@ pub(super) fn hashed_file(
         video,
         state,
         hash: fingerprint.hash,
-        essence: level
-            .relinks_in_place_media()
-            .then_some(fingerprint.essence),
+        essence: Some(fingerprint.essence),
     }
 }
 
@@ -148,8 +144,7 @@ fn needs_hash(catalog: &Catalog, video: &Video) -> bool {
         catalog.comments_of_video(video.id).next().is_some()
             || catalog.subclips_of_video(video.id).next().is_some()
     };
-    video.is_unread()
-        || (video.lacks_essence() && catalog.level().relinks_in_place_media() && has_work())
+    video.is_unread() || (video.lacks_essence() && has_work())
 }
 
 #[derive(Debug)]
@@ -247,9 +242,8 @@ impl Hasher {
     }
 
     pub(super) async fn propose_change(&self, read: Vec<(VideoId, FileState, Content)>) {
-        let level = self.catalog.read(Catalog::level);
         let hashed = |(video, state, content): &(VideoId, FileState, Content)| {
-            hashed_file(level, *video, *state, &content.fingerprint)
+            hashed_file(*video, *state, &content.fingerprint)
         };
         let files = read.iter().map(hashed).collect();
         let command = Command::InPlace(InPlaceCommand::Hashed { files });

@@ -64,8 +64,6 @@ const FILES_MAX: usize = 2_000_000;
 const STEP_EVERY: Duration = Duration::from_secs(2);
 /// Retry delay if the folder or the catalogue is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// How long a new cluster can take to finish forming.
-const SETTLED_WITHIN: Duration = Duration::from_mins(1);
 /// Videos are only queued for probing while in-place media has fewer queued jobs than this, so that
 /// a whole archive doesn't fill the job queue.
 const WAITING_MAX: usize = 200;
@@ -122,7 +120,6 @@ pub struct Service {
     blobs: Store,
     turn: Sharding,
     questions: Arc<Mutex<HashRequests>>,
-    began: Instant,
     plan: Plan,
     /// The error from the last listing, if any.
     problem: Option<String>,
@@ -168,7 +165,6 @@ impl Service {
             blobs,
             turn,
             questions: Arc::default(),
-            began: Instant::now(),
             plan: Plan::default(),
             problem: None,
             question: None,
@@ -299,11 +295,6 @@ impl Service {
     }
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
-        // A new cluster raises its format level within seconds, so wait before reporting an error.
-        let is_old = !self.catalog.level().has_in_place_media();
-        if is_old && self.began.elapsed() < SETTLED_WITHIN {
-            return Ok(());
-        }
         if self.is_due() {
             let began = Instant::now();
             let listed = self.list(now).await;
@@ -501,7 +492,7 @@ impl Service {
             .collect();
         let mut listing = self.options.source.list(now, filter, kept).await?;
 
-        let detect = selection::supported(filter.detect, self.catalog.level());
+        let detect = filter.detect;
         // The plan sees no frames, so it would take a shot's audio for the sidecar of a video.
         let frames = filter.frames.clone().filter(|_| detect.has(Detect::AUDIO));
         let mut plan = std::mem::take(&mut self.plan);

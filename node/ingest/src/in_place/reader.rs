@@ -144,15 +144,14 @@ impl Reader {
         let Some((fingerprint, _pin)) = self.read(&path, state, None).await else {
             self.failed.insert(video);
             let is_archived = self.is_archived(&path);
-            if is_archived && self.catalog.level().relinks_in_place_media() {
+            if is_archived {
                 self.propose_change(in_place(InPlaceCommand::Archived(video)))
                     .await?;
             }
             // An archived object says nothing about the next one, so don't back off.
             return Ok(is_archived);
         };
-        let level = self.catalog.read(Catalog::level);
-        let files = vec![hashed_file(level, video, state, &fingerprint)];
+        let files = vec![hashed_file(video, state, &fingerprint)];
         self.propose_change(in_place(InPlaceCommand::Hashed { files }))
             .await?;
         let copy = AddCopy {

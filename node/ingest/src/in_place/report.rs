@@ -9,7 +9,7 @@ use catalog::library::relink::{NewFile, NewFiles};
 use coordinator::raft;
 use protocol::id::{ProjectId, VideoId};
 use protocol::upload::FileState;
-use protocol::upload::card::{is_image, split};
+use protocol::upload::card::split;
 use tracing::info;
 
 use super::compare::{Changes, Deleted, Listing};
@@ -37,7 +37,7 @@ impl Service {
                 sizes.sum::<u64>() <= bucket.read_at_most_bytes
             }
         };
-        if !is_within_budget || !self.catalog.level().has_intake() {
+        if !is_within_budget {
             return;
         }
 
@@ -121,7 +121,7 @@ impl Service {
             let (folder, name) = split(&file.0);
             let of_shot = self
                 .catalog
-                .read(|all| all.project_for_audio(storage, folder, name));
+                .read(|all| all.project_for_file(storage, folder, name));
             projects
                 .entry(of_shot.unwrap_or(own))
                 .or_default()
@@ -136,7 +136,6 @@ impl Service {
         files: &[(String, FileState)],
         listing: &Listing,
     ) -> Result<(), raft::Error> {
-        let has_intake = self.catalog.level().has_intake();
         let files = files.iter().map(|(path, state)| NewFile {
             file: FoundFile {
                 video: VideoId::from_uuid(uuid::Uuid::now_v7()),
@@ -144,18 +143,11 @@ impl Service {
                 state: *state,
             },
             fingerprint: listing.fingerprint(path, *state),
-            intake: has_intake.then(|| Box::new(self.plan.intake(path))),
+            intake: Some(Box::new(self.plan.intake(path))),
         });
-        let can_relink = self.catalog.level().relinks_in_place_media();
         for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
             let folder = self.options.name.clone();
-            let command = if can_relink {
-                InPlaceCommand::Added(NewFiles { folder, files })
-            } else {
-                let files = files.into_iter().map(|new| new.file).collect();
-                InPlaceCommand::Found(FoundFiles { folder, files })
-            };
-            let command = Command::InPlace(command);
+            let command = Command::InPlace(InPlaceCommand::Added(NewFiles { folder, files }));
             self.catalog.propose(caller, command).await?;
         }
         Ok(())
@@ -181,7 +173,6 @@ impl Service {
             let some: Vec<_> = files.drain(..files.len().min(PER_READ)).collect();
             self.catalog.read(|catalog| {
                 let former = remount::unconfigured(catalog, &self.options.configured);
-                let skips_images = !catalog.level().has_still_images();
                 for (path, state) in some {
                     let mut names = former.iter().copied().chain([self.options.name.as_str()]);
                     let is_deleted = names.any(|name| {
@@ -189,7 +180,7 @@ impl Service {
                         ignored.is_some_and(|ignored| ignored.matches(state))
                     });
                     let is_refused = self.refused.contains(&path);
-                    if is_deleted || is_refused || (skips_images && is_image(&path)) {
+                    if is_deleted || is_refused {
                         continue;
                     }
                     match remount::video(catalog, &former, &path, state) {

@@ -44,10 +44,6 @@ const RECENT_MS: i128 = 3_600_000;
 /// Backoff after a failure.
 const BACKOFF: Backoff<Span> = Backoff::new(Span::from_secs(1), Span::from_secs(256));
 
-/// Shown while the cluster can't store sequences.
-pub(crate) const NEEDS_UPGRADE: &str =
-    "Image sequences need format level 3. They will be imported once all nodes are upgraded.";
-
 /// Identifies a sequence within a storage or watched folder.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Key {
@@ -345,10 +341,8 @@ pub(crate) async fn open(
         expected: None,
         expected_frames: None,
         settings: Settings::default(),
-        intake: intake
-            .filter(|_| catalog.level().has_intake())
-            .map(Box::new),
-        compared: compared.filter(|_| catalog.level().opens_compared_shots()),
+        intake: intake.map(Box::new),
+        compared,
     }));
     Ok(match catalog.propose(caller, command.into()).await? {
         Reply::UploadCompleted { video } => Some(video),

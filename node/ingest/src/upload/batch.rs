@@ -130,13 +130,13 @@ impl Handle {
         &self,
         caller: Caller,
         owner: Option<BlobHash>,
-        mut files: Vec<File>,
+        files: Vec<File>,
     ) -> Result<Batch, Error> {
         if !batch::is_valid(&files) {
             return Err(Error::Invalid("the batch exceeds a limit".to_owned()));
         }
-        for file in &mut files {
-            file.intake = self.storable_intake(file.intake.as_deref())?;
+        for file in &files {
+            Self::check_intake(file.intake.as_deref())?;
         }
 
         let turn = self.inner().batches.clone().acquire_owned();
@@ -162,11 +162,8 @@ impl Handle {
     }
 
     fn accepts_batches(&self) -> bool {
-        let catalog = self.catalogue();
         // `ingest.copies` promises a second node before the acknowledgement.
-        self.options().copies == 1
-            && catalog.level().uploads_batches()
-            && self.check_drained(&Begin::default()).is_ok()
+        self.options().copies == 1 && self.check_drained(&Begin::default()).is_ok()
     }
 
     fn plan_batch(&self, caller: Caller, files: Vec<File>, accepts: bool) -> Vec<(File, Step)> {

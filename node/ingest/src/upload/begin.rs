@@ -89,14 +89,15 @@ impl Handle {
             Self::check_location(location)?;
         }
         let intake = begin.intake.take().filter(|_| begin.sequence.is_none());
-        begin.intake = self.storable_intake(intake.as_deref())?;
+        Self::check_intake(intake.as_deref())?;
+        begin.intake.clone_from(&intake);
 
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
-        // An earlier upload was resumed, or the format level has no intakes.
+        // An earlier upload was resumed.
         let is_unrecorded = opened.live.meta().intake != intake && !opened.live.is_private();
         if let Some(intake) = intake.as_deref().filter(|_| is_unrecorded) {
-            self.record_source(caller, opened.live.video(), intake, location.as_ref())
+            self.record_source(caller, opened.live.video(), intake)
                 .await?;
         }
 

@@ -77,9 +77,7 @@ impl Handle {
             && self
                 .file_on_card(&location, stored.project)
                 .is_some_and(|other| other.blob.is_some() && other.size_bytes == stored.size_bytes);
-        if self.catalogue().level().checks_card_contents()
-            && (may_be_stored || Box::pin(matcher.needs_hash(&location, file)).await)
-        {
+        if may_be_stored || Box::pin(matcher.needs_hash(&location, file)).await {
             let live = Arc::clone(live);
             return blocking(move || {
                 live.change_meta(|meta| meta.deferred_location = Some(location))

@@ -127,7 +127,7 @@ impl Handle {
     }
 
     /// Fetches the partial chunk after the donor's consecutive `chunks`, and returns it with its
-    /// offset. The donor refuses if it has none, or runs 0.2.0 or earlier.
+    /// offset. The donor refuses if it has none.
     async fn fetch_tail(
         &self,
         live: &ActiveUpload,

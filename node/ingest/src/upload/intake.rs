@@ -1,10 +1,7 @@
 //! Checks the intake of an upload, and records it for a video that wasn't created with it.
 
-use std::path::Path;
-
 use catalog::access::caller::Caller;
 use catalog::library::video::Status;
-use catalog::sequence::SequenceCommand;
 use catalog::upload::duplicate::Incoming;
 use catalog::upload::resume::IngestCommand;
 use catalog::{Catalog, Command};
@@ -27,41 +24,21 @@ impl Handle {
         })
     }
 
-    /// Checks an intake, and returns it if the cluster's format level can store it.
-    pub(super) fn storable_intake(
-        &self,
-        intake: Option<&Intake>,
-    ) -> Result<Option<Box<Intake>>, Error> {
+    pub(super) fn check_intake(intake: Option<&Intake>) -> Result<(), Error> {
         let checked = intake.map_or(Ok(()), Intake::check);
-        checked.map_err(|error| Error::Invalid(error.to_string()))?;
-
-        let is_supported = self.catalogue().level().has_intake();
-        Ok(intake.filter(|_| is_supported).cloned().map(Box::new))
+        checked.map_err(|error| Error::Invalid(error.to_string()))
     }
 
-    /// Records as much of `intake` for an existing video as the format level allows. The file is
-    /// stored either way, so a rejection or a missing majority is no error.
+    /// Records `intake` for an existing video. The file is stored either way, so a rejection or a
+    /// missing majority is no error.
     pub(super) async fn record_source(
         &self,
         caller: Caller,
         video: VideoId,
         intake: &Intake,
-        location: Option<&CardLocation>,
     ) -> Result<(), Error> {
-        let level = self.catalogue().level();
-        // A card's paths are enough for all of its files but a shot's audio.
-        let needs_folder = !intake.source_folder.is_empty()
-            && location.is_none_or(|location| is_wav(&location.path));
-
-        let command = if level.has_intake() {
-            let intake = Box::new(intake.clone());
-            Command::Ingest(IngestCommand::AddSource { video, intake })
-        } else if level.matches_by_folder() && needs_folder {
-            let folder = intake.source_folder.clone();
-            Command::Sequence(SequenceCommand::AddFolder { video, folder })
-        } else {
-            return Ok(());
-        };
+        let intake = Box::new(intake.clone());
+        let command = Command::Ingest(IngestCommand::AddSource { video, intake });
 
         match Box::pin(self.try_propose(caller, command)).await {
             Err(Error::Catalogue(raft::Error::Rejected(why))) => {
@@ -73,7 +50,7 @@ impl Handle {
     }
 
     /// Whether `begin` needs a new item, because the video of its `earlier` upload has failed. A card
-    /// keeps its own file, and the defaults for scripts, which ignore sources, return that video.
+    /// keeps its own file, and an intake that ignores sources returns that video.
     pub(super) fn has_failed(&self, earlier: &Meta, project: ProjectId, begin: &Begin<'_>) -> bool {
         let applies_rule = begin
             .intake
@@ -131,9 +108,4 @@ pub(super) fn card_of<'a>(
     let location = location?;
     let card = stored_id(catalog, location.card, project);
     Some((card, location.name.as_str(), location.path.as_str()))
-}
-
-fn is_wav(path: &str) -> bool {
-    let extension = Path::new(path).extension();
-    extension.is_some_and(|extension| extension.eq_ignore_ascii_case("wav"))
 }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
+use catalog::rejection::Kind;
 use catalog::upload::resume::{AdoptOriginal, IngestCommand};
 use catalog::upload::{OpenUpload, duplicate};
-use catalog::{Command, Rejection, Reply};
+use catalog::{Command, Reply};
 use coordinator::raft;
 use futures::{StreamExt, TryStreamExt};
 use node_base::runtime::blocking;
@@ -82,11 +83,11 @@ impl Handle {
             blob: Some(*hash),
             first_chunk: None,
         };
-        let uses_intake = self.storable_intake(intake.as_deref())?.is_some();
+        Self::check_intake(intake.as_deref())?;
         let location = match location.clone() {
             // `adopt` finds the video by its path, even if the intake detects no duplicates.
             Some(location)
-                if uses_intake
+                if intake.is_some()
                     && self
                         .same_on_card(&location, ProjectId::LIBRARY, *hash)
                         .is_some() =>
@@ -133,7 +134,7 @@ impl Handle {
         location: Option<&CardLocation>,
         intake: Option<&Intake>,
     ) -> Result<Option<(VideoId, bool)>, Error> {
-        let stored_intake = self.storable_intake(intake)?;
+        Self::check_intake(intake)?;
         if !self.has_original(&blob, size_bytes) {
             return Ok(None);
         }
@@ -154,7 +155,7 @@ impl Handle {
             filename,
             size_bytes,
             blob,
-            intake: stored_intake,
+            intake: intake.cloned().map(Box::new),
         };
         let adoption = self.plan_adoption(caller.project(), &adopt, location);
         let is_recorded = matches!(adoption, Adoption::New) && adopt.intake.is_some();
@@ -168,7 +169,7 @@ impl Handle {
         };
 
         if let Some(intake) = intake.filter(|_| !is_recorded) {
-            self.record_source(caller, made, intake, location).await?;
+            self.record_source(caller, made, intake).await?;
             // The item was found in a replica that may not have had its deletion yet.
             if catalogue.read(|all| all.video(made).is_none()) {
                 return Ok(None);
@@ -179,9 +180,7 @@ impl Handle {
                 // Some cameras write identical small files to every card, which can exceed the
                 // number of cards that one video can be on. Store a separate copy instead. The
                 // same applies without a majority, because the card needs a copy on this node.
-                Err(Error::Catalogue(
-                    raft::Error::Rejected(Rejection::Limit { .. }) | raft::Error::NotLeader { .. },
-                )) if made != video => {
+                Err(Error::Catalogue(error)) if made != video && needs_own_copy(&error) => {
                     return Ok(None);
                 }
                 filed => filed?,
@@ -331,4 +330,13 @@ pub(super) async fn read_ranges(
         .await
         .map_err(|error| Error::Invalid(error.to_string()))?;
     Ok(parts.concat())
+}
+
+/// Whether a file that can't join a card as an existing video can still join it as a new one.
+fn needs_own_copy(error: &raft::Error) -> bool {
+    match error {
+        raft::Error::Rejected(why) => why.kind() == Kind::Limit,
+        raft::Error::NotLeader { .. } => true,
+        _ => false,
+    }
 }

@@ -187,7 +187,7 @@ impl Peer {
                 intake: open.intake,
                 ..Begin::default()
             },
-            level(&self.connection).confirms_finished_uploads(),
+            true,
         );
         let opened = opened.await?;
         let live = opened.live;

@@ -118,9 +118,7 @@ impl Service {
             health::report_local("reconciliation of uploads", reconciled);
 
             let handle = self.handle.clone();
-            if handle.catalogue().level().evicts_finished_uploads()
-                && let Err(error) = blocking(move || handle.evict_finished()).await
-            {
+            if let Err(error) = blocking(move || handle.evict_finished()).await {
                 debug!(%error, "cannot evict finished uploads, trying again");
                 health::report_local_error("eviction of uploads", error);
             }

@@ -45,7 +45,7 @@ impl Service {
             }
             let card = catalogue.read(|all| {
                 let card = all.card(stored_id(all, card, project))?;
-                (all.level().checks_card_contents() && old.contains(&card.name)).then_some(card.id)
+                old.contains(&card.name).then_some(card.id)
             });
             let Some(card) = card else { continue };
             let rename = Command::Card(CardCommand::Rename(card, name));

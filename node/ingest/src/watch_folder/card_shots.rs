@@ -30,9 +30,7 @@ const RETRY_AFTER: Span = Span::from_secs(30);
 
 impl Service {
     pub(super) fn lists_shots(&self) -> bool {
-        self.options.cards
-            && self.options.filter.frames.is_some()
-            && self.handle.catalogue().level().lists_shots_on_cards()
+        self.options.cards && self.options.filter.frames.is_some()
     }
 
     /// Lists new shots on the cards whose other files are all imported, and confirms stored shots.

@@ -24,9 +24,6 @@ const LINES_MAX: usize = 4;
 pub struct Journal {
     log: Disk,
     known: ImportedFiles,
-    /// Path of the legacy list for format level 1; `None` once it is removed.
-    old: Option<PathBuf>,
-    is_old_outdated: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -49,7 +46,7 @@ impl Journal {
         old.exists() || old.with_extension("jsonl").exists()
     }
 
-    /// Opens the journal next to `old`, the path of the legacy list for format level 1.
+    /// Opens the journal next to `old`, the path of format level 1's list, which it replaces.
     ///
     /// # Errors
     /// The journal exists but cannot be read: stopping is better than importing files again.
@@ -65,7 +62,7 @@ impl Journal {
             let path = path.into();
             known.apply(Change { path, file });
         }
-        // Merge the legacy list: an older version may have run since the journal was written.
+        // A binary of format level 1 may have run since the journal was written.
         let mut is_changed = false;
         for change in legacy::decode_list(&read(&old)?)? {
             if known.get(&change.path).is_none() {
@@ -83,12 +80,11 @@ impl Journal {
         }
         let log = Disk::options().create(true).append(true).open(&path)?;
         durable::sync_parent(&path)?;
-        Ok(Self {
-            log,
-            known,
-            old: Some(old),
-            is_old_outdated: false,
-        })
+        // The journal now has the list's entries.
+        if old.exists() {
+            fs::remove_file(&old)?;
+        }
+        Ok(Self { log, known })
     }
 
     pub fn known(&self) -> &ImportedFiles {
@@ -110,7 +106,6 @@ impl Journal {
             written = written.and(line);
             self.known.apply(change);
         }
-        self.is_old_outdated = true;
         written?;
         let end = self.log.metadata()?.len();
         let stored = self
@@ -122,28 +117,6 @@ impl Journal {
             self.log.set_len(end)?;
         }
         stored
-    }
-
-    /// Writes the legacy list for format level 1, or removes it once older versions can no longer
-    /// open this data folder.
-    ///
-    /// # Errors
-    /// The disk fails.
-    pub fn write_old(&mut self, is_needed: bool) -> io::Result<()> {
-        let Some(old) = self.old.clone() else {
-            return Ok(());
-        };
-        if !is_needed {
-            self.old = None;
-            return match fs::remove_file(&old) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-                _ => Ok(()),
-            };
-        }
-        if !std::mem::take(&mut self.is_old_outdated) {
-            return Ok(());
-        }
-        durable::replace(&old, &legacy::encode_list(&self.known)?, 0o666)
     }
 }
 
@@ -237,34 +210,23 @@ mod tests {
     }
 
     #[test]
-    fn programs_of_the_first_level_read_and_write_their_own_list() {
+    fn the_list_of_format_level_1_moves_into_the_journal() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
         // A legacy list at format level 1 with one entry: its path, size, time and inode.
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
-        let mut journal = Journal::open(path.clone()).unwrap();
         let stamp = FileStamp {
             size_bytes: 5,
             modified_ns: -7,
             inode: 3,
             changed_ns: None,
         };
-        assert!(journal.known().has(Path::new("a"), &stamp));
-        let same = File { stamp, ..file(0) };
-        journal.record(change("a", Some(same))).unwrap();
-        journal.write_old(true).unwrap();
-        assert_eq!(fs::read(&path).unwrap(), old);
-        // If the entries do not fit into one record, the newest are kept.
-        let many = (0..4000).map(|number| Change {
-            path: format!("{number:0300}").into(),
-            file: Some(file(1)),
-        });
-        journal.record(many.collect()).unwrap();
-        journal.write_old(true).unwrap();
-        assert!(legacy::decode_list(&read(&path).unwrap()).unwrap().len() > 1000);
-        journal.write_old(false).unwrap();
-        assert!(!path.exists());
-        assert_eq!(Journal::open(path).unwrap().known().files().len(), 4001);
+
+        for _ in 0..2 {
+            let journal = Journal::open(path.clone()).unwrap();
+            assert!(journal.known().has(Path::new("a"), &stamp));
+            assert!(!path.exists());
+        }
     }
 }

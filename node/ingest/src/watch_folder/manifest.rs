@@ -74,9 +74,7 @@ impl Service {
     pub(super) async fn extend_manifest(&self, card: CardId, entries: Vec<ManifestEntry>) -> bool {
         let catalogue = self.handle.catalogue();
         // Storing the files matters more, so the import continues after an error.
-        if catalogue.level().has_card_manifests()
-            && let Err(error) = add_to_manifest(catalogue, self.caller, card, entries).await
-        {
+        if let Err(error) = add_to_manifest(catalogue, self.caller, card, entries).await {
             warn!(%card, %error, "cannot record the manifest of a watched card");
             return false;
         }

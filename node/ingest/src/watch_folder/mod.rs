@@ -22,7 +22,6 @@ mod sequences;
 mod shot_history;
 mod shot_journal;
 mod sources;
-mod subtitles;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -150,7 +149,7 @@ pub struct Service {
     lists: ChecksumFiles,
     deliveries: Deliveries,
     plan: Plan,
-    /// The imported files whose videos may have no folder; `None` until format level 5.
+    /// The imported files whose videos may have no folder; `None` before the first poll.
     backfill: Option<Vec<PathBuf>>,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
@@ -271,11 +270,9 @@ impl Service {
         };
         Box::pin(self.follow(project, journal, &all, now)).await;
         Box::pin(self.finish_deferred(journal, &mut all, now)).await;
-        self.write_old(journal);
 
         Box::pin(self.import_ready(project, journal, &all, now)).await;
         Box::pin(self.put_away_checksum_files(journal, &all, now)).await;
-        self.write_old(journal);
     }
 
     /// Lists and plans the folder, and reports newly skipped files. Returns `None` if it cannot be read.
@@ -285,14 +282,13 @@ impl Service {
         let mut deliveries = std::mem::take(&mut self.deliveries);
         let mut plan = std::mem::take(&mut self.plan);
         let options = self.options.clone();
-        let level = self.handle.catalogue().level();
         let scan = move || {
             let marker = options.journal.with_extension("mounted");
             let all = folder::check_mounted(&root, &marker).and_then(|()| {
                 listing::list(&root, listing::FILES_MAX, &mut deliveries, &options.filter)
             });
             if let Ok(all) = &all {
-                plan.update(&options, level, &all.files);
+                plan.update(&options, &all.files);
             }
             let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
             let gone: Vec<PathBuf> = gone.collect();
@@ -436,7 +432,6 @@ impl Service {
 
         let mut known_since = None;
         let mut touched: BTreeSet<PathBuf> = BTreeSet::new();
-        let mut added = BTreeSet::new();
         for file in ready {
             let stored = batched.remove(&file.path);
             if stored.is_none()
@@ -451,14 +446,12 @@ impl Service {
             {
                 Ok((taken, is_deferred)) => {
                     touched.extend(stable_files::card(&file.path).map(Path::to_owned));
-                    added.extend(taken.is_new.then(|| file.path.clone()));
                     self.taken(journal, file, taken, is_deferred, now).await;
                 }
                 Err(error) => self.schedule_retry(file.path, file.stamp, &error, now),
             }
         }
         self.register_empty_files(all, &touched).await;
-        self.attach_subtitles(journal.known(), &added).await;
     }
 
     /// Tracks files that were moved within the folder, and moves imported files back into it if
@@ -515,13 +508,6 @@ impl Service {
             self.report_problem(format!(
                 "The journal of imported files cannot be written: {error}."
             ));
-        }
-    }
-
-    fn write_old(&self, journal: &mut Journal) {
-        let level = self.handle.catalogue().read(catalog::Catalog::level);
-        if let Err(error) = journal.write_old(!level.has_own_watch_journal()) {
-            warn!(%error, "cannot write the journal of a watched folder for older versions");
         }
     }
 
@@ -624,10 +610,7 @@ impl Service {
 
     /// Path of a file on its card. A file whose path cannot be stored is imported without a card.
     fn location(&self, path: &Path) -> Option<CardLocation> {
-        // Unless its shot is in the manifest, a WAV file could become the sidecar file of a video.
-        let is_off_card = self.options.is_sequence_audio(path)
-            && !self.handle.catalogue().level().lists_shots_on_cards();
-        let folder = stable_files::card(path).filter(|_| !is_off_card)?;
+        let folder = stable_files::card(path)?;
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
         let identified = self.cards.get(folder)?.as_ref()?;

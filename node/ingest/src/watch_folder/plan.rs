@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 use api_types::upload::ingest::{IngestAction, IngestOptions, IngestRole};
 use ingest_plan::Mode;
 use node_base::listing::stable_files::FileStamp;
-use protocol::format_level::FormatLevel;
 use protocol::upload::card::{is_image, is_raw_footage};
-use protocol::upload::{Destination, Detect, Intake};
+use protocol::upload::{Destination, Intake};
 use tracing::warn;
 
 use super::Options;
@@ -28,17 +27,11 @@ pub(super) struct Plan {
 
 impl Plan {
     /// Plans the listing `all`, unless it is unchanged.
-    pub(super) fn update(
-        &mut self,
-        options: &Options,
-        level: FormatLevel,
-        all: &BTreeMap<PathBuf, FileStamp>,
-    ) {
-        let detect = selection::supported(options.filter.detect, level);
+    pub(super) fn update(&mut self, options: &Options, all: &BTreeMap<PathBuf, FileStamp>) {
         let sizes = all
             .iter()
             .filter_map(|(path, stamp)| Some((path.to_str()?, stamp.size_bytes)));
-        let digest = Some(selection::digest(detect, sizes.clone()));
+        let digest = Some(selection::digest(options.filter.detect, sizes.clone()));
         if self.digest == digest {
             return;
         }
@@ -55,12 +48,10 @@ impl Plan {
             ..Self::default()
         };
         for (top, files) in folders {
-            self.loose
-                .extend(options.plan(top, &files, detect, Mode::Scan));
+            self.loose.extend(options.plan(top, &files, Mode::Scan));
             if !top.is_empty() {
-                let detect = options.filter.detect;
                 self.on_card
-                    .extend(options.plan(top, &files, detect, Mode::ScanCard));
+                    .extend(options.plan(top, &files, Mode::ScanCard));
             }
         }
     }
@@ -137,18 +128,12 @@ impl Plan {
 
 impl Options {
     /// Plans the files of the top-level folder `top`, or of the watched folder if that is empty.
-    fn plan(
-        &self,
-        top: &str,
-        files: &[(&str, u64)],
-        detect: Detect,
-        mode: Mode,
-    ) -> Vec<(PathBuf, Planned)> {
+    fn plan(&self, top: &str, files: &[(&str, u64)], mode: Mode) -> Vec<(PathBuf, Planned)> {
         let name = if top.is_empty() { self.name() } else { top };
         let mut listing = selection::listing(name, files.iter().copied());
         listing.source_folder = Some(self.source_folder(Path::new(top)));
         let options = IngestOptions {
-            detect,
+            detect: self.filter.detect,
             ..IngestOptions::default()
         };
 

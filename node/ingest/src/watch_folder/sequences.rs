@@ -31,9 +31,7 @@ use super::shot_journal::ShotJournal;
 use super::{Options, Status, folder, import, pack};
 use crate::render_folder::duplicate::Comparison;
 use crate::render_folder::tracker::{Check, Stamp};
-use crate::render_folder::{
-    self, Key, NEEDS_UPGRADE, POLL_BUDGET, POLL_EVERY, Progress, RenderFolder,
-};
+use crate::render_folder::{self, Key, POLL_BUDGET, POLL_EVERY, Progress, RenderFolder};
 use crate::upload::card_identity::offline_nodes;
 use crate::upload::registry::Handle;
 
@@ -136,9 +134,6 @@ impl Sequences {
         }
         let (due, catalogue) = (self.folder.due(now), self.handle.catalogue());
         self.record_history(&due).await?;
-        if !due.is_empty() && !catalogue.level().has_image_sequences() {
-            return Err(NEEDS_UPGRADE.to_owned());
-        }
         if !due.is_empty() && catalogue.is_disconnected() {
             return Err(DISCONNECTED.to_owned());
         }
@@ -160,8 +155,7 @@ impl Sequences {
     /// Records the frames of the shots that are `due` or have changed. This precedes each import, so
     /// that a card can be verified after its frames are moved away.
     async fn record_history(&self, due: &[Key]) -> Result<(), String> {
-        let is_listed = self.handle.catalogue().level().lists_shots_on_cards();
-        let Some(journal) = self.journal.as_ref().filter(|_| is_listed) else {
+        let Some(journal) = &self.journal else {
             return Ok(());
         };
         let due: BTreeSet<&Key> = due.iter().collect();

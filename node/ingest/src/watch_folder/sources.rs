@@ -23,7 +23,7 @@ impl Service {
     /// Puts the videos that were imported without an intake into the folders that they came from.
     pub(super) async fn backfill_sources(&mut self, known: &ImportedFiles) {
         let catalogue = self.handle.catalogue();
-        if !catalogue.level().has_intake() || catalogue.is_disconnected() {
+        if catalogue.is_disconnected() {
             return;
         }
 
@@ -74,7 +74,7 @@ impl Service {
             return None;
         }
 
-        if catalogue.level().has_intake() && found.slots.is_empty() {
+        if found.slots.is_empty() {
             // An existing video is never regrouped.
             intake.detect = found.detect.unwrap_or(Detect::FILE);
             let intake = Box::new(intake);
@@ -84,7 +84,6 @@ impl Service {
         // Otherwise the folder is only needed to find the audio of a shot.
         let is_wav = path.extension()?.eq_ignore_ascii_case("wav");
         let folder = intake.source_folder;
-        (is_wav && catalogue.level().matches_by_folder())
-            .then(|| SequenceCommand::AddFolder { video, folder }.into())
+        is_wav.then(|| SequenceCommand::AddFolder { video, folder }.into())
     }
 }

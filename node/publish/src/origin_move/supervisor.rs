@@ -65,8 +65,7 @@ impl Supervisor {
         let origin = self.origin.current();
         let (has_host, plays) = catalog.read(|catalog| {
             let host = renditions::host(catalog, origin.location());
-            let has_host = host.is_some() && catalog.level().manages_origin();
-            (has_host, catalog.origin().plays_outboxes)
+            (host.is_some(), catalog.origin().plays_outboxes)
         });
 
         if has_host && origin.publish_problem().is_some() {

@@ -10,7 +10,6 @@ use catalog::placement::MarkDamaged;
 use media::hls::names;
 use node_storage::bandwidth::Link;
 use node_storage::renditions::{Store, keeper, size_bytes};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, VideoId};
 use protocol::job::Unit;
 use testkit::commands;
@@ -31,8 +30,6 @@ struct Library {
 impl Library {
     async fn new() -> Self {
         let (data, catalog) = (tempfile::tempdir().unwrap(), fixture::library().await);
-        let raise = commands::raise_level(FormatLevel::NEWEST);
-        catalog.propose(Caller::Node, raise).await.unwrap();
         let (origin, outbox) = (Origin::in_memory(), data.path().join("outbox"));
         let (video, id) = fixture::probed(&catalog, 1, "a.mov", b"original").await;
         fixture::render(&catalog, video, &outbox).await;

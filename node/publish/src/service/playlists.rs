@@ -266,9 +266,6 @@ async fn has_fallen_back(
     };
     let (video, generation) = (generation.video, generation.id);
     warn!(%video, %generation, detail = %failure.detail, "the pieces of a video don't fit together");
-    if !context.catalog.read(|catalog| catalog.level().falls_back()) {
-        return Ok(false);
-    }
     let command = Command::Delivery(DeliveryCommand::RejectPieces(RejectPieces {
         generation,
         failure,

@@ -195,7 +195,6 @@ mod tests {
     use catalog::access::caller::Caller;
     use catalog::library::trash::TrashCommand;
     use node_storage::origin::Origin;
-    use protocol::format_level::FormatLevel;
 
     use super::*;
     use crate::{Service, fixture};
@@ -205,8 +204,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let outbox = folder.path().join("outbox");
         let catalog = fixture::cluster(folder.path()).await;
-        let raise = testkit::commands::raise_level(FormatLevel::SECOND);
-        catalog.propose(Caller::Node, raise).await.unwrap();
         let (video, generation) = fixture::probed(&catalog, 1, "a.mov", b"a").await;
         fixture::render(&catalog, video, &outbox).await;
 

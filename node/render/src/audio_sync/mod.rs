@@ -119,8 +119,7 @@ impl Service {
 
     /// Whether this node should run searches now.
     fn is_on(&self) -> bool {
-        let is_stored = self.catalog.level().has_audio_sync();
-        is_stored && self.catalog.is_leader() && self.rest.borrow().is_none()
+        self.catalog.is_leader() && self.rest.borrow().is_none()
     }
 
     fn detect_moves(&mut self) {
@@ -266,13 +265,12 @@ impl Service {
         let card = video.card.as_deref();
         let conflict = conflict::find(&recording.probe, &video.probe, card, start_ns)
             .or_else(|| (certainty == Certainty::Contradicted).then_some(Conflict::Offset));
-        let stores_conflicts = self.catalog.level().ranks_audio_matches();
         Ok(Some(AudioMatch {
             video: video.id,
             start_ns,
             found_by,
             is_sure: certainty == Certainty::Sure && conflict.is_none(),
-            conflict: conflict.filter(|_| stores_conflicts),
+            conflict,
         }))
     }
 }

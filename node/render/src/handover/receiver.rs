@@ -349,7 +349,7 @@ impl Receiver {
             epoch: offer.epoch,
             worker,
             holder: catalog.node(),
-            totals: totals.limited_to(catalog.read(Catalog::level)),
+            totals,
         }));
         // If this fails, the folder stays in the outbox until its generation is finished, because
         // the proposal may still commit and another attempt may rely on the folder.

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use catalog::Catalog;
 use catalog::command::UnitTotals;
 use catalog::render::budget::{Footprint, Share};
 use catalog::render::optional::is_optional;
@@ -147,7 +146,7 @@ impl Context {
         });
         let stored = stored.await;
 
-        let totals = outbox::totals(&rendered?).limited_to(self.catalog.read(Catalog::level));
+        let totals = outbox::totals(&rendered?);
         stored.map_err(|error| disk_failure(&error))?;
         Ok(totals)
     }

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
-use catalog::legacy::limits::check_supported;
 use catalog::limits::fit_into_command;
 use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
-use catalog::{Catalog, Command};
 use coordinator::raft;
 use node_base::runtime::spawn;
 use node_telemetry::metrics::{self, AttemptEnd};
@@ -76,13 +75,7 @@ impl Assignment {
             },
             Err(failure) => Outcome::Failed(failure),
         };
-        let refusal = match &outcome {
-            Outcome::Finished(JobResult::Probe(probe), _) => {
-                check_supported(probe, self.catalogue.read(Catalog::level)).err()
-            }
-            _ => None,
-        };
-        let outcome = match refusal.map_or(outcome, Outcome::Failed) {
+        let outcome = match outcome {
             Outcome::Failed(failure) => Outcome::Failed(self.with_advice(failure)),
             other => other,
         };
@@ -106,12 +99,11 @@ impl Assignment {
         let command = match outcome {
             Outcome::Finished(mut result, _) => {
                 info!(%job, epoch, "attempt finished");
-                let level = self.catalogue.read(Catalog::level);
                 match &mut result {
-                    JobResult::Probe(probe) => fit_into_command(probe, level),
+                    JobResult::Probe(probe) => fit_into_command(probe, self.catalogue.level()),
                     // The receiver has finished the job.
                     JobResult::Unit(_) if self.context.handover.is_some() => return job,
-                    JobResult::Unit(totals) => *totals = totals.limited_to(level),
+                    JobResult::Unit(_) => {}
                 }
                 Command::FinishJob(FinishJob {
                     job,

@@ -136,8 +136,7 @@ async fn status_reported(mut rest: watch::Receiver<Option<PauseReason>>) {
 
 /// Releases this node's attempt of each of `jobs` that is still assigned to it, concurrently.
 pub(super) async fn release(catalogue: &raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
-    let has_duplicates = catalogue.level().duplicates_slow_jobs();
-    let node = has_duplicates.then_some(catalogue.node());
+    let node = Some(catalogue.node());
     let assigned = assigned(catalogue);
     let mut releases = Vec::new();
     for (job, epoch) in jobs {

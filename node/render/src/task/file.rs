@@ -180,9 +180,7 @@ fn with_preset(
     if is_join {
         (task.step, task.encodes_repeats) = (FileStep::Join, true);
     }
-    task.encodes_repeats |= preset.burn_in.timecode
-        && task.probe.video.variable_frame_rate
-        && catalog.level().burns_timecode_into_repeats();
+    task.encodes_repeats |= preset.burn_in.timecode && task.probe.video.variable_frame_rate;
     Ok(task)
 }
 

@@ -42,8 +42,6 @@ pub(crate) struct Batch {
     pub(crate) recorded: Vec<manifest::File>,
     /// The copies in the folder that have the contents of a deletion, which may be their spare.
     pub(crate) survivors: Vec<Survivor>,
-    /// Whether the format level allows changing a copy's name.
-    pub(crate) can_rename: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -117,7 +115,6 @@ impl Batch {
             promotions: outdated.map_or_else(Vec::new, |_| catalog.promotions(id).collect()),
             recorded: recorded.collect(),
             survivors: survivors(catalog, folder, &deletions),
-            can_rename: catalog.level().reconciles_archives(),
             archive_id: catalog.archive(&folder.archive)?.details.id.clone(),
             description: manifest::Folder::of(catalog, folder),
             revision: catalog.revision(),

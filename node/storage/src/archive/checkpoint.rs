@@ -79,7 +79,7 @@ impl Checkpoints<'_> {
 
     /// A tape would wind for each file.
     fn is_supported(self) -> bool {
-        self.catalog.level().has_checkpoints() && !self.target.store.is_tape()
+        !self.target.store.is_tape()
     }
 
     /// Returns this node's file and its recorded number. Holds deletions if the file is ahead.

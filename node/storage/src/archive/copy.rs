@@ -266,11 +266,7 @@ async fn verify_or_write(
         session,
     };
     let is_wrong = matches!(found, Contents::Missing | Contents::Different);
-    if is_wrong
-        && batch.can_rename
-        && task.copy.verified_at.is_some()
-        && Box::pin(renamer.follow(task)).await?
-    {
+    if is_wrong && task.copy.verified_at.is_some() && Box::pin(renamer.follow(task)).await? {
         return Ok(Outcome::Renamed);
     }
 

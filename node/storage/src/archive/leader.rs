@@ -70,17 +70,14 @@ pub(super) async fn run(catalog: &Handle, statuses: &watch::Receiver<Table>) {
             continue;
         }
 
-        let mut commands = Vec::new();
-        if catalog.level().survives_lost_archives() {
-            let reports = statuses.borrow().clone();
-            let nodes = reports.keys().copied();
-            cursors.full_nodes = nodes
-                .filter(|node| urgency(&reports, *node) == Urgency::DiskFull)
-                .collect();
+        let reports = statuses.borrow().clone();
+        let nodes = reports.keys().copied();
+        cursors.full_nodes = nodes
+            .filter(|node| urgency(&reports, *node) == Urgency::DiskFull)
+            .collect();
 
-            let online = online_nodes(catalog.node(), &reports, node_base::runtime::now());
-            commands = catalog.read(|all| offline.unregister(all, &online, Instant::now()));
-        }
+        let online = online_nodes(catalog.node(), &reports, node_base::runtime::now());
+        let mut commands = catalog.read(|all| offline.unregister(all, &online, Instant::now()));
 
         let now = catalog.now();
         commands.extend(catalog.read(|all| cursors.next_commands(all, now)));

@@ -5,7 +5,7 @@
 
 use std::io;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use catalog::Command;
 use catalog::archive::ArchiveCommand;
@@ -127,11 +127,6 @@ impl Renamer<'_> {
 
     /// Gives a damaged copy an unused name, because its own has a file that must stay.
     pub(super) async fn give_way(&self, task: &Task) -> anyhow::Result<()> {
-        ensure!(
-            self.batch.can_rename,
-            "it can't be repaired below format level 5, because the file with its name may be another original"
-        );
-
         let mut rename = self.correction(task);
         self.choose_number(&mut rename, task.size_bytes, &self.indexes().await?)
             .await?;

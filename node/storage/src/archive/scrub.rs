@@ -90,7 +90,7 @@ impl Options {
 
     /// Records the tags of the files that `batch` has just verified, for later checks.
     pub(super) async fn record_tags(&self, target: &Target, batch: &Batch) -> anyhow::Result<()> {
-        if target.store.is_folder() || !self.catalog().level().survives_lost_archives() {
+        if target.store.is_folder() {
             return Ok(());
         }
 

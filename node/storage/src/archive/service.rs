@@ -137,10 +137,7 @@ impl Options {
         let mut is_announced = false;
         let mut checked_at = Instant::now();
         loop {
-            if !self.catalog().level().manages_storage() {
-                let text = "archives need format level 4; upgrade all nodes, then run `reelmesh cluster finalise`";
-                target.state().obstacle = Some(text.to_owned());
-            } else if (!is_announced || self.needs_check(target, checked_at))
+            if (!is_announced || self.needs_check(target, checked_at))
                 && self.catalog().linearize().await.is_ok()
             {
                 checked_at = Instant::now();
@@ -154,8 +151,8 @@ impl Options {
             let is_usable = is_announced && target.state().obstacle.is_none();
             let pause = match (is_usable, self.catalog().has_caught_up()) {
                 (true, _) => CHECK_EVERY,
-                (false, true) if self.catalog().level().manages_storage() => RETRY_EVERY,
-                (false, _) => POLL_EVERY,
+                (false, true) => RETRY_EVERY,
+                (false, false) => POLL_EVERY,
             };
             tokio::time::sleep(pause).await;
         }
@@ -238,11 +235,10 @@ impl Options {
         }
         target.state().id.clone_from(&id);
 
-        // A new format level adds details.
+        // An archive that was registered below format level 5 has no address.
         let lacks_details = self.catalog().read(|catalog| {
             let archive = catalog.archive(&section.name);
-            details.address.is_some()
-                && archive.is_some_and(|archive| archive.details.address.is_none())
+            archive.is_some_and(|archive| archive.details.address.is_none())
         });
         if id != listed_id || (id.is_some() && (!is_announced || lacks_details)) {
             let details = id.clone().map(|id| Details { id, ..details });
@@ -273,20 +269,16 @@ impl Options {
     /// The archive's settings for the catalogue, without its ID.
     fn details(&self, target: &Target) -> Details {
         let section = &target.section;
-        let mut details = Details {
+        Details {
             site: section.site.clone(),
             is_cold: section.is_cold(),
             is_retained: section.retain,
             auto_restore_bytes: section.auto_restore.as_bytes(),
+            address: Some(target.address()),
+            is_bucket: !target.store.is_folder(),
+            check_every: section.check_interval().map(Into::into),
             ..Details::default()
-        };
-
-        if self.catalog().level().survives_lost_archives() {
-            details.address = Some(target.address());
-            details.is_bucket = !target.store.is_folder();
-            details.check_every = section.check_interval().map(Into::into);
         }
-        details
     }
 
     /// Watches the archive for signs of another copy of this cluster, or of a return to an earlier

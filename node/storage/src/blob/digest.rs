@@ -48,9 +48,7 @@ impl Original {
         let offline = self.fetcher.catalog().offline_nodes();
         self.fetcher.catalog().read(|catalog| {
             let can_hash = |node: &NodeId| {
-                catalog.level().hashes_for_peers()
-                    && !offline.contains(node)
-                    && catalog.node(*node).is_some_and(|it| !it.no_replica)
+                !offline.contains(node) && catalog.node(*node).is_some_and(|it| !it.no_replica)
             };
             holders.map(|(node, _)| node).filter(can_hash).collect()
         })

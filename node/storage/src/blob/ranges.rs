@@ -97,10 +97,6 @@ impl Peer {
         pages: Pages,
         length: u64,
     ) -> Result<Bytes, PeerError> {
-        if !transport::level(&self.connection).serves_pages() {
-            return Err(PeerError::Missing);
-        }
-
         let request = ReadRange {
             pages: Some(pages),
             ..request(blob, offset, length, Class::Proxy)
@@ -115,7 +111,7 @@ impl Peer {
         let opened = tokio::time::timeout(STALL_TIMEOUT, self.connection.open_bi()).await;
         let (mut send, mut receive) = opened.map_err(|_| PeerError::Timeout)??;
         let level = transport::level(&self.connection);
-        let needs_credit = level.has_sites() && self.meter.limit().is_some();
+        let needs_credit = self.meter.limit().is_some();
         request.pacing.needs_credit = needs_credit;
         frames::write_frame_at(level, &mut send, &request, FRAME_TIMEOUT).await?;
         if !needs_credit {

@@ -50,12 +50,15 @@ impl Server {
         };
         connection.set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_MAX));
         let meter = self.link.meter(node, &connection);
+        let level = transport::level(&connection);
         let tasks = TaskTracker::new();
         while let Ok((send, receive)) = connection.accept_bi().await {
             let (store, catalog) = (self.store.clone(), self.catalog.clone());
             let meter = meter.clone();
             tasks.spawn(async move {
-                if let Err(error) = send_range(store, &catalog, node, &meter, send, receive).await {
+                if let Err(error) =
+                    send_range(store, &catalog, node, &meter, level, send, receive).await
+                {
                     debug!(%node, %error, "cannot send a range of an original");
                 }
             });
@@ -162,6 +165,7 @@ async fn send_range(
     catalog: &Handle,
     node: NodeId,
     meter: &Meter,
+    level: FormatLevel,
     mut send: SendStream,
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
@@ -175,10 +179,6 @@ async fn send_range(
     let (size_bytes, bytes) = match found {
         Ok(found) => found,
         Err(response) => {
-            // Only a node at format level 3 requests frames.
-            let level = request
-                .frame
-                .map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
             frames::write_frame_at(level, &mut send, &response, FRAME_TIMEOUT).await?;
             drop(send.finish());
             return Ok(());

@@ -34,7 +34,7 @@ impl Permit<'_> {
 #[derive(Debug, Clone)]
 pub struct UnknownOriginals {
     pub folder: PathBuf,
-    /// When the machine joined the cluster. Older files are set aside at every format level.
+    /// When the machine joined the cluster. Older files are set aside on every node.
     pub before: SystemTime,
 }
 

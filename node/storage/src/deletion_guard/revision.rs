@@ -81,17 +81,11 @@ impl LocalFile {
             return Ok(());
         }
 
-        // A catalogue from before an upgrade can't record a hold until its format level has risen
-        // again. The node deletes nothing until then.
         let me = self.catalog.node();
         let name = self
             .catalog
             .read(|all| all.node(me).map(|node| node.name.clone()));
         let storage = format!("node {}", name.unwrap_or_else(|| me.to_string()));
-        anyhow::ensure!(
-            self.catalog.level().records_deletions(),
-            "the originals were used by a newer catalogue, so none is deleted until the upgrade is finalised"
-        );
         let hold = DeletionCommand::Hold(Doubt::StorageAhead { storage, revision });
         Ok(propose(&self.catalog, hold).await?)
     }

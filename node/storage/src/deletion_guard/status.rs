@@ -21,7 +21,7 @@ pub(crate) enum LocalStatus {
     Deleted,
     /// No video refers to it, and no deletion is recorded.
     Unknown,
-    /// No video refers to it, at a format level that records no deletions.
+    /// No video refers to it, on a node without a replica, which learns of no deletions.
     Unreferenced,
 }
 
@@ -39,8 +39,7 @@ pub(crate) fn local_status(
         return match catalog.tombstone(hash) {
             Some(_) if catalog.are_deletions_held() => LocalStatus::Needed,
             Some(_) => LocalStatus::Deleted,
-            None if catalog.level().records_deletions() => LocalStatus::Unknown,
-            None => LocalStatus::Unreferenced,
+            None => LocalStatus::Unknown,
         };
     }
 
@@ -104,7 +103,7 @@ mod tests {
     #[test]
     fn an_unrecorded_copy_stays_while_no_holder_is_reachable() {
         let (holder, me) = (NodeId(1), NodeId(2));
-        let mut world = World::default();
+        let mut world = World::at_level(FormatLevel::NEWEST);
         let (video, commands) = fixture::upload(1, blob(1), 1, holder);
         for command in commands {
             world.apply(at_ms(0), command).reply.unwrap();
@@ -122,7 +121,7 @@ mod tests {
 
     #[test]
     fn a_queued_job_does_not_keep_a_surplus_copy_on_a_full_node() {
-        let mut world = World::default();
+        let mut world = World::at_level(FormatLevel::NEWEST);
         for command in fixture::upload(1, blob(1), 1, NodeId(1)).1 {
             world.apply(at_ms(0), command).reply.unwrap();
         }

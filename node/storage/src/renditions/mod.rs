@@ -232,10 +232,7 @@ impl Renditions {
             fingerprint: None,
             fetch: Some(class),
         };
-        // An older node would ignore the field, and send a file from an incomplete copy.
-        let is_supported = self.catalog.read(|all| all.level().manages_origin());
-        let fetchers = is_supported.then_some(fetcher);
-        self.ask(fetchers.as_slice(), &request).await.ok()?
+        self.ask(&[fetcher], &request).await.ok()?
     }
 
     fn is_origin_failing(&self) -> bool {

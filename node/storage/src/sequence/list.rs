@@ -147,7 +147,7 @@ impl Reader {
             dirty: if is_same { Vec::new() } else { change.dirty },
             packs: change.packs,
             leaves_storage: is_packed && catalog.read(|all| all.is_sequence_in_place(video)),
-            starts_revision: may_replace && !is_same && catalog.level().lists_shots_on_cards(),
+            starts_revision: may_replace && !is_same,
         }));
         catalog.propose(Caller::Node, set.into()).await?;
         if let Some(node) = copy {

@@ -1,9 +1,8 @@
 //! Tests of the audio renditions that tracks with roles get.
 
 use super::*;
-use crate::format_level::FormatLevel;
 use crate::media::FrameRate;
-use crate::media::audio_roles::ChoiceError;
+use crate::media::audio_roles::{ChoiceError, TrackRole};
 use crate::media::probe::{Found, VideoTrack, Web};
 
 /// A new probe with one PCM track for each of `layouts`.
@@ -55,15 +54,16 @@ fn a_repeated_speaker_starts_another_programme() {
 }
 
 #[test]
-fn older_format_levels_keep_the_released_mix() {
+fn a_probe_without_roles_keeps_the_released_mix() {
     let mut probe = probe(&["L R", "mono"]);
     probe.audio[0].role.data_channels = vec![0, 1];
-    probe.warn(probe.audio[0].data_warning(0).unwrap());
     assert_eq!(decide(&probe).outputs.len(), 1);
-    probe.limit_to(FormatLevel::THIRD);
+
+    probe.found.audio_choice = None;
+    for track in &mut probe.audio {
+        track.role = TrackRole::default();
+    }
     assert_eq!(decide(&probe).outputs[0].tracks, [0, 1]);
-    assert!(probe.warnings[0].ends_with("format level 4."));
-    assert!(crate::codec::encode_at(FormatLevel::THIRD, &probe).is_ok());
 }
 
 #[test]

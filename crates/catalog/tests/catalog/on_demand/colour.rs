@@ -144,8 +144,8 @@ fn caption_tracks_are_added_after_the_known_subtitles() {
         track("cea608", Some(SubtitleSource::default())),
     ];
     let mut old = new.clone();
-    old.limit_to(FormatLevel::new(4));
-    assert_eq!((old.subtitles.len(), old.warnings.len()), (1, 1));
+    old.subtitles.pop();
+    old.warn("The file's caption or WebVTT tracks were skipped because reading them needs format level 5.".to_owned());
 
     let mut farm = rerendering(old);
     farm.publish(farm.parent);

@@ -164,10 +164,3 @@ fn another_default_layer_renders_the_whole_shot() {
     shot.step();
     assert_eq!(shot.queued_pieces(), [0, 1]);
 }
-
-#[test]
-fn the_probe_of_a_current_worker_fits_format_level_3() {
-    let mut probe = probe_with(1001, |header| header.odd_frames = Some(Vec::new()));
-    probe.limit_to(FormatLevel::THIRD);
-    assert!(protocol::codec::encode_at(FormatLevel::THIRD, &probe).is_ok());
-}

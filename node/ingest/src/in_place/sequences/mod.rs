@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use catalog::Catalog;
 use coordinator::raft;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::FrameFilter;
@@ -33,7 +32,7 @@ use self::lists::Lists;
 use super::hash::Hasher;
 use super::work_sharing::{Shard, Sharding};
 use super::{Bucket, Options, Source};
-use crate::render_folder::{Key, Listed, NEEDS_UPGRADE, POLL_BUDGET, POLL_EVERY, RenderFolder};
+use crate::render_folder::{Key, Listed, POLL_BUDGET, POLL_EVERY, RenderFolder};
 
 /// Interval between comparisons with the catalogue, which find lists that were lost or restored.
 const REFRESH_EVERY: Span = Span::from_secs(30);
@@ -174,13 +173,6 @@ impl Sequences {
         let warnings = if !is_ready || !self.turn.share(now).is_some_and(Shard::is_first) {
             self.refreshed_at = None;
             Vec::new()
-        } else if !self
-            .lists
-            .catalog
-            .read(Catalog::level)
-            .has_image_sequences()
-        {
-            vec![NEEDS_UPGRADE.to_owned()]
         } else {
             if let Err(error) = self.poll(now).await {
                 debug!(%error, "cannot update the image sequences of a storage");

@@ -195,10 +195,6 @@ impl Sequences {
         project: ProjectId,
         intake: &Intake,
     ) -> Vec<VideoId> {
-        if !self.lists.catalog.level().has_intake() {
-            return Vec::new();
-        }
-
         let path = join(&key.folder, &key.pattern.to_string());
         let shot = incoming_file(project, &self.name, &path, total, intake);
         self.lists.catalog.read(|all| {

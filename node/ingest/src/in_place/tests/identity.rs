@@ -8,7 +8,6 @@ use catalog::library::trash::TrashCommand;
 use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateComment;
-use protocol::format_level::FormatLevel;
 use protocol::id::CommentId;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -18,6 +17,13 @@ use testkit::world::{at_ms, probe};
 use super::super::essence::tests::{atom, mov};
 use super::super::hash::hashed_file;
 use super::*;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Essence {
+    Hashed,
+    /// As for a file that was hashed at format level 2.
+    Missing,
+}
 
 /// An MP4 file. Files with the same `footage` differ only in their metadata.
 pub(super) fn mp4(footage: u8, metadata: &str) -> Vec<u8> {
@@ -59,8 +65,8 @@ impl Studio {
         self.service.step(Timestamp::from_millis(self.now)).await;
     }
 
-    /// Scans and hashes until the catalogue is up to date. Stores the hashes as `level` would.
-    pub(super) async fn sync_at(&mut self, level: FormatLevel) {
+    /// Scans and hashes until the catalogue is up to date.
+    async fn sync_with(&mut self, essence: Essence) {
         for _ in 0..3 {
             self.scan().await;
             self.answer_requests().await;
@@ -77,15 +83,18 @@ impl Studio {
         });
         for (video, path, state) in unread {
             let content = self.hasher().read(&path, state, None).await.unwrap();
-            let files = vec![hashed_file(level, video, state, &content.fingerprint)];
-            let hashed = InPlaceCommand::Hashed { files };
+            let mut file = hashed_file(video, state, &content.fingerprint);
+            if essence == Essence::Missing {
+                file.essence = None;
+            }
+            let hashed = InPlaceCommand::Hashed { files: vec![file] };
             self.service.propose_change(hashed).await.unwrap();
         }
         self.scan().await;
     }
 
     pub(super) async fn sync(&mut self) {
-        self.sync_at(FormatLevel::THIRD).await;
+        self.sync_with(Essence::Hashed).await;
     }
 
     /// Probes the video at `path` if necessary, and adds a comment to it.
@@ -139,18 +148,18 @@ impl Studio {
 }
 
 /// A storage with a commented video at `a.mp4`. Another file keeps the folder from being empty.
-async fn commented(level: FormatLevel) -> (Studio, VideoId) {
+async fn commented(essence: Essence) -> (Studio, VideoId) {
     let mut studio = Studio::new().await;
     studio.write("notes.bin", "not a video");
     studio.put("a.mp4", &mp4(1, "take"));
-    studio.sync_at(level).await;
+    studio.sync_with(essence).await;
     let video = studio.comment("a.mp4").await;
     (studio, video)
 }
 
 #[tokio::test]
 async fn a_copy_is_merged_with_its_tags_when_the_source_is_deleted() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.put("Archive/b.mp4", &mp4(1, "take"));
     studio.sync().await;
     let copy = studio.video("Archive/b.mp4").id;
@@ -165,7 +174,7 @@ async fn a_copy_is_merged_with_its_tags_when_the_source_is_deleted() {
 
 #[tokio::test]
 async fn two_commented_copies_share_the_remaining_file() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.put("b.mp4", &mp4(1, "take"));
     studio.sync().await;
     let copy = studio.comment("b.mp4").await;
@@ -189,7 +198,7 @@ async fn two_commented_copies_share_the_remaining_file() {
 
 #[tokio::test]
 async fn a_video_follows_its_file_to_another_storage() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.remove("a.mp4");
     studio.sync().await;
     studio.service.options.name = "archive".to_owned();
@@ -209,7 +218,7 @@ async fn a_video_follows_its_file_to_another_storage() {
 
 #[tokio::test]
 async fn metadata_edits_keep_the_video() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     for file in [
         with_xmp(&mp4(1, "take")),
         mp4(1, "circled take"),
@@ -232,7 +241,7 @@ async fn metadata_edits_keep_the_video() {
 async fn a_video_without_an_essence_hash_survives_appended_metadata_but_not_appended_media() {
     let more = [mp4(1, "take"), atom("mdat", b"more frames")].concat();
     for (file, is_kept) in [(with_xmp(&mp4(1, "take")), true), (more, false)] {
-        let (mut studio, video) = commented(FormatLevel::new(2)).await;
+        let (mut studio, video) = commented(Essence::Missing).await;
         studio.put("a.mp4", &file);
         studio.sync().await;
         assert_eq!(studio.file_of(video).is_some(), is_kept);
@@ -241,7 +250,7 @@ async fn a_video_without_an_essence_hash_survives_appended_metadata_but_not_appe
 
 #[tokio::test]
 async fn a_commented_video_from_an_older_version_gets_an_essence_hash() {
-    let (mut studio, video) = commented(FormatLevel::new(2)).await;
+    let (mut studio, video) = commented(Essence::Missing).await;
     let jobs: Vec<_> = studio.catalog.read(|all| {
         let waiting = all.jobs().filter(|job| job.state.phase() == Phase::Waiting);
         waiting.map(|job| job.id).collect()
@@ -267,7 +276,7 @@ async fn a_commented_video_from_an_older_version_gets_an_essence_hash() {
 
 #[tokio::test]
 async fn a_replacement_is_a_new_video_until_it_is_undone() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.put("a.mp4", &mp4(2, "take"));
     studio.sync().await;
     let other = studio.comment("a.mp4").await;
@@ -280,7 +289,7 @@ async fn a_replacement_is_a_new_video_until_it_is_undone() {
 
 #[tokio::test]
 async fn a_file_in_the_recycle_bin_is_missing_until_it_is_restored() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.rename("a.mp4", "#recycle/a.mp4");
     studio.sync().await;
     assert_eq!((studio.file_of(video), studio.count()), (None, 1));
@@ -291,7 +300,7 @@ async fn a_file_in_the_recycle_bin_is_missing_until_it_is_restored() {
 
 #[tokio::test]
 async fn the_filter_applies_only_to_new_files() {
-    let (mut studio, video) = commented(FormatLevel::THIRD).await;
+    let (mut studio, video) = commented(Essence::Hashed).await;
     studio.service.options.filter.detect = Detect::NONE;
     studio.write("poster.png", "an image");
     studio.sync().await;
@@ -328,7 +337,7 @@ async fn a_stalled_copy_leaves_no_partial_video() {
 #[tokio::test]
 async fn a_new_mount_point_keeps_the_videos_or_points_to_the_name() {
     for is_touched in [false, true] {
-        let (mut studio, video) = commented(FormatLevel::THIRD).await;
+        let (mut studio, video) = commented(Essence::Hashed).await;
         studio.service.options.name = "raid-1".to_owned();
         studio.service.options.configured = ["raid-1".to_owned()].into();
         if is_touched {
@@ -344,7 +353,7 @@ async fn a_new_mount_point_keeps_the_videos_or_points_to_the_name() {
 
 #[tokio::test]
 async fn only_files_that_open_in_their_listed_state_are_added() {
-    let (mut studio, _) = commented(FormatLevel::THIRD).await;
+    let (mut studio, _) = commented(Essence::Hashed).await;
     let state = studio.video("a.mp4").state_in_place().unwrap();
     // A loop can't be opened even by root, unlike a file without permissions.
     std::os::unix::fs::symlink("loop.mp4", studio.path("loop.mp4")).unwrap();
@@ -384,7 +393,7 @@ async fn comments_follow_a_timecode_edit_but_not_other_frames() {
 #[tokio::test]
 async fn a_deleted_video_stays_deleted_when_its_file_moves() {
     for path in ["Renamed/a.mp4", "b.mp4"] {
-        let (mut studio, video) = commented(FormatLevel::THIRD).await;
+        let (mut studio, video) = commented(Essence::Hashed).await;
         let trash = Command::Trash(TrashCommand::Put { video });
         studio.propose(trash).await;
         fs::create_dir(studio.path("Renamed")).unwrap();

@@ -26,13 +26,9 @@ pub async fn add_to_card(
     catalog: &raft::Handle,
     blobs: &blob::Store,
     caller: Caller,
-    mut file: AddFile,
+    file: AddFile,
 ) -> Result<(), Error> {
     let catalog = &catalog.with_local_view();
-    if !catalog.level().checks_card_contents() {
-        file.location.files = None;
-        file.location.expected = None;
-    }
     let is_pending = file.video.is_some_and(|video| {
         catalog.pending().get(ItemId::File(video)).is_some()
             && catalog

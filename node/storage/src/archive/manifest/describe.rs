@@ -34,7 +34,6 @@ pub struct Folder {
     pub(super) info: FolderInfo,
     /// Whether its card came with an ASC MHL history.
     pub(super) has_own_history: bool,
-    pub(super) lists_previous_paths: bool,
     /// The card's paths of its empty files.
     pub(super) empty: BTreeSet<String>,
     /// The paths in this folder of the card's empty folders.
@@ -112,7 +111,6 @@ impl Folder {
             path: folder.path(),
             info,
             has_own_history,
-            lists_previous_paths: catalog.level().lists_previous_paths(),
             empty,
             empty_folders: empty_folders(catalog, &folder.owner),
         }

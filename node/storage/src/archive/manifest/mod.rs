@@ -215,7 +215,7 @@ async fn append(
             recorded_at: now,
             folder: info,
             has_own_history,
-            lists_previous_paths: folder.lists_previous_paths,
+            lists_previous_paths: true,
             files,
             empty: empty.clone(),
         };

@@ -94,17 +94,19 @@ async fn each_batch_with_new_files_is_one_generation() {
 
 #[tokio::test]
 async fn a_file_with_a_replaced_character_has_its_previous_path() {
-    for (lists_previous_paths, expected) in [(true, ["10:30.mov"].as_slice()), (false, &[])] {
-        let (store, mut folder) = (Origin::in_memory(), card());
-        folder.lists_previous_paths = lists_previous_paths;
-        add(&store, &folder, &["10:30.mov", "a.mov"]).await;
+    let (store, folder) = (Origin::in_memory(), card());
+    add(&store, &folder, &["10:30.mov", "a.mov"]).await;
 
-        let generation = text(&store, &history(&store).await[0]).await;
-        let elements = generation.split("<previousPath>").skip(1);
-        let paths: Vec<&str> = elements.filter_map(|rest| rest.split('<').next()).collect();
-        assert_eq!(paths, expected);
-        assert_eq!(mhl::parse(&generation).unwrap()[0].path, "10_30.mov");
-    }
+    let generation = text(&store, &history(&store).await[0]).await;
+    let elements = generation.split("<previousPath>").skip(1);
+    let paths: Vec<&str> = elements.filter_map(|rest| rest.split('<').next()).collect();
+    assert_eq!(paths, ["10:30.mov"]);
+    assert_eq!(mhl::parse(&generation).unwrap()[0].path, "10_30.mov");
+
+    // The checksum file of an index from before format level 6 must be derived as it was written.
+    let mut old = Indexes::read(&store, PATH).await.unwrap().valid[&1].clone();
+    old.lists_previous_paths = false;
+    assert!(!describe::generation(1, &old).contains("<previousPath>"));
 }
 
 #[tokio::test]

@@ -95,7 +95,7 @@ impl Simulation {
     async fn new(seed: u64, reads_back: bool) -> Self {
         Self {
             reads_back,
-            ..Self::at_level(seed, FormatLevel::FOURTH).await
+            ..Self::at_level(seed, FormatLevel::PREVIOUS).await
         }
     }
 

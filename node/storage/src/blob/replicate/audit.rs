@@ -64,7 +64,7 @@ pub async fn run(catalog: Handle, store: Store, shutdown: CancellationToken) {
         let mut due_at = Instant::now();
         let mut checks = SpotChecks::default();
         loop {
-            if catalog.level().manages_copies() && catalog.has_majority() {
+            if catalog.has_majority() {
                 let me = catalog.node();
                 let sample = catalog.read(|catalog| sample(catalog, me));
                 let found = mismatches(&store, sample).await;

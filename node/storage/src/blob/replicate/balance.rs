@@ -99,7 +99,7 @@ pub(super) fn policy(catalog: &Catalog, view: &View, holding: &Holding) -> Polic
     let mut fills: BTreeMap<NodeId, u64> = policy.nodes.keys().filter_map(fill).collect();
     let range = fills.values().min().zip(fills.values().max());
     let is_uneven = range.is_some_and(|(least, most)| most - least >= GAP_PERCENT);
-    if is_uneven && catalog.level().manages_storage() {
+    if is_uneven {
         fills.retain(|_, percent| *percent >= AVOIDED_PERCENT);
         policy.fill_percent = fills;
     }
@@ -110,7 +110,7 @@ impl Balancer {
     /// Selects the next batch if the last one is done. No move must be running.
     pub(super) fn plan(&mut self, catalog: &Catalog, view: &View) {
         let is_due = self.batch.is_empty() && view.now >= self.search_at;
-        if !is_due || !catalog.level().manages_storage() {
+        if !is_due {
             return;
         }
         self.search_at = view.now + PAUSE;

@@ -174,7 +174,7 @@ impl Original<'_> {
     /// The nodes whose copies make this node's copy unnecessary, if it can be removed now.
     fn keepers(&self) -> Option<BTreeSet<NodeId>> {
         let me = self.view.me;
-        if !self.catalog.level().manages_copies() || !self.video.copies.contains(&me) {
+        if !self.video.copies.contains(&me) {
             return None;
         }
         let presence = |node| self.view.presence(node, self.video.size_bytes);

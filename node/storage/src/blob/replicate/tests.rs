@@ -33,12 +33,8 @@ struct Cluster {
 
 impl Cluster {
     fn new(sites: &[&str]) -> Self {
-        Self::at_level(FormatLevel::THIRD, sites)
-    }
-
-    fn at_level(level: FormatLevel, sites: &[&str]) -> Self {
         let mut cluster = Self {
-            world: World::at_level(level),
+            world: World::at_level(FormatLevel::NEWEST),
             trackers: BTreeMap::new(),
             offline: Vec::new(),
             full: Vec::new(),
@@ -113,7 +109,7 @@ impl Cluster {
 
     /// Nodes 1 and 2 have the only two copies of each file, and no job reads them.
     fn with_files(sites: &[&str], sizes: impl Iterator<Item = u64>) -> Self {
-        let mut cluster = Self::at_level(FormatLevel::NEWEST, sites);
+        let mut cluster = Self::new(sites);
         for (number, size_bytes) in (0..).zip(sizes) {
             let video = cluster.upload(number, size_bytes, &[1, 2]);
             let job = cluster
@@ -367,15 +363,6 @@ fn originals_with_the_fewest_copies_go_first() {
     }
     let single = cluster.upload(10, GB, &[1]);
     assert_eq!(cluster.started(3, 0)[0], single);
-}
-
-#[test]
-fn below_format_level_3_only_missing_copies_go_to_another_site() {
-    let mut cluster = Cluster::at_level(FormatLevel::SECOND, &["berlin", "berlin", "lyon"]);
-    cluster.upload(1, 1, &[1, 2]);
-    let single = cluster.upload(2, 1, &[1]);
-    assert_eq!(cluster.started(3, 0), [single]);
-    assert_eq!(cluster.trackers[&3].backlog(), (1, 0));
 }
 
 #[test]

@@ -107,7 +107,7 @@ impl Finder<'_> {
         // Other nodes give a worker only the files of its jobs, which isn't enough for its users.
         let can_relay = self.catalog.read(|all| {
             let me = all.node(self.catalog.node());
-            all.level().manages_origin() && me.is_some_and(|node| node.role != Role::Worker)
+            me.is_some_and(|node| node.role != Role::Worker)
         });
         if !can_relay {
             return None;

@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::process::Command;
 
-use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
 use super::{H264, MODES, Source, VIDEO, decoded, floats, peak, samples, tone};
@@ -96,15 +95,6 @@ fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
         let all = |file: &Path| floats(&decoded(file, "-vn -t 0.9 -f f32le"));
         assert!(all(&source.proxy().1) == all(&source.path), "{layout}");
         assert!(amplitude(&source.rendition(), 440.0) > 0.02, "{layout}");
-
-        let mut older = source.probe.clone();
-        older.limit_to(FormatLevel::SECOND);
-        let notice =
-            "Audio track 1 was skipped because its codec (bluray_pcm) needs format level 3.";
-        assert!(
-            older.audio.is_empty() && older.notices == [notice],
-            "{older:?}"
-        );
     }
 }
 

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
 use super::codecs::position;
@@ -44,13 +43,6 @@ fn audio_that_starts_late_plays_at_its_time() {
         check(&samples(&source.proxy().1, 0), start);
         let subclip = source.subclip((start - 1) * rate, source.probe.video.frames, Mode::Smart);
         check(&samples(&subclip.1, 0), 1);
-
-        let mut older = source.probe.clone();
-        older.limit_to(FormatLevel::THIRD);
-        assert!(
-            older.audio.is_empty() && older.warnings.len() == 1,
-            "{older:?}"
-        );
     }
 }
 

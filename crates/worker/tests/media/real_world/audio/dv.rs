@@ -170,10 +170,6 @@ fn a_second_pair_is_a_track_unless_it_is_silent() {
             set_pairs(frame, [LOUD.0, QUIET.0]);
         }
         let dubbed = source(&frames).expect("dvdemux is installed");
-        let mut older = dubbed.probe.clone();
-        older.limit_to(protocol::format_level::FormatLevel::new(5));
-        let codecs: Vec<_> = older.audio.iter().map(|track| &*track.codec).collect();
-        assert_eq!(codecs.join(" "), if name == "a.dv" { "pcm" } else { "" });
         assert!(dubbed.probe.warnings.is_empty(), "{:?}", dubbed.probe);
         assert!(peak(&dubbed.rendition()) > 0.01, "{name}");
         for (_folder, file) in [dubbed.proxy(), dubbed.subclip(0, 9, Mode::Smart)] {

@@ -1,6 +1,5 @@
 //! Audio that starts before the first frame or ends after the last.
 
-use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::worker::{AudioTask, Task};
@@ -191,16 +190,8 @@ fn audio_that_starts_late_is_held_until_its_end() {
 }
 
 #[test]
-fn older_format_levels_get_a_notice_instead_of_held_frames() {
-    let mut probe = longer("a.mp4", H264).probe;
+fn a_video_with_held_frames_is_not_passed_through() {
+    let probe = longer("a.mp4", H264).probe;
     let refused = probe.web.refused.as_deref();
     assert_eq!(refused, Some("its audio is longer than its video"));
-    probe.limit_to(FormatLevel::SECOND);
-    let video = &probe.video;
-    assert_eq!(
-        (video.frames, video.held_frames, video.duration_ns),
-        (25, 0, 1_000_000_000)
-    );
-    let notice = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";
-    assert_eq!(probe.notices, [notice]);
 }

@@ -1,7 +1,5 @@
 //! Streams that start between keyframes begin with their first decodable frame.
 
-use protocol::format_level::FormatLevel;
-use protocol::media::lead_in::LeadIn;
 use protocol::media::probe::Probe;
 
 use super::outputs::{FRAMES, Source, warns};
@@ -25,10 +23,8 @@ fn late(name: &str, codecs: &str) -> Probe {
 
 #[test]
 fn h264_in_a_transport_stream_keeps_its_audio_in_sync() {
-    let mut found = late("in.ts", &format!("{X264} -c:a ac3"));
+    let found = late("in.ts", &format!("{X264} -c:a ac3"));
     assert!(found.video.random_access);
-    found.limit_to(FormatLevel::SECOND);
-    assert!(found.notices.iter().any(|it| it == LeadIn::BELOW_LEVEL_3));
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use protocol::format_level::FormatLevel;
 use protocol::media::programme::Programme;
 
 use super::outputs::{Source, warns};
@@ -20,7 +19,7 @@ fn a_stream_without_a_seek_index_is_not_searched_again() {
 }
 
 #[test]
-fn a_change_of_pids_is_recorded_or_gets_a_notice() {
+fn a_change_of_pids_is_recorded() {
     let moved = Source::new("in.ts", &format!("{MPEG4} -mpegts_start_pid 512"));
     let moved = fs::read(&moved.path).expect("it was generated");
     let source = Source::new("in.ts", MPEG4).changed(|bytes| {
@@ -29,16 +28,8 @@ fn a_change_of_pids_is_recorded_or_gets_a_notice() {
         let table = table.expect("the tables are repeated");
         [&bytes[..table], &moved[table..]].concat()
     });
-    let mut found = source.check(&(0..60).collect::<Vec<_>>());
+    let found = source.check(&(0..60).collect::<Vec<_>>());
     assert_eq!(found.found.programme, Programme::Rewritten);
-    found.limit_to(FormatLevel::SECOND);
-    assert_eq!(found.found.programme, Programme::Unknown);
-    assert!(
-        found
-            .notices
-            .iter()
-            .any(|it| it == Programme::BELOW_LEVEL_3)
-    );
 }
 
 #[test]

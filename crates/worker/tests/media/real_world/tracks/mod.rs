@@ -5,7 +5,6 @@ mod captions;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use protocol::format_level::FormatLevel;
 use protocol::media::probe::Probe;
 use protocol::worker::{SubtitlesTask, Task};
 
@@ -82,9 +81,9 @@ fn webvtt_in_matroska_and_webm_becomes_subtitles() {
     assert_eq!(cues(&path, &found), expected);
     assert_eq!(found.subtitles[1].label.as_deref(), Some("Forced"));
 
-    found.limit_to(FormatLevel::FOURTH);
+    // A probe from before format level 5 lists no WebVTT tracks.
+    found.subtitles.retain(|track| track.source.is_none());
     assert_eq!(cues(&path, &found), expected[..1]);
-    assert!(found.warnings.concat().contains("format level 5"));
 
     // mkvmerge uses another codec ID, and stores only the text in the block.
     patch(&path, b"D_WEBVTT/SUBTITLES", b"S_TEXT/WEBVTT\0\0\0\0\0");

@@ -17,7 +17,7 @@ use super::{Disaster, NAS, contents, days};
 use crate::archive::leader::Cursors;
 
 impl Disaster {
-    /// Prepares or injects one of the faults that need format level 5.
+    /// Prepares or injects one of the faults that only holds protect against.
     pub(super) async fn mislead_catalogue(&mut self) -> Result<()> {
         match self.cluster.below(12) {
             0..4 => self.take_backup(),
@@ -72,7 +72,7 @@ impl Disaster {
             }));
         }
 
-        if self.has_holds() && self.cluster.one_in(2) {
+        if self.cluster.one_in(2) {
             self.cluster.send(ArchiveCommand::Remove(Removal {
                 archive: NAS.to_owned(),
                 is_lost: true,

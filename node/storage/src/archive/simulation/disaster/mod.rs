@@ -1,7 +1,7 @@
 //! Adds the faults after which the catalogue or the clock is wrong, and checks that no bytes are lost.
 //!
 //! The nodes' disks are separate from the catalogue here, and the deletion guard decides what leaves them.
-//! Every fourth seed runs at format level 4, without the faults that only holds protect against.
+//! Every second seed runs at the previous format level.
 
 mod faults;
 mod oracle;
@@ -56,10 +56,8 @@ struct Disaster {
 
 impl Disaster {
     async fn new(seed: u64, has_guards: bool) -> Self {
-        let level = if seed % 4 == 3 {
-            FormatLevel::FOURTH
-        } else if seed % 4 == 1 {
-            FormatLevel::FIFTH
+        let level = if seed % 2 == 1 {
+            FormatLevel::PREVIOUS
         } else {
             FormatLevel::NEWEST
         };
@@ -130,7 +128,7 @@ impl Disaster {
                 let period = days(1 + self.cluster.below(9));
                 self.run_for(period).await?;
             }
-            37..49 if self.has_holds() => self.mislead_catalogue().await?,
+            37..49 => self.mislead_catalogue().await?,
             49..57 => self.resume(),
             57..70 => self.cluster.replicate(),
             70..80 => self.cluster.deliver_delayed(),
@@ -313,15 +311,8 @@ impl Disaster {
             .collect()
     }
 
-    fn has_holds(&self) -> bool {
-        self.cluster.catalog().level().records_deletions()
-    }
-
-    /// Does nothing at format level 4.
     fn send(&mut self, command: DeletionCommand) {
-        if self.has_holds() {
-            self.cluster.apply(Command::Deletion(command));
-        }
+        self.cluster.apply(Command::Deletion(command));
     }
 }
 
