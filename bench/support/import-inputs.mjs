@@ -114,7 +114,6 @@ export const IMPORTERS = {
       mixed: between(TRACK, `<${letters(11)}/>x`),
       elements: between(TRACK, "<a/>"),
       attributes: between(TRACK, `<a${many(64, (n) => ` attribute${n}="123"`)}/>`),
-      repair: file("<xmeml>", `<${letters(13)}/>\r\n`, "&</xmeml>"),
       nested: file(
         `<fcpxml>${'<ref-clip ref="m"/>'.repeat(2000)}<media id="m"><sequence><gap>`,
         `<${letters(15)}/>`,

@@ -9,7 +9,7 @@ use protocol::media::FrameRate;
 use protocol::media::probe::{Recording, SourceTimecode};
 use protocol::media::timecode::{Counting, Timecode};
 
-use super::recording;
+use super::recording::{self, unescaped};
 
 /// The metadata that a recorder wrote about a take.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl RecorderMetadata {
         );
         let description = text(bext.get(..256).unwrap_or(bext));
         let said = |key: &str| {
-            let written = element(&top, key).and_then(|text| name(&decoded(text), NOTE_MAX));
+            let written = element(&top, key).and_then(|text| name(&unescaped(text), NOTE_MAX));
             written.or_else(|| name(line(&description, key)?, NOTE_MAX))
         };
         let short = |key: &str| said(key).and_then(|text| name(&text, NAME_MAX));
@@ -97,8 +97,8 @@ pub fn texts(bext: &[u8], ixml: &[u8]) -> [String; 2] {
     [text(bext.get(..256).unwrap_or(bext)), text(ixml)]
 }
 
-/// Decodes zero-terminated text. Many recorders use a legacy code page, so invalid UTF-8 is read as
-/// Latin-1.
+/// Decodes zero-terminated text. The standards allow only ASCII or UTF-8, but many recorders write
+/// Latin-1. These fields are too short to detect a code page.
 fn text(bytes: &[u8]) -> String {
     let end = bytes.iter().position(|byte| *byte == 0);
     let bytes = &bytes[..end.unwrap_or(bytes.len())];
@@ -149,19 +149,6 @@ fn without_sections(xml: &str, sections: &[&str]) -> String {
         }
     }
     xml
-}
-
-/// Replaces XML entities with their characters.
-fn decoded(text: &str) -> String {
-    const ENTITIES: [(&str, &str); 5] = [
-        ("&lt;", "<"),
-        ("&gt;", ">"),
-        ("&quot;", "\""),
-        ("&apos;", "'"),
-        ("&amp;", "&"),
-    ];
-    let decode = |text: String, (code, letter): (&str, &str)| text.replace(code, letter);
-    ENTITIES.into_iter().fold(text.to_owned(), decode)
 }
 
 /// Value of `key` in a description with lines such as `sSCENE=12A`. The lower-case prefix
@@ -252,7 +239,7 @@ pub(crate) fn ixml_with_channels(ixml: &[u8], names: &[String]) -> Vec<u8> {
     let count = names.len();
     let mut xml = format!("{start}<TRACK_LIST><TRACK_COUNT>{count}</TRACK_COUNT>");
     for (index, name) in (1..).zip(names) {
-        let name = name.replace('&', "&amp;").replace('<', "&lt;");
+        let name = quick_xml::escape::minimal_escape(name);
         let _ = write!(
             xml,
             "<TRACK><CHANNEL_INDEX>{index}</CHANNEL_INDEX><INTERLEAVE_INDEX>{index}</INTERLEAVE_INDEX><NAME>{name}</NAME></TRACK>"
@@ -292,7 +279,7 @@ fn channel_names(tracks: &str, description: &str, channels: u16) -> Vec<Option<S
         counted += 1;
         let index = element(track, "INTERLEAVE_INDEX").and_then(|index| index.trim().parse().ok());
         let index: usize = index.unwrap_or(counted);
-        let written = element(track, "NAME").and_then(|text| name(&decoded(text), NAME_MAX));
+        let written = element(track, "NAME").and_then(|text| name(&unescaped(text), NAME_MAX));
         if let Some(slot) = index.checked_sub(1).and_then(|index| names.get_mut(index)) {
             *slot = written;
         }

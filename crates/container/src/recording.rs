@@ -1,5 +1,7 @@
 //! Pure: reads when a file was recorded, and with which camera and lens.
 
+use std::borrow::Cow;
+
 use protocol::media::probe::Recording;
 
 use super::mp4::movie::Movie;
@@ -191,14 +193,12 @@ fn attribute(xml: &str, element: &str, attribute: &str) -> Option<String> {
     let tag = xml.get(start..)?.split_once('>')?.0;
     let value = tag.split_once(&format!(" {attribute}=\""))?.1;
     let value = value.split_once('"')?.0;
-    let decoded = [
-        ("&lt;", "<"),
-        ("&gt;", ">"),
-        ("&quot;", "\""),
-        ("&amp;", "&"),
-    ];
-    let decode = |text: String, (code, letter): (&str, &str)| text.replace(code, letter);
-    Some(decoded.into_iter().fold(value.to_owned(), decode))
+    Some(unescaped(value).into_owned())
+}
+
+/// Replaces XML entities. Cameras and recorders also write a bare `&`, which is kept.
+pub(crate) fn unescaped(text: &str) -> Cow<'_, str> {
+    quick_xml::escape::unescape(text).unwrap_or(Cow::Borrowed(text))
 }
 
 #[cfg(test)]

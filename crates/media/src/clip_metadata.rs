@@ -3,14 +3,15 @@
 use protocol::upload::span::{ClipMetadata, LINKS_MAX};
 use roxmltree::Node;
 
-use crate::interchange::read::xml::Checked;
-use crate::text::{self, Legacy};
+use crate::interchange::read::xml;
+use crate::text;
 
 /// Parses a P2 clip file, a Sony clip file or a Sony take. Any other content gives no links.
 pub fn parse(bytes: &[u8]) -> ClipMetadata {
-    let text = text::decode(bytes, Legacy::As(encoding_rs::UTF_8)).unwrap_or_default();
-    let checked = Checked::new(&text);
-    let Ok(Ok(document)) = checked.as_ref().map(Checked::parse) else {
+    let text = text::decode(bytes)
+        .map(|decoded| decoded.text)
+        .unwrap_or_default();
+    let Ok(document) = xml::parse(&text) else {
         return ClipMetadata::default();
     };
     let root = document.root_element();

@@ -5,7 +5,7 @@ use std::io::{BufRead, Read};
 use std::path::Path;
 use std::{fs, io};
 
-use media::text::{self, Legacy};
+use media::text;
 
 /// Reads a file with a secret or with settings. Lines of the result end with `\n`.
 ///
@@ -47,14 +47,11 @@ pub fn first_line(mut input: impl BufRead) -> io::Result<Option<String>> {
 /// The file can't be read.
 pub fn read_pem(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     let bytes = fs::read(path)?;
-    let text = text::decode(&bytes, Legacy::Windows1252).map(|text| text.as_bytes().to_vec());
-    Ok(text.unwrap_or(bytes))
+    Ok(text::decode(&bytes).map_or(bytes, |decoded| decoded.text.into_bytes()))
 }
 
 fn decode(bytes: &[u8]) -> io::Result<String> {
-    let text = text::decode(bytes, Legacy::Refused);
-    let text = text.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
-    Ok(text.into_owned())
+    text::decode_unicode(bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
 #[cfg(test)]

@@ -97,7 +97,10 @@ export type CutMatch = Body<"ImportMatch">;
 /** A video that a line may mean. */
 export type Candidate = Body<"ImportCandidate">;
 export type CutMarker = Body<"ImportMarker">;
-export type ConfirmedCut = Omit<Body<"ImportCut">, "hold_ms"> & { hold_ms?: number };
+export type ConfirmedCut = Omit<Body<"ImportCut">, "hold_ms" | "held_frames"> & {
+  hold_ms?: number;
+  held_frames?: number;
+};
 export type ConfirmedCuts = Request<"ImportCuts">;
 export type MadeClips = Body<"ImportedClips">;
 export type MadeClip = Body<"ImportedClip">;

@@ -1,9 +1,9 @@
 //! Pure: reads an ALE or a CSV as named columns of text.
 
-use super::read::limit::{self, LINES_MAX};
+use super::read::limit::LINES_MAX;
 use super::read::rows::{self, Quotes, Splitter, TITLES_MAX, can_be_header, filled};
 use super::read::{self, Error, Limit};
-use crate::text::{self, Legacy};
+use crate::text;
 
 /// The contents of an ALE or a CSV.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,8 +12,8 @@ pub struct Table {
     pub columns: Vec<String>,
     /// The rows below the header that aren't empty.
     pub rows: Vec<Row>,
-    /// The code page that was assumed, if the file isn't Unicode.
-    pub guessed_encoding: Option<&'static str>,
+    /// A sentence that names the code page, if one was guessed.
+    pub encoding_warning: Option<String>,
 }
 
 /// A row of a [`Table`].
@@ -33,18 +33,12 @@ impl Table {
     /// The input is not text, is empty or exceeds a limit. [`Error::Unknown`] means that it has no
     /// header.
     pub fn parse(bytes: &[u8], is_heading: impl Fn(&str) -> bool) -> Result<Self, Error> {
-        if let Some((what, instead)) = read::other(bytes) {
-            return Err(Error::Other { what, instead });
-        }
-        let legacy = match text::decode(bytes, Legacy::Refused) {
-            Err(text::Error::NotUtf8(_)) => Legacy::detect(bytes, None),
-            _ => Legacy::Refused,
-        };
-        let text = limit::decode(bytes, legacy)?;
-        text::check_lines(&text, LINES_MAX)?;
-        let ale = read::ale::sections(&text, &is_heading)?;
+        let decoded = read::decode(bytes)?;
+        let text = &decoded.text;
+        text::check_lines(text, LINES_MAX)?;
+        let ale = read::ale::sections(text, &is_heading)?;
         let rows = ale
-            .map_or_else(|| csv_rows(&text), |ale| Ok(ale.rows))?
+            .map_or_else(|| csv_rows(text), |ale| Ok(ale.rows))?
             .into_iter();
         let mut rows: Vec<Row> = rows.map(|(cells, number)| Row { number, cells }).collect();
         let top = || rows.iter().take(TITLES_MAX).map(|row| &row.cells);
@@ -60,10 +54,7 @@ impl Table {
         Ok(Self {
             columns,
             rows: rows.split_off(header + 1),
-            guessed_encoding: match legacy {
-                Legacy::As(encoding) => Some(encoding.name()),
-                Legacy::Refused | Legacy::Windows1252 => None,
-            },
+            encoding_warning: decoded.warning(),
         })
     }
 
@@ -114,14 +105,14 @@ mod tests {
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for table in [parse(text).unwrap(), parse(utf16).unwrap()] {
             assert_eq!(scenes(&table), [(4, Some("Tür\n2")), (5, Some("=1"))]);
-            assert_eq!(table.guessed_encoding, None);
+            assert_eq!(table.encoding_warning, None);
         }
         let table = parse(b"Name,Scene\na,Die T\xfcr \xf6ffnet sich f\xfcr M\xfcller\n").unwrap();
         assert_eq!(
             scenes(&table),
             [(2, Some("Die Tür öffnet sich für Müller"))]
         );
-        assert!(table.guessed_encoding.is_some());
+        assert!(table.encoding_warning.is_some());
     }
 
     #[test]

@@ -292,8 +292,8 @@ fn csv_fields_are_quoted_and_formulas_disabled() {
 
 #[test]
 fn a_formula_after_a_semicolon_is_disabled_and_read_back() {
-    let field = csv::quoted("ok;=1+1;");
-    assert_eq!(field, "ok;'=1+1;");
+    let field = csv::to_text(&[["ok;=1+1;".to_owned()]]).replace('\r', "");
+    assert_eq!(field, "ok;'=1+1;\n");
 
     let splitter = read::rows::Splitter::new(',', read::rows::Quotes::Enclosing);
     assert_eq!(splitter.numbered(&field).unwrap()[0].0, ["ok;=1+1;"]);

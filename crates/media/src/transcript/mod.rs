@@ -11,6 +11,7 @@
 
 mod correct;
 mod cut;
+mod legacy;
 mod markup;
 mod parse;
 mod recognised;

@@ -4,16 +4,14 @@
 //! belongs to the cue before it, or is an error. Only WebVTT has blocks without times, which are
 //! ignored.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::mem;
 use std::ops::Range;
 
 use protocol::transcript::Cue;
 
-use super::markup;
-use crate::hls::language;
-use crate::text::{self, Legacy};
+use super::{legacy, markup};
+use crate::text;
 
 /// Word processors and translation services replace the hyphens of `-->`.
 const DASHES: [char; 4] = ['-', '–', '—', '−'];
@@ -117,37 +115,33 @@ struct Line<'a> {
     is_times: bool,
 }
 
-/// Parses an SRT or WebVTT file in any encoding. `language` helps to detect a code page.
+/// Parses a stored SRT or WebVTT file. `language` helps to detect a code page.
 ///
 /// It has no limits, because a file that an earlier release has accepted must stay readable.
 pub fn parse(bytes: &[u8], language: Option<&str>) -> Result<Vec<Cue>, Error> {
-    File::scan(&decode(bytes, language)?, false)?.cues()
+    File::scan(&decode(&legacy::to_utf8(bytes, language))?, false)?.cues()
 }
 
 /// Like [`parse`], with the limits that bound its time and memory.
 pub fn parse_limited(bytes: Vec<u8>, language: Option<&str>) -> Result<Vec<Cue>, Error> {
-    let mut text = decode(&bytes, language)?.into_owned();
-    // Make room for the cues. The decoder of a code page reserves three times the file's size.
+    let text = decode(&legacy::to_utf8(&bytes, language))?;
+    // Make room for the cues.
     drop(bytes);
-    text.shrink_to_fit();
 
     File::scan(&text, true)?.cues()
 }
 
-/// Fails if [`parse_limited`] would, without keeping the cues in memory.
-pub fn check_file(bytes: &[u8], language: Option<&str>) -> Result<(), Error> {
-    File::scan(&decode(bytes, language)?, true)?.for_each_cue(&mut drop)
+/// Checks a new file, without keeping the cues in memory.
+pub fn check_file(bytes: &[u8]) -> Result<(), Error> {
+    File::scan(&decode(bytes)?, true)?.for_each_cue(&mut drop)
 }
 
-fn decode<'a>(bytes: &'a [u8], language: Option<&str>) -> Result<Cow<'a, str>, Error> {
+fn decode(bytes: &[u8]) -> Result<String, Error> {
     // The disk format code follows the code page number (EBU Tech 3264).
     if matches!(bytes, [_, _, _, b'S', b'T', b'L', _, _, b'.', b'0', ..]) {
         return Err(Error::OtherFormat("EBU STL"));
     }
-
-    let language = language.and_then(language::tag);
-    let legacy = Legacy::detect(bytes, language.as_deref());
-    Ok(text::decode(bytes, legacy)?)
+    Ok(text::decode(bytes)?.text)
 }
 
 /// A decoded file whose structure is valid.
@@ -237,7 +231,7 @@ const fn check(count: usize, most: usize, what: &'static str) -> Result<(), Erro
 pub fn parse_segments<'a>(segments: impl IntoIterator<Item = &'a [u8]>) -> Result<Vec<Cue>, Error> {
     let mut cues = Vec::new();
     for segment in segments {
-        let text = text::decode(segment, Legacy::Refused)?;
+        let text = text::decode_unicode(segment)?;
         for_each_block(&text, &mut |block| {
             cues.extend(block.cues());
             Ok(())
@@ -552,7 +546,7 @@ mod tests {
             parse_limited(file.clone().into_bytes(), None).unwrap_err(),
             error
         );
-        assert_eq!(check_file(file.as_bytes(), None), Err(error));
+        assert_eq!(check_file(file.as_bytes()), Err(error));
         assert_eq!(parse(file.as_bytes(), None).unwrap().len(), 1);
     }
 }

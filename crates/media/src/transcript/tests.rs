@@ -187,7 +187,7 @@ fn code_pages_are_detected() {
         let cues = parse(&encoding.encode(&file).0, language).unwrap();
         assert_eq!(cues[0].text, text);
     }
-    let damaged = ["0:01 --> 0:02\nПривет\n".as_bytes(), b"\xff\n"].concat();
+    let damaged = ["\u{feff}0:01 --> 0:02\nПривет\n".as_bytes(), b"\xff\n"].concat();
     let error = parse(&damaged, None).unwrap_err();
     assert!(error.to_string().starts_with("line 3 "), "{error}");
 }

@@ -128,8 +128,7 @@ fn subtitle(cue: &Cue, escape_line: fn(&str) -> String) -> String {
 }
 
 fn escape(line: &str) -> String {
-    let line = line.replace('&', "&amp;").replace("{\\", "&#123;\\");
-    let line = line.replace('<', "&lt;").replace('>', "&gt;");
+    let line = quick_xml::escape::partial_escape(line).replace("{\\", "&#123;\\");
     if looks_like_times(&line) {
         line.replace(':', "&#58;")
     } else {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use media::text::{self, Legacy};
+use media::text;
 
 use super::{Config, Error, origin, shared};
 
@@ -64,8 +64,7 @@ pub(super) fn read(path: &Path) -> Result<Config, Error> {
         path: path.to_owned(),
         source,
     })?;
-    // Reject legacy encodings, because a wrong guess could change a name or a path.
-    let text = text::decode(&bytes, Legacy::Refused).map_err(|source| Error::Text {
+    let text = text::decode_unicode(&bytes).map_err(|source| Error::Text {
         path: path.to_owned(),
         source,
     })?;
@@ -198,7 +197,6 @@ mod tests {
             text.into(),
             text.replace('\n', "\r").into(),
             format!("\u{feff}{text}").into(),
-            utf16(text),
             utf16(&format!("\u{feff}{text}")),
         ] {
             assert_eq!(load(bytes), Ok(expected.clone()));

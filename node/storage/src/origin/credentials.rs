@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
-use media::text::{self, Legacy};
+use media::text;
 use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use parking_lot::Mutex;
@@ -158,8 +158,7 @@ impl CredentialProvider for SharedFile {
 fn text(path: &Path) -> Option<String> {
     let size = std::fs::metadata(path).ok()?.len();
     let bytes = (size <= BYTES_MAX).then(|| std::fs::read(path).ok())??;
-    let text = text::decode(&bytes, Legacy::Windows1252).ok()?;
-    Some(text.into_owned())
+    Some(text::decode(&bytes).ok()?.text)
 }
 
 fn read(path: &Path, profile: &str) -> Option<AwsCredential> {

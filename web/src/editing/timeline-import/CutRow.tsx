@@ -76,6 +76,7 @@ export const CutRow = memo(function CutRow(props: CutRowProps) {
         <span className="hint numeric">
           {start} – {end}
         </span>
+        {line.repeated_by.length > 0 && <span className="hint">{I.repeatedBy(line.repeated_by)}</span>}
       </div>
       <div className="cut-found">
         {match === "doubtful" && candidates.length > 1 ? (

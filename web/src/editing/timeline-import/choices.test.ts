@@ -32,11 +32,13 @@ const candidate = (video_id: string, in_frame = 10): Candidate => ({
   transition_in_frames: 0,
   transition_out_frames: 0,
   missing_frames: 0,
+  held_frames: 0,
 });
 
 const line = (match: CutMatch, ...candidates: Candidate[]): CutLine => ({
   line: 1,
   event: "001",
+  repeated_by: [],
   name: null,
   media: "A001",
   start: "01:00:00:10",

@@ -164,11 +164,11 @@ export function cutsOf(lines: readonly CutLine[], choices: Choices): ChosenCut[]
   return lines.flatMap((line, index) => {
     const chosen = chosenOf(line, choices.get(index));
     if (!chosen) return [];
-    const { video_id, in_frame, out_frame, hold_ms } = chosen;
+    const { video_id, in_frame, out_frame, held_frames, hold_ms } = chosen;
     const markers = markersOn(chosen, line);
     const markers_only = line.match === "marker";
     const cut = { video_id, in_frame, out_frame, name: line.name, markers, markers_only };
-    return { index, cut: hold_ms ? { ...cut, hold_ms } : cut };
+    return { index, cut: { ...cut, ...(held_frames > 0 && { held_frames }), ...(hold_ms ? { hold_ms } : {}) } };
   });
 }
 

@@ -4,6 +4,7 @@ import type { ConfirmedCuts, CutLine, CutList } from "../../api/types";
 const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
   line: index + 1,
   event: String(index + 1),
+  repeated_by: [],
   name: `Shot ${index + 1}`,
   media: "a.mov",
   start: "",
@@ -28,6 +29,7 @@ const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
       transition_in_frames: 0,
       transition_out_frames: 0,
       missing_frames: 0,
+      held_frames: 0,
     },
   ],
   markers: [],

@@ -5,13 +5,18 @@ import type { ConfirmedCuts, MadeClip, Stringout } from "../../api/types";
 import { paramsOf, type FormatKey } from "../formats/choice";
 import { createStringout } from "../stringouts/api";
 import { download } from "../../lib/download";
+import { notify } from "../../ui/notify";
 import { choicesForRepeats, cutsOf, type ChosenCut } from "./choices";
 import { changeList, type OpenList } from "./lists";
 
 /** Cuts in one request: few enough for an answer within seconds, so that the page can show progress. */
 const CUTS_PER_REQUEST = 200;
 
-export type Timeline = ConfirmedCuts & { title: string };
+export type Timeline = ConfirmedCuts & {
+  title: string;
+  /** The warnings that the page doesn't show yet, such as the one about speed changes. */
+  warnings: string[];
+};
 
 export interface Making {
   handles: number;
@@ -71,25 +76,32 @@ export function withMade(
 /** The selected events as the timeline plays them: with repeats and held stills, and without transitions. */
 export async function readTimeline({ read, choices, file, content, video }: OpenList): Promise<Timeline> {
   // The page lists an event once, even if the timeline repeats it.
-  const { lines, title, frame_rate } = await readCutList(content ?? file, video, "repeats");
+  const { lines, title, frame_rate, remarks } = await readCutList(content ?? file, video, "repeats");
   const cuts = cutsOf(lines, choicesForRepeats(choices, read?.lines ?? [], lines));
   return {
     title: title || file.name.replace(/\.[^.]+$/, ""),
     cuts: cuts.map(({ cut }) => cut).filter((cut) => !cut.markers_only),
     ...(frame_rate && { frame_rate }),
+    warnings: remarks.filter((remark) => !read?.remarks.includes(remark)),
   };
 }
 
 /** Creates a string-out of the selected events, without handles. */
 export async function makeStringout(list: OpenList): Promise<Stringout> {
-  const { title, cuts } = await readTimeline(list);
-  const items = cuts.map(({ video_id, markers, markers_only, ...item }) => ({ video: video_id, ...item }));
-  return createStringout({ name: title, items });
+  const { title, cuts, warnings } = await readTimeline(list);
+  const items = cuts.map(({ video_id, markers, markers_only, held_frames, ...item }) => ({
+    video: video_id,
+    ...item,
+  }));
+  const stringout = await createStringout({ name: title, items });
+  if (warnings.length > 0) notify(warnings.join(" "), { tone: "warn" });
+  return stringout;
 }
 
-/** Saves a new timeline, and returns what its format could not hold. */
+/** Saves a new timeline, and returns what it could not keep. */
 export async function saveTimeline(timeline: Timeline, handles: number, wish: ListWish): Promise<string> {
-  const { name, blob, remarks } = await writeCutList({ ...timeline, handles }, wish);
+  const { warnings, ...cuts } = timeline;
+  const { name, blob, remarks } = await writeCutList({ ...cuts, handles }, wish);
   download(blob, name ?? `${timeline.title}.${wish.format}`);
-  return remarks;
+  return [...warnings, remarks].join(" ");
 }

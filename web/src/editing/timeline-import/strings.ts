@@ -37,6 +37,8 @@ export const IMPORT = texts("IMPORT", {
   /** An event’s label for screen readers. */
   event: (number: string, name: string, start: string, end: string) =>
     `Event ${number}: ${name}, ${start} to ${end}`,
+  repeatedBy: (numbers: readonly string[]) =>
+    `Also ${plural(numbers.length, "event", "events")} ${numbers.join(", ")}`,
   unnamed: "Unnamed",
   candidates: (number: string) => `Video for event ${number}`,
   watch: (name: string) => `Preview this range of ${name}`,

@@ -1,6 +1,7 @@
 //! Pure: reads MHL checksum files of both versions, in every encoding that tools write.
 
 use quick_xml::Reader;
+use quick_xml::escape::unescape;
 use quick_xml::events::{BytesStart, Event};
 
 use super::{HashList, MhlEntry, NAMES, Notation};
@@ -110,18 +111,9 @@ fn files(text: &str) -> Result<HashList, Error> {
             // Predefined entities such as `&amp;` and character references; MHL files use no
             // others.
             Event::GeneralRef(name) => {
-                let resolved = match name.decode().as_deref() {
-                    Ok("amp") => '&',
-                    Ok("lt") => '<',
-                    Ok("gt") => '>',
-                    Ok("quot") => '"',
-                    Ok("apos") => '\'',
-                    _ => match name.resolve_char_ref() {
-                        Ok(Some(letter)) => letter,
-                        _ => return Err(Error::Xml("unknown entity".to_owned())),
-                    },
-                };
-                parser.text(resolved.encode_utf8(&mut [0; 4]))?;
+                let reference = format!("&{};", String::from_utf8_lossy(&name));
+                let text = unescape(&reference).map_err(|error| Error::Xml(error.to_string()))?;
+                parser.text(&text)?;
             }
             Event::End(_) => parser.end()?,
             Event::Eof if parser.seen_root && parser.open.is_empty() => return Ok(parser.list),

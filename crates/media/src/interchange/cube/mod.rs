@@ -10,7 +10,7 @@ mod write;
 use protocol::format_level::FormatLevel;
 use protocol::preset::{Lut, LutInput};
 
-use crate::text::{self, Legacy};
+use crate::text;
 use table::{Colour, Curves, Domain, Grid, Table};
 
 pub use write::write;
@@ -70,9 +70,7 @@ pub fn parse_with_range(
     size_max: u8,
     level: FormatLevel,
 ) -> Result<(Lut, bool), Error> {
-    // A wrongly guessed encoding is harmless, because only titles and comments contain non-ASCII
-    // characters.
-    let text = text::decode(bytes, Legacy::Windows1252)?;
+    let text = text::decode(bytes)?.text;
     text::check_lines(&text, LINES_MAX)?;
     let (title, table) = read(&text)?;
     let name = clean_name(title.as_deref().unwrap_or(name));

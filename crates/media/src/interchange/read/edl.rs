@@ -347,6 +347,9 @@ impl Event {
         Cut {
             number: Some(self.number),
             transitions,
+            changes_speed: self
+                .speed
+                .is_some_and(|tenths| Some(tenths) != per_second.map(|rate| 10 * i64::from(rate))),
             certainty: self.speed.map_or(self.certainty, |_| Certainty::Exact),
             name: self.subclip,
             files: self.files,

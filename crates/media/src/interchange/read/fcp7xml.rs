@@ -43,8 +43,8 @@ pub(super) fn files<'a>(
 ) -> Result<BTreeMap<&'a str, File>, Limit> {
     let files = document
         .descendants()
-        .filter(|node| node.has_tag_name("file"));
-    let files = files.filter(Node::has_children).filter_map(|file| {
+        .filter(|node| node.has_tag_name("file") && node.first_element_child().is_some());
+    let files = files.filter_map(|file| {
         let id = file.attribute("id")?;
         let (path, folders) = text(file, "pathurl").map(parts).unwrap_or_default();
         let name = text(file, "name").and_then(|name| parts(name).0);
@@ -445,6 +445,7 @@ fn cut(
         },
         transitions,
         certainty: visible.certainty,
+        changes_speed: visible.changes_speed,
         media_frames: length,
         media_timecode: file.timecode.map(here),
         markers: markers.take(MARKERS_MAX + 1).collect(),

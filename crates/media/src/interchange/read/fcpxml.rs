@@ -7,6 +7,7 @@ use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::conform::{Formats, Speed};
+use super::fcp7xml::text;
 use super::markers::MARKERS_MAX;
 use super::time_map::{TimeMap, is_time_effect};
 use super::visible::{Visible, Window, bounded, frame_range};
@@ -19,6 +20,9 @@ use crate::interchange::fcpxml::DESCRIPTION;
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
+
+/// The rate at which a frame lasts one flick.
+pub(super) const FLICK_RATE: FrameRate = FrameRate::new(FLICKS, 1).expect("not zero");
 
 /// How far a clip can exceed its time map because of rounding: about one frame.
 const OVERRUN_MAX: i64 = FLICKS as i64 / 20;
@@ -367,7 +371,7 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
     let sources = clip
         .children()
         .filter(|node| node.has_tag_name("mc-source"));
-    let enabled = |values: [&str; 2]| {
+    let enabled = |values: &[&str]| {
         let sources = sources.clone().filter(move |source| {
             let enabled = source.attribute("srcEnable").unwrap_or("all");
             values.contains(&enabled)
@@ -376,9 +380,9 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
             .filter_map(|source| source.attribute("angleID"))
             .collect::<BTreeSet<_>>()
     };
-    let mut ids = enabled(["all", "video"]);
+    let mut ids = enabled(&["all", "video"]);
     if ids.is_empty() {
-        ids = enabled(["audio", "audio"]);
+        ids = enabled(&["audio"]);
     }
     let angles = multicam
         .children()
@@ -399,7 +403,7 @@ fn cut(
 ) -> Result<Cut, Limit> {
     let placed = |frames: FrameRange| Range::Frames {
         frames,
-        rate: FrameRate::new(FLICKS, 1).expect("not zero"),
+        rate: FLICK_RATE,
         media_start: Some(asset.start),
     };
     // Up to version 1.5, and for files with several tracks, a `clip` element wraps the `video`
@@ -428,10 +432,7 @@ fn cut(
         })
     });
     let markers: Vec<ClipMarker> = markers.take(MARKERS_MAX + 1).collect();
-    let note = clip.children().find(|node| node.has_tag_name("note"));
-    let note = note
-        .and_then(|note| note.text())
-        .map(|text| text.trim().to_owned());
+    let note = text(clip, "note").map(str::to_owned);
     // Our export for Final Cut repeats the description as the note, which then isn't a name.
     let mut items = clip.children().flat_map(|node| node.children());
     let description = items.find(|md| md.attribute("key") == Some(DESCRIPTION));
@@ -450,6 +451,7 @@ fn cut(
         range: placed(frames),
         transitions,
         certainty: used.certainty,
+        changes_speed: used.changes_speed,
         media_frames: Some(asset.duration),
         media_rate: asset.rate,
         is_audio: is_heard || asset.is_audio,

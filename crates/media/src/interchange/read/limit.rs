@@ -1,15 +1,13 @@
 //! Pure: the limits that bound the time and memory of an import.
 
-use std::borrow::Cow;
-
 use roxmltree::Node;
 
 use super::markers::MARKERS_MAX;
 use super::{Cut, Point, Range};
-use crate::text::{self, Legacy};
+use crate::text::{self, Decoded};
 
 /// Maximum size of a file as UTF-8. A code page can expand to three times its size.
-pub(super) const DECODED_MAX_BYTES: usize = 40 << 20;
+const DECODED_MAX_BYTES: usize = 40 << 20;
 
 /// Maximum number of lines in a table or an EDL. A full Excel sheet has 1,048,576 rows.
 pub(crate) const LINES_MAX: usize = 2_200_000;
@@ -63,17 +61,6 @@ pub(super) struct Budget {
 }
 
 impl Budget {
-    /// Adds the cost of the same file in another encoding, and returns whether the sum is allowed.
-    /// Such a file is small, which leaves room for twice the usual limits.
-    pub(super) const fn add_encoding(&mut self, other: &Self) -> bool {
-        self.expanded_bytes += other.expanded_bytes;
-        self.matched_bytes += other.matched_bytes;
-        self.visits += other.visits;
-        self.expanded_bytes <= 2 * EXPANDED_MAX_BYTES
-            && self.matched_bytes <= 2 * MATCHED_MAX_BYTES
-            && self.visits <= 2 * VISITS_MAX
-    }
-
     /// Counts an event with its markers.
     pub(super) fn add_cut(&mut self, cut: &Cut) -> Result<(), Limit> {
         Limit::check(cut.markers.len(), MARKERS_MAX, "markers on one clip")?;
@@ -147,10 +134,10 @@ impl Budget {
 }
 
 /// Decodes an imported file.
-pub(crate) fn decode(bytes: &[u8], legacy: Legacy) -> Result<Cow<'_, str>, text::Error> {
-    let text = text::decode(bytes, legacy)?;
-    text::check_size(&text, DECODED_MAX_BYTES)?;
-    Ok(text)
+pub(crate) fn decode(bytes: &[u8]) -> Result<Decoded, text::Error> {
+    let decoded = text::decode(bytes)?;
+    text::check_size(&decoded.text, DECODED_MAX_BYTES)?;
+    Ok(decoded)
 }
 
 /// The texts of an event, except for its markers.

@@ -69,6 +69,8 @@ pub struct Offer {
     pub shown: FrameRange,
     /// Number of frames that the timeline shows, but that the video doesn't have.
     pub missing_frames: u64,
+    /// Number of frames after the end of the video, for which the timeline holds its last frame.
+    pub held_frames: u64,
     pub doubt: Option<Doubt>,
 }
 
@@ -243,6 +245,7 @@ impl Library {
                     frames: in_video(found.frames),
                     shown: in_video(found.shown),
                     missing_frames: found.missing_frames,
+                    held_frames: found.held_frames,
                     doubt: conflict.map(Doubt::Conflict).or(doubt),
                 };
                 placed.push((evidence.and_file(cut, candidate), offer));
@@ -444,6 +447,7 @@ impl Candidate {
                 frames,
                 shown: frames,
                 missing_frames: 0,
+                held_frames: 0,
                 doubt: None,
             });
         }

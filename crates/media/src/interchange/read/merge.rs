@@ -7,6 +7,9 @@ use std::fmt::Debug;
 use super::names::is_generated;
 use super::{Budget, CUTS_MAX, Certainty, Cut, Error, List, Purpose, Range, audio_files};
 
+/// Maximum number of files that a warning names.
+const NAMED_MAX: usize = 5;
+
 /// Deduplicates the events, and drops those from generators and most audio files.
 ///
 /// Most formats have separate items for the video and audio of one event, and the audio can start
@@ -16,7 +19,6 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
         list.cuts.retain(|cut| !cut.transitions.is_whole_event);
         for cut in &mut list.cuts {
             cut.transitions.added = [0; 2];
-            cut.certainty = Certainty::Exact;
         }
     }
 
@@ -57,12 +59,16 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
             }
             Entry::Occupied(entry) => {
                 let known = &mut each[*entry.get()];
+                if is_video(known) && is_video(&cut) && cut.number != known.number {
+                    known.repeated_by.extend(cut.number.clone());
+                }
                 if known.is_audio && !cut.is_audio {
                     known.number = cut.number.take();
                 }
                 known.is_audio &= cut.is_audio;
                 known.transitions.merge(cut.transitions);
                 known.certainty = known.certainty.max(cut.certainty);
+                known.changes_speed |= cut.changes_speed;
                 known.grade = known.grade.take().or(cut.grade);
                 if known.is_marker && !cut.is_marker {
                     known.is_marker = false;
@@ -108,9 +114,37 @@ pub(super) fn merged(mut list: List, purpose: Purpose, budget: &mut Budget) -> R
         list.left_out.audio_only -= audio.len();
         each = audio_files::interleave(audio, each);
     }
+    list.warnings.extend(timing_warning(&each, purpose));
+    if purpose == Purpose::Stringout {
+        for cut in &mut each {
+            cut.certainty = Certainty::Exact;
+        }
+    }
+
     list.cuts = each;
     list.set_record(0, None);
     Ok(list)
+}
+
+/// Names the files whose frames can differ from those that the timeline shows.
+fn timing_warning(cuts: &[Cut], purpose: Purpose) -> Option<String> {
+    let is_stringout = purpose == Purpose::Stringout;
+    let files: BTreeSet<&str> = cuts
+        .iter()
+        .filter(|cut| cut.certainty != Certainty::Exact || (is_stringout && cut.changes_speed))
+        .map(Cut::media)
+        .collect();
+
+    let named: Vec<&str> = files.iter().copied().take(NAMED_MAX).collect();
+    let named = match files.len() - named.len() {
+        0 => named.join(", "),
+        count => format!("{} and {count} more", named.join(", ")),
+    };
+    (!files.is_empty()).then(|| if is_stringout {
+        format!("The timeline reverses, retimes or otherwise changes the timing of {named}. A string-out or a new timeline plays every event forwards at normal speed.")
+    } else {
+        format!("The timeline doesn't say exactly which frames it shows of {named}, usually because of a time effect. Pulls and subclips take every frame that it could show, up to the whole video.")
+    })
 }
 
 fn fingerprint(value: &impl Debug) -> [u8; 32] {

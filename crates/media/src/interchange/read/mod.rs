@@ -35,8 +35,6 @@ pub use place::Place;
 pub use range::{Doubt, Placed, Point, Points, Range};
 pub use visible::{Certainty, Transitions};
 
-use std::collections::BTreeSet;
-
 use percent_encoding::percent_decode_str;
 use protocol::grade::{self, Cdl};
 use protocol::marker::Colour;
@@ -45,20 +43,13 @@ use protocol::subclip::Clock;
 use roxmltree::Document;
 
 use self::limit::{Budget, LINES_MAX};
-use self::xml::with_xml;
-use crate::text::{self, Legacy};
+use crate::text;
 
 /// Maximum number of events in a list.
 pub const CUTS_MAX: usize = 10_000;
 
-/// Maximum size of a file in an unknown encoding, which is parsed once for each possible one.
-const ALL_ENCODINGS_MAX_BYTES: usize = 8 << 20;
-
 /// Number of folders at the end of a path that are compared.
 const FOLDERS_MAX: usize = 64;
-
-/// Maximum number of files that a warning names.
-const NAMED_MAX: usize = 5;
 
 /// A parsed EDL, timeline or table: its events, and counts of the skipped items.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,6 +61,8 @@ pub struct List {
     /// The events without duplicates, in the order in which they appear in the file.
     pub cuts: Vec<Cut>,
     pub left_out: LeftOut,
+    /// Full sentences about the encoding and the timing.
+    warnings: Vec<String>,
 }
 
 /// The detected format of a list.
@@ -104,6 +97,8 @@ pub struct LeftOut {
 pub struct Cut {
     /// The event number of an EDL, as it is written.
     pub number: Option<String>,
+    /// The numbers of the later events of an EDL that were merged into this one.
+    pub repeated_by: Vec<String>,
     /// The clip name; `None` if the list gives only the file name.
     pub name: Option<String>,
     /// Possible names of the media file. Some NLEs write a path or omit the extension.
@@ -128,6 +123,8 @@ pub struct Cut {
     pub range: Range,
     pub transitions: Transitions,
     pub certainty: Certainty,
+    /// Whether the timeline plays it at another speed, in reverse or as a freeze frame.
+    pub changes_speed: bool,
     /// Start and end on the timeline, in a unit of the list's format. Merging the events clears it.
     pub record: Option<(i64, i64)>,
     /// Length of the file, at the frame rate of `range`.
@@ -188,71 +185,35 @@ pub enum Error {
     Xml(String),
     #[error("the file has more than {CUTS_MAX} events")]
     TooMany,
-    #[error("the file exceeds the limits for text in a legacy encoding; save it as UTF-8")]
-    LargeLegacy,
     #[error(transparent)]
     Limit(#[from] Limit),
+}
+
+/// Parses an EDL, timeline or table for [`Purpose::Subclips`].
+///
+/// # Errors
+/// As for [`parse_for`].
+pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
+    parse_for(bytes.as_ref(), Purpose::Subclips)
 }
 
 /// Parses an EDL, timeline or table. The result can have no events.
 ///
 /// # Errors
 /// The input is not text, or not in a supported format.
-pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
-    parse_as(
-        bytes.as_ref(),
-        Legacy::Windows1252,
-        Purpose::Subclips,
-        &mut Budget::default(),
-    )
+pub fn parse_for(bytes: &[u8], purpose: Purpose) -> Result<List, Error> {
+    let decoded = decode(bytes)?;
+    let mut list = parse_text(&decoded.text, purpose)?;
+    list.warnings.extend(decoded.warning());
+    Ok(list)
 }
 
-/// Parses a list once for each encoding that it could have. The results differ only in their names,
-/// so the correct one is the one whose names match known videos.
-///
-/// # Errors
-/// The same as for [`parse`], or the file is too large to try every encoding.
-pub fn parse_each(bytes: &[u8], purpose: Purpose) -> Result<Vec<List>, Error> {
-    // The declaration of an XML file names its encoding.
-    let is_legacy = matches!(
-        text::decode(bytes, Legacy::Refused),
-        Err(text::Error::NotUtf8(_))
-    ) && text::decode_xml(bytes).is_err();
-    let mut total = Budget::default();
-    let mut lists = vec![parse_as(bytes, Legacy::Windows1252, purpose, &mut total)?];
-    if !is_legacy {
-        return Ok(lists);
+/// Decodes a file, unless it has a well-known format that can't be imported.
+pub(super) fn decode(bytes: &[u8]) -> Result<text::Decoded, Error> {
+    if let Some((what, instead)) = other(bytes) {
+        return Err(Error::Other { what, instead });
     }
-
-    // Skipping an encoding could garble names, so a file that is too large is refused.
-    let bytes = without_last_empty_rows(bytes);
-    if bytes.len() > ALL_ENCODINGS_MAX_BYTES {
-        return Err(Error::LargeLegacy);
-    }
-    for encoding in text::LEGACY_ENCODINGS {
-        let mut budget = Budget::default();
-        let result = parse_as(bytes, Legacy::As(encoding), purpose, &mut budget);
-        if !total.add_encoding(&budget) || matches!(result, Err(Error::Limit(_))) {
-            return Err(Error::LargeLegacy);
-        }
-        if let Ok(list) = result
-            && !lists.contains(&list)
-        {
-            lists.push(list);
-        }
-    }
-    Ok(lists)
-}
-
-/// Removes most of the empty rows that a spreadsheet can append. The first ones are kept, because
-/// they help to detect the separator.
-fn without_last_empty_rows(bytes: &[u8]) -> &[u8] {
-    const KEPT_BYTES: usize = 512 << 10;
-
-    let last = bytes
-        .iter()
-        .rposition(|byte| !matches!(byte, b',' | b';' | b'\t' | b'\r' | b'\n'));
-    &bytes[..bytes.len().min(last.unwrap_or(0) + KEPT_BYTES)]
+    Ok(limit::decode(bytes)?)
 }
 
 /// What a list is read for, which decides the events that it has.
@@ -267,21 +228,13 @@ pub enum Purpose {
     Pull,
 }
 
-fn parse_as(
-    bytes: &[u8],
-    legacy: Legacy,
-    purpose: Purpose,
-    budget: &mut Budget,
-) -> Result<List, Error> {
-    if let Some((what, instead)) = other(bytes) {
-        return Err(Error::Other { what, instead });
-    }
-    let text = limit::decode(bytes, legacy)?;
+fn parse_text(text: &str, purpose: Purpose) -> Result<List, Error> {
+    let budget = &mut Budget::default();
     let first = text.trim_start().chars().next().ok_or(Error::Empty)?;
     let list = match first {
         '{' => otio::read(text, budget)?,
-        '<' => with_xml(bytes, text, |document| of_xml(document, purpose, budget))??,
-        _ => of_lines(&text, budget)?,
+        '<' => of_xml(&xml::parse(text)?, purpose, budget)?,
+        _ => of_lines(text, budget)?,
     };
     Limit::check(
         list.title.as_ref().map_or(0, String::len),
@@ -307,7 +260,7 @@ fn of_lines(text: &str, budget: &mut Budget) -> Result<List, Error> {
 }
 
 /// Detects unsupported formats that users often try to import. Returns a description and advice.
-pub(super) fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
+fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
     let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
     let list = "export the timeline as an EDL, FCPXML or Final Cut Pro 7 XML";
     Some(match bytes {
@@ -381,6 +334,7 @@ impl List {
             rate: None,
             cuts: Vec::new(),
             left_out: LeftOut::default(),
+            warnings: Vec::new(),
         }
     }
 
@@ -445,7 +399,7 @@ impl List {
         .into_iter()
         .flatten()
         .collect();
-        warnings.extend(self.timing_warning());
+        warnings.extend_from_slice(&self.warnings);
         if markers > 0 {
             warnings.push(format!(
                 "Timeline markers ({markers}) were skipped. To keep them, import them as comments on the video exported from this timeline."
@@ -466,23 +420,6 @@ impl List {
             );
         }
         warnings
-    }
-
-    fn timing_warning(&self) -> Option<String> {
-        let inexact = self
-            .cuts
-            .iter()
-            .filter(|cut| cut.certainty != Certainty::Exact);
-        let files: BTreeSet<&str> = inexact.map(Cut::media).collect();
-        let named: Vec<&str> = files.iter().copied().take(NAMED_MAX).collect();
-        let others = match files.len() - named.len() {
-            0 => String::new(),
-            count => format!(" and {count} more"),
-        };
-        (!files.is_empty()).then(|| format!(
-            "The timeline doesn't say exactly which frames it shows of {}{others}, usually because of a time effect. Pulls and subclips take every frame that it could show, up to the whole video.",
-            named.join(", ")
-        ))
     }
 }
 

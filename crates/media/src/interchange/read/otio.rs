@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use protocol::media::{FrameRange, FrameRate};
 
-use super::fcpxml::{FLICKS, signed};
+use super::fcpxml::{FLICK_RATE, FLICKS, signed};
 use super::json::Value;
 use super::markers::MARKERS_MAX;
 use super::names;
@@ -15,13 +15,10 @@ use super::{
     Budget, ClipMarker, Cut, Error, Kind, Limit, List, MarkerPosition, Range, colour, parts,
 };
 
-/// The rate in which all times are counted.
-const FLICK_RATE: FrameRate = FrameRate::new(FLICKS, 1).expect("not zero");
-
 const SECOND: i64 = FLICKS as i64;
 
 /// Reads the clips of all tracks, including nested ones.
-pub(super) fn read(text: Cow<'_, str>, budget: &mut Budget) -> Result<List, Error> {
+pub(super) fn read(text: &str, budget: &mut Budget) -> Result<List, Error> {
     let text = without_infinity(text);
     let value = Value::parse(text.trim_start())?;
     if value["OTIO_SCHEMA"].as_str().is_none() {
@@ -43,7 +40,7 @@ pub(super) fn read(text: Cow<'_, str>, budget: &mut Budget) -> Result<List, Erro
 
 /// Replaces `NaN` and `Infinity` with `null` outside strings. Python writes them, although they are
 /// not valid JSON.
-fn without_infinity(text: Cow<'_, str>) -> Cow<'_, str> {
+fn without_infinity(text: &str) -> Cow<'_, str> {
     const NUMBERS: [&str; 6] = ["-Infinity", "Infinity", "-Inf", "Inf", "-NaN", "NaN"];
 
     let mut replaced = String::new();
@@ -64,7 +61,7 @@ fn without_infinity(text: Cow<'_, str>) -> Cow<'_, str> {
     }
 
     if copied == 0 {
-        return text;
+        return Cow::Borrowed(text);
     }
     replaced.push_str(&text[copied..]);
     Cow::Owned(replaced)
@@ -279,6 +276,7 @@ fn cut(clip: &Value<'_>, visible: Option<Visible>, is_audio: bool, list: &mut Li
         range: placed(frames),
         transitions,
         certainty: visible.certainty,
+        changes_speed: visible.changes_speed,
         media_frames: media_frames.map(FrameRange::len),
         markers: markers.take(MARKERS_MAX + 1).collect(),
         is_audio,

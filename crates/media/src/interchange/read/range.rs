@@ -1,10 +1,10 @@
 //! Pure: resolves the in and out points of an imported event to frames of a video.
 
-use protocol::media::timecode::{Error, Timecode};
+use protocol::media::timecode::{Counting, Error, Timecode};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 
-use super::fcpxml::FLICKS;
+use super::fcpxml::FLICK_RATE;
 use super::time_map::TimeMap;
 use super::visible::{Visible, Window, outwards};
 use super::{Certainty, Conflict, Cut};
@@ -86,6 +86,8 @@ pub struct Placed {
     pub shown: FrameRange,
     /// Number of frames that the timeline shows, but that the video doesn't have.
     pub missing_frames: u64,
+    /// Number of frames after the end of the video, for which the timeline holds its last frame.
+    pub held_frames: u64,
     pub doubt: Option<Doubt>,
 }
 
@@ -151,7 +153,7 @@ impl Range {
         // Allow one frame of rounding error if the rates differ.
         let spare = i64::from(rate != clock.rate());
         // Flicks are exact at every common frame rate.
-        let rounding = if rate.num() == FLICKS { 0 } else { spare };
+        let rounding = if rate == FLICK_RATE { 0 } else { spare };
 
         // Extend a range that is shorter than one frame of the video.
         let start = here(frames.start);
@@ -237,7 +239,7 @@ impl Range {
                 [text_of(&points.start), format!("{sign}{end}")]
             }
             Self::Frames { frames, rate, .. } => [frames.start, frames.end].map(|frame| {
-                if rate.num() == FLICKS {
+                if *rate == FLICK_RATE {
                     let ms = rate.frame_to_ns(frame) / 1_000_000;
                     format!("{}.{:03} s", ms / 1000, ms % 1000)
                 } else {
@@ -262,6 +264,33 @@ impl Range {
             Self::Points(points) => Some((of(&points.start)?, of(&points.end)?)),
             Self::Frames { frames, .. } => Some((frames.start, frames.end)),
         }
+    }
+}
+
+impl Cut {
+    /// The in and out points as source timecodes, if the file counts frames at a known rate, and
+    /// otherwise as they are written. Such a file doesn't say whether its timecode drops frames.
+    pub fn describe(&self, is_drop_frame: bool) -> [String; 2] {
+        self.timecodes(is_drop_frame)
+            .unwrap_or_else(|| self.range.describe())
+    }
+
+    fn timecodes(&self, is_drop_frame: bool) -> Option<[String; 2]> {
+        let Range::Frames { frames, rate, .. } = self.range else {
+            return None;
+        };
+        let own = if rate == FLICK_RATE {
+            self.media_rate?
+        } else {
+            rate
+        };
+        let counting = Counting::new(own, is_drop_frame).or_else(|| Counting::new(own, false))?;
+
+        let start = self.media_timecode.unwrap_or(0);
+        Some([frames.start, frames.end].map(|frame| {
+            let frame = converted(frame.saturating_add(start), rate, own);
+            Timecode::from_frame(frame, counting).to_string()
+        }))
     }
 }
 
@@ -307,6 +336,7 @@ impl Points {
                 frames,
                 shown: frames,
                 missing_frames: 0,
+                held_frames: 0,
                 doubt: Some(Doubt::Whole),
             });
         }

@@ -1,4 +1,8 @@
 //! Pure: splits a table into rows and cells, even if a spreadsheet has re-saved it.
+//!
+//! The `csv` crate would silently lose data here. After an opening quotation mark that Premiere Pro
+//! or Media Composer didn't escape, it joins the following rows, and it splits a typed cell such as
+//! `a, "b, c"` at the second comma.
 
 use std::borrow::Cow;
 

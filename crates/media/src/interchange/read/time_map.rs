@@ -50,6 +50,15 @@ impl TimeMap {
         self.keyframes[0].1 > self.keyframes[self.keyframes.len() - 1].1
     }
 
+    /// Whether it plays forwards at normal speed, apart from the factor 1000/1001.
+    pub(super) fn is_normal(&self) -> bool {
+        let is_normal = |pair: &[(i64, i64)]| {
+            let (lasts, passed) = (pair[1].0 - pair[0].0, pair[1].1 - pair[0].1);
+            (passed - lasts).abs() <= lasts / 500
+        };
+        self.keyframes.len() > 1 && self.keyframes.windows(2).all(is_normal)
+    }
+
     /// The source times that `window` shows. A ramp can change direction at any keyframe.
     pub(super) fn source(&self, (start, end): Window) -> Window {
         let inner = self

@@ -24,8 +24,12 @@ pub(super) struct Visible {
     pub(super) cut: Option<Window>,
     /// The cut and its transitions.
     pub(super) shown: Window,
+    /// Whether it has a time map, which can also be at normal speed.
     pub(super) is_retimed: bool,
+    pub(super) changes_speed: bool,
     pub(super) certainty: Certainty,
+    /// How much longer the cut lasts than its media, after [`Self::held`].
+    held: i64,
 }
 
 /// How exactly a timeline says which frames an event shows.
@@ -61,7 +65,9 @@ impl Visible {
         cut: Some((-TIME_MAX, TIME_MAX)),
         shown: (-TIME_MAX, TIME_MAX),
         is_retimed: false,
+        changes_speed: false,
         certainty: Certainty::Exact,
+        held: 0,
     };
 
     /// A cut with the lengths of its [`Transitions`].
@@ -117,6 +123,7 @@ impl Visible {
     pub(super) fn retimed(self, map: &TimeMap) -> Self {
         let linear = Self {
             is_retimed: true,
+            changes_speed: self.changes_speed || !map.is_normal(),
             ..self.map(|window| map.source(window))
         };
         let shown = map.source(map.around_easing(self.shown));
@@ -177,7 +184,10 @@ impl Visible {
     /// its start. The NLE holds a frame there.
     pub(super) fn held(self, length: i64) -> Self {
         let first = self.cut.map_or(0, |(start, _)| start.min(0));
-        self.map(|(start, end)| (start.max(first), end.min(length)))
+        Self {
+            held: self.cut.map_or(0, |(_, end)| end - length),
+            ..self.map(|(start, end)| (start.max(first), end.min(length)))
+        }
     }
 
     /// Clips the frames to a video of `length` frames; `None` if more than half of the cut is
@@ -198,6 +208,11 @@ impl Visible {
             frames: frame_range(frames),
             shown: frame_range((shown.0, shown.1.min(length))),
             missing_frames: unsigned(if missing > rounding { missing } else { 0 }),
+            held_frames: unsigned(if self.held > rounding && missing == 0 {
+                self.held
+            } else {
+                0
+            }),
             doubt: (outside > spare).then(|| Doubt::Outside(unsigned(outside))),
         })
     }

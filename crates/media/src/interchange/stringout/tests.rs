@@ -77,8 +77,7 @@ fn check(text: &str, parts: &[&str]) {
 fn every_timeline_is_imported_again_with_its_repeated_item() {
     let (_, sources) = fixture();
     for format in Format::ALL.into_iter().filter(|it| !it.is_marker_list()) {
-        let lists = read::parse_each(export(format).text.as_bytes(), Purpose::Stringout);
-        let mut list = lists.unwrap().remove(0);
+        let mut list = read::parse_for(export(format).text.as_bytes(), Purpose::Stringout).unwrap();
         list.cuts.retain(|cut| !cut.is_marker);
         assert_eq!(list.cuts.len(), 4, "{format:?}");
         let merged = read::parse(export(format).text).unwrap().cuts;

@@ -64,9 +64,14 @@ pub(super) fn exported(
     let list = &mut exported.source;
     let subclips = events.cuts.iter().map(|(position, cut)| {
         let name = cut.name.clone();
+        let mut frames = source.with_handles(plan::frames_of(cut), handles)?;
+        // As in the imported timeline, an NLE holds the last frame until the out point.
+        if cut.out_frame == list.frames {
+            frames.end += cut.held_frames.min(u32::MAX.into());
+        }
         Ok::<_, EditError>(Subclip {
             name: name.unwrap_or_else(|| source.filename().to_owned()),
-            frames: source.with_handles(plan::frames_of(cut), handles)?,
+            frames,
             position: *position,
         })
     });

@@ -39,24 +39,12 @@ pub struct Options {
     pub columns: Vec<String>,
     /// Whether a row that matches several videos applies to all of them.
     pub all_matches: bool,
-    /// Whether headings become labels, which allows headings in any script.
-    pub has_labels: bool,
 }
 
 impl Options {
-    fn field_name(&self, heading: &str) -> String {
-        if self.has_labels && label::parse(heading).is_ok() {
-            label::name_for(heading)
-        } else {
-            label::slug(heading)
-        }
-    }
-
-    /// Whether a column is imported by default, but would be skipped without labels.
+    /// Whether a column is imported by default, although its heading is no valid field name.
     fn is_optional(&self, heading: &str) -> bool {
-        self.has_labels
-            && self.columns.is_empty()
-            && fields::check_name(&label::slug(heading)).is_err()
+        self.columns.is_empty() && fields::check_name(&label::slug(heading)).is_err()
     }
 }
 
@@ -107,14 +95,14 @@ pub fn plan(
             let has_optional = columns.any(|column| options.is_optional(&column.heading));
             has_optional.then(|| failed_rows(full))
         }
-        Err(Error::TooManyValues) if options.has_labels => Some((usize::MAX, 0)),
+        Err(Error::TooManyValues) => Some((usize::MAX, 0)),
         Err(_) => None,
     };
     let Some(failed) = failed.filter(|counts| *counts != (0, 0)) else {
         return full;
     };
 
-    // Earlier releases skipped the optional columns, so these must not make a file or a row fail.
+    // The optional columns must not make a file or a row fail.
     let reduced = plan_columns(bytes, select, options, false)?;
     if failed_rows(&reduced) < failed {
         Ok(reduced)
@@ -145,9 +133,7 @@ fn plan_columns(
     if table.rows.len() > FIELD_ROWS_MAX {
         return Err(Error::TooMany);
     }
-    let mut warnings: Vec<String> = table.guessed_encoding.iter()
-        .map(|name| format!("The file isn't Unicode, and was read as {name}. If accented letters are wrong, save it as UTF-8."))
-        .collect();
+    let mut warnings = Vec::from_iter(table.encoding_warning.clone());
     let is_used = |column: &usize| table.rows.iter().any(|row| row.cell(*column).is_some());
     let used: Vec<usize> = (0..table.columns.len()).filter(is_used).collect();
     let names = if options.columns.is_empty() {
@@ -246,7 +232,7 @@ fn default_columns(
     let mut names = BTreeMap::new();
     for index in used {
         let heading = &table.columns[index];
-        let (key, name) = (Key::of(heading), options.field_name(heading));
+        let (key, name) = (Key::of(heading), field_name(heading));
         if matches!(key, Some(Key::Id | Key::File | Key::Name | Key::Folder))
             || ALE_COLUMNS.contains(&name.as_str())
         {
@@ -272,9 +258,17 @@ fn chosen_columns(table: &Table, options: &Options) -> Result<BTreeMap<usize, St
         let exact = table.columns.iter().position(|it| it == heading);
         let index = exact.or_else(|| table.column(heading));
         let index = index.ok_or_else(|| Error::NoColumn(heading.to_owned()))?;
-        add_column(&mut names, index, heading, options.field_name(name))?;
+        add_column(&mut names, index, heading, field_name(name))?;
     }
     Ok(names)
+}
+
+fn field_name(heading: &str) -> String {
+    if label::parse(heading).is_ok() {
+        label::name_for(heading)
+    } else {
+        label::slug(heading)
+    }
 }
 
 fn add_column(
@@ -292,16 +286,12 @@ fn add_column(
 
 /// Each field's label is the text that its name was derived from.
 fn labels(table: &Table, names: &BTreeMap<usize, String>, options: &Options) -> Changes {
-    if !options.has_labels {
-        return Changes::new();
-    }
-
     let labels = names.iter().filter_map(|(column, name)| {
         let text = options
             .columns
             .iter()
             .filter_map(|choice| Some(choice.split_once('=')?.1))
-            .find(|text| options.field_name(text) == *name)
+            .find(|text| field_name(text) == *name)
             .unwrap_or(table.columns[*column].as_str());
         let label = label::parse(text).ok().filter(|label| label != name)?;
         Some((name.clone(), Some(label)))

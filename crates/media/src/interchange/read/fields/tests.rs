@@ -164,13 +164,6 @@ fn a_field_that_differs_from_a_key_column_is_a_contradiction() {
     }
 }
 
-fn with_labels() -> Options {
-    Options {
-        has_labels: true,
-        ..Options::default()
-    }
-}
-
 #[test]
 fn columns_that_need_labels_never_make_an_import_fail() {
     // With its artist, the video then has the maximum number of fields.
@@ -185,14 +178,13 @@ fn columns_that_need_labels_never_make_an_import_fail() {
         "Name,Take,Сцена\nInterview,1,a\nInterview,1,b".to_owned(),
         "Name,Größe,Grosse\nInterview,1,2".to_owned(),
     ] {
-        let before = planned(&text, &Options::default());
-        let now = planned(&text, &with_labels());
+        let now = planned(&text, &Options::default());
         assert_eq!(failed_rows(&now), (0, 0), "{text}");
-        assert_eq!(now.changes, before.changes, "{text}");
+        assert_eq!(now.changes.len(), 1, "{text}");
         assert_eq!(now.report.warnings.len(), 1, "{text}");
     }
 
-    let unrelated = planned("Name,Сцена\nInterview,1\nC0001,2", &with_labels());
+    let unrelated = planned("Name,Сцена\nInterview,1\nC0001,2", &Options::default());
     assert_eq!(outcomes(&unrelated), [Outcome::Changed, Outcome::Ambiguous]);
 }
 
@@ -202,7 +194,7 @@ fn a_heading_matches_the_edited_label_of_each_video() {
     videos[6].field_labels = [("artist".to_owned(), "Lead artist".to_owned())].into();
 
     let text = b"Name,Lead Artist\nInterview,Ben\nA001C003,Eve";
-    let plan = plan(text, &|_| videos.clone(), &with_labels()).unwrap();
+    let plan = plan(text, &|_| videos.clone(), &Options::default()).unwrap();
     assert!(plan.changes[&videos[6].id].keys().eq(["artist"]));
     assert!(plan.changes[&videos[0].id].keys().eq(["lead_artist"]));
     assert_eq!(plan.report.rows[0].videos[0].replaced["lead_artist"], "Ana");

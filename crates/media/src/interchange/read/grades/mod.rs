@@ -12,8 +12,7 @@ use roxmltree::{Document, Node};
 pub use super::names::shot_names;
 use super::names::{is_file, normalised, stem};
 use super::place::{self, Place};
-use super::{Budget, CUTS_MAX, Cut, Limit, Purpose, limit, parse_as, parts, with_xml};
-use crate::text::{self, Legacy};
+use super::{Budget, CUTS_MAX, Cut, Limit, Purpose, decode, parse_text, parts, xml};
 
 /// Maximum number of names in an error message.
 const LISTED: usize = 5;
@@ -55,17 +54,12 @@ impl Grades {
     /// # Errors
     /// The file has another format, or no grades.
     pub fn parse(bytes: &[u8], filename: Option<&str>) -> Result<Self, Error> {
-        let legacy = match text::decode(bytes, Legacy::Refused) {
-            Err(text::Error::NotUtf8(_)) => Legacy::detect(bytes, None),
-            _ => Legacy::Refused,
-        };
-        let text = limit::decode(bytes, legacy).unwrap_or_default();
+        let text = decode(bytes)?.text;
         let mut cuts = if text.trim_start().starts_with('<') {
-            with_xml(bytes, text, corrections)??
+            corrections(&xml::parse(&text)?)?
         } else {
-            drop(text);
             // As in a string-out, repeats count: each can have its own grade.
-            match parse_as(bytes, legacy, Purpose::Stringout, &mut Budget::default()) {
+            match parse_text(&text, Purpose::Stringout) {
                 Err(super::Error::Unknown | super::Error::Column(_)) => Vec::new(),
                 list => list?.cuts,
             }

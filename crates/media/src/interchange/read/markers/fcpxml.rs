@@ -71,6 +71,7 @@ pub(super) fn read(document: &Document<'_>, nodes: &[Node<'_, '_>]) -> Result<Li
         markers,
         is_drop_frame: false,
         timeline: sequence,
+        ..List::default()
     })
 }
 

@@ -16,11 +16,11 @@ pub use placement::{Missed, Placed, Video};
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
-use roxmltree::{Document, Node};
+use roxmltree::Node;
 
 use super::rows::{self, Quotes, Splitter};
-use super::{Budget, LINES_MAX, Limit, limit, other, with_xml};
-use crate::text::{self, Legacy};
+use super::{Budget, LINES_MAX, Limit, limit, other, xml};
+use crate::text;
 
 /// Maximum number of markers in a list. The limit on a video's comments is lower.
 pub(super) const MARKERS_MAX: usize = 10_000;
@@ -29,6 +29,8 @@ pub(super) const MARKERS_MAX: usize = 10_000;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct List {
     pub markers: Vec<Marker>,
+    /// A sentence that names the code page, if one was guessed.
+    pub encoding_warning: Option<String>,
     /// Whether the list declares drop-frame timecode.
     is_drop_frame: bool,
     /// The timeline itself, if the list describes it.
@@ -126,19 +128,14 @@ pub fn parse(bytes: &[u8]) -> Result<List, Error> {
     if let Some((what, _)) = other(bytes) {
         return Err(Error::Other(what));
     }
-    let text = limit::decode(bytes, Legacy::Windows1252)?;
-    let list = if text.trim().is_empty() {
-        return Err(Error::Empty);
-    } else if text.trim_start().starts_with('<') {
-        with_xml(bytes, text, of_xml).map_err(|error| match error {
-            super::Error::Xml(why) => Error::Xml(why),
-            super::Error::Text(error) => Error::Text(error),
-            super::Error::Limit(limit) => Error::Limit(limit),
-            _ => Error::Unknown,
-        })??
-    } else {
-        of_lines(&text)?
+    let decoded = limit::decode(bytes)?;
+    let mut list = match decoded.text.trim_start().chars().next() {
+        None => return Err(Error::Empty),
+        Some('<') => of_xml(&decoded.text)?,
+        Some(_) => of_lines(&decoded.text)?,
     };
+    list.encoding_warning = decoded.warning();
+
     match list.markers.len() {
         0 => return Err(Error::Unknown),
         1..=MARKERS_MAX => {}
@@ -209,7 +206,12 @@ fn of_table(text: &str) -> Result<Vec<Marker>, Error> {
     best.expect("there are several separators")
 }
 
-fn of_xml(document: &Document<'_>) -> Result<List, Error> {
+fn of_xml(text: &str) -> Result<List, Error> {
+    let document = &xml::parse(text).map_err(|error| match error {
+        super::Error::Xml(why) => Error::Xml(why),
+        super::Error::Limit(limit) => Error::Limit(limit),
+        _ => Error::Unknown,
+    })?;
     let nodes = document.descendants();
     let markers: Vec<Node<'_, '_>> = nodes
         .filter(|node| matches!(node.tag_name().name(), "marker" | "chapter-marker"))

@@ -1,8 +1,8 @@
 //! Tests that imports stop at their limits, and that empty rows and columns don't count.
 
 use crate::interchange::read::grades::Grades;
-use crate::interchange::read::xml::{Checked, NODES_MAX};
-use crate::interchange::read::{Error, Purpose, fields, markers, parse, parse_each};
+use crate::interchange::read::xml::{self, NODES_MAX};
+use crate::interchange::read::{fields, markers, parse};
 use crate::interchange::table::Table;
 
 #[track_caller]
@@ -54,11 +54,16 @@ fn tables_stop_at_their_limits() {
 #[test]
 fn xml_stops_at_its_limits() {
     check(
-        &format!("<xmeml{}/>", " a=''".repeat(65)),
-        "more than 64 attributes",
+        &format!("<xmeml{}/>", " a=''".repeat(257)),
+        "more than 256 attributes",
+    );
+    let prefixes = (0..33).map(|number| format!("<a xmlns:n{number} = 'b'>"));
+    check(
+        &Vec::from_iter(prefixes).concat(),
+        "more than 32 namespaces",
     );
     check(
-        &["<a>", "</a>"].map(|tag| tag.repeat(257)).concat(),
+        &["<a>", "</a>"].map(|tag| tag.repeat(100_000)).concat(),
         "more than 256 levels",
     );
     check(
@@ -119,8 +124,7 @@ const CLIP: &str = "<clipitem id='clipitem-1'><masterclipid>masterclip-1</master
 
 #[test]
 fn unindented_xml_of_the_largest_size_is_within_the_node_limit() {
-    let checked = Checked::new(CLIP).unwrap();
-    let document = checked.parse().unwrap();
+    let document = xml::parse(CLIP).unwrap();
     let clip = document.root_element();
     let nodes: usize = clip
         .descendants()
@@ -141,19 +145,4 @@ fn xml_can_have_a_doctype() {
             format!("<?xml version=\"1.0\"?>\n<!DOCTYPE xmeml{rest}>\n<xmeml>{CLIP}</xmeml>\n");
         assert_eq!(parse(text).unwrap().cuts.len(), 1, "{rest}");
     }
-}
-
-#[test]
-fn a_legacy_file_is_read_in_every_encoding_or_refused() {
-    let read = |rest: String| {
-        let bytes = [&b"File,In,Out\nT\x9fr.mov,1,2\n"[..], rest.as_bytes()].concat();
-        parse_each(&bytes, Purpose::Subclips)
-    };
-
-    // Mac OS Roman can't be detected.
-    let lists = read(format!("{}\n", ",".repeat(1 << 14)).repeat(520)).unwrap();
-    assert!(lists.iter().any(|list| list.cuts[0].media() == "Tür.mov"));
-
-    let rows = format!("a.mov,1,2,{}\n", "a".repeat(1 << 14)).repeat(520);
-    assert_eq!(read(rows), Err(Error::LargeLegacy));
 }

@@ -156,6 +156,18 @@ fn what_is_no_list_says_what_it_is() {
 }
 
 #[test]
+fn an_indented_reference_to_a_file_keeps_its_name() {
+    let item = |start: u32, file: &str| {
+        format!(
+            "<clipitem><rate><timebase>25</timebase></rate><in>{start}</in><out>9</out><file id='f'>{file}</file></clipitem>"
+        )
+    };
+    let items = item(1, "<name>a.mov</name>") + &item(2, "\n  ");
+    let list = parse(format!("<xmeml>{items}</xmeml>")).unwrap();
+    assert!(list.cuts.iter().map(Cut::media).eq(["a.mov"; 2]));
+}
+
+#[test]
 fn an_empty_list_says_so() {
     for text in [
         "TITLE: nothing\nFCM: NON-DROP FRAME\n",
@@ -190,7 +202,7 @@ fn a_list_is_the_same_however_it_was_saved() {
         format!("\u{feff}\u{feff}\r\n{}", list.replace('\n', "\r\n")).into_bytes(),
         list.replace('\n', "\r").into_bytes(),
         utf16(&format!("\u{feff}{list}"), u16::to_le_bytes),
-        utf16(list, u16::to_be_bytes),
+        utf16(&format!("\u{feff}{list}"), u16::to_be_bytes),
         latin,
         format!("{list}\u{1a}\u{1a}\0\0\0").into_bytes(),
         list.replace('\n', ",,\r\n").into_bytes(),
@@ -199,7 +211,9 @@ fn a_list_is_the_same_however_it_was_saved() {
             .collect::<String>()
             .into_bytes(),
     ] {
-        assert_eq!(parse(&bytes).unwrap(), parse(list).unwrap());
+        let saved = parse(&bytes).unwrap();
+        let warnings = Vec::new();
+        assert_eq!(List { warnings, ..saved }, parse(list).unwrap());
     }
 }
 

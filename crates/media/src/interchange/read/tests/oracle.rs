@@ -177,7 +177,7 @@ proptest! {
         let played = played(&clips, outer, rate);
 
         for list in timelines(&clips, outer, rate) {
-            let cuts = parse_each(list.as_bytes(), Purpose::Pull).unwrap().remove(0).cuts;
+            let cuts = parse_for(list.as_bytes(), Purpose::Pull).unwrap().cuts;
             prop_assert_eq!(cuts.len(), played.iter().filter(|it| !it.is_empty()).count(), "{}", list);
             for (found, cut) in library.find(&cuts).iter().zip(&cuts) {
                 let Offer { index, shown, missing_frames, .. } = found.offers[0];

@@ -295,3 +295,54 @@ fn an_fcpxml_clip_can_start_before_its_container() {
         "<sync-clip duration='2s'><asset-clip ref='a' offset='-4s' duration='40s'/></sync-clip>";
     check(&fcpxml(&[list.to_owned()]), &[(100, 150)]);
 }
+
+#[test]
+fn a_stringout_warns_of_speed_changes() {
+    let warns = |list: &str| {
+        let list = parse_for(list.as_bytes(), Purpose::Stringout).unwrap();
+        list.warnings()
+            .concat()
+            .contains("forwards at normal speed")
+    };
+    let item = |effect: &str| xmeml(&[clip_item([0, 50, 100, 150], effect)]);
+    let cut = event(1, "V C", [100, 150, 0, 50]);
+
+    for list in [
+        otio_clip(100, 40, -1.0).to_string(),
+        otio_clip(100, 40, 0.0).to_string(),
+        item(&time_remap(200, &[])),
+        fcpxml(&[asset_clip([0, 0, 50], &[(0, 100), (50, 200)])]),
+        cut.clone() + "M2 A001R1AB -025.0 01:00:04:00\n",
+        cut.clone() + "* TIMEWARP EFFECT\n",
+    ] {
+        assert!(warns(&list), "{list}");
+    }
+    for list in [
+        otio_clip(100, 40, 1.0).to_string(),
+        item(&time_remap(100, &[])),
+        fcpxml(&[asset_clip([0, 0, 50], &[(0, 100), (50, 150)])]),
+        cut,
+    ] {
+        assert!(!warns(&list), "{list}");
+    }
+}
+
+#[test]
+fn frames_are_described_as_timecodes() {
+    let mut clip = otio_clip(0, 1, 1.0);
+    clip["source_range"] = otio_range(90_010, 40);
+    let cut = parse(clip.to_string()).unwrap().cuts.remove(0);
+    assert_eq!(cut.describe(true), ["01:00:00:10", "01:00:02:00"]);
+}
+
+#[test]
+fn a_merged_event_lists_its_repeats() {
+    let events = [
+        event(1, "V C", [100, 150, 0, 50]),
+        event(2, "A C", [100, 150, 0, 50]),
+        event(3, "V C", [100, 150, 50, 100]),
+    ];
+    let cuts = parse(events.concat()).unwrap().cuts;
+    assert_eq!(cuts.len(), 1);
+    assert_eq!(cuts[0].repeated_by, ["003"]);
+}

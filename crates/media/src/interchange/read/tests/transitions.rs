@@ -6,7 +6,7 @@ use super::*;
 
 /// The frames that each event shows, and how many more the video lacks. Every match must be confident.
 pub(super) fn shown(list: &str, purpose: Purpose) -> Vec<(u64, u64, u64)> {
-    let cuts = parse_each(list.as_bytes(), purpose).unwrap().remove(0).cuts;
+    let cuts = parse_for(list.as_bytes(), purpose).unwrap().cuts;
     let matches = library(videos()).find(&cuts);
     let shown = matches.into_iter().map(|found| {
         assert_eq!(found.reason, None, "{list}");
