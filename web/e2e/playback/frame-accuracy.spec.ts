@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
 import { shownFrame } from "../support/page.mjs";
-import { button, openVideo } from "../support/ui.mjs";
+import { button, openVideo, pollVideo } from "../support/ui.mjs";
 
 const FRAMES = 200;
 
@@ -45,6 +45,25 @@ for (const [rate, framesPerSecond] of [
       await step("Home", 0);
     },
   );
+
+test("a seek to another segment works while the init segment is loading", async ({ page, node, api }) => {
+  const video = await uploadNumbered(node, api, "25/1", 2 * FRAMES, { times: 0.5 });
+  let release = () => undefined;
+  const released = new Promise((resolve) => {
+    release = resolve;
+  });
+  await page.route(/\.(mp4|m4s)/, (route) => released.then(() => route.continue()));
+  await page.goto(`/videos/${video.id}`);
+  await expect(page.locator(".seek")).toBeAttached();
+
+  await Promise.all([page.waitForRequest(/\/000002-\w+\.m4s/), page.keyboard.press("End")]);
+  // The player aborts the init segment, and requests it again.
+  await Promise.all([page.waitForRequest(/\/init-/), page.keyboard.press("Home")]);
+  release();
+
+  await pollVideo(page, "readyState").toBeGreaterThanOrEqual(2);
+  await poll(() => page.evaluate(paintedNumber, SHAPE)).toBe(0);
+});
 
 test.describe("with several renditions", () => {
   test.use({ seed: "ladder" });

@@ -77,12 +77,11 @@ export function createSegmentLoader(
     }
 
     override abort() {
-      if (!this.request || !this.callbacks) return super.abort();
-      // hls.js aborts a pending init segment each time it loads a media segment. If it is told about that, it aborts the
-      // new media segment too, and starts over without end.
-      if (this.request.fragment.sn === "initSegment") this.callbacks = null;
       // The base class sets this only during a request, not between retries.
-      this.stats.aborted = true;
+      if (this.request && this.callbacks) this.stats.aborted = true;
+      // hls.js aborts a pending init segment each time it loads a media segment. If it is told about that, it aborts the
+      // new media segment too, and then hangs or starts over without end.
+      if ((this.context as FragmentLoaderContext | null)?.frag.sn === "initSegment") this.callbacks = null;
       super.abort();
     }
 
