@@ -40,6 +40,9 @@ impl FormatLevel {
     /// The newest format level that this binary supports. The first new record or rule after a
     /// release raises it, so that a cluster never gives up its way back for an empty level.
     pub const NEWEST: Self = Self(7);
+    /// The oldest format level at which services run and nodes connect. Older data is migrated to
+    /// it first.
+    pub const PREVIOUS: Self = Self(Self::NEWEST.0 - 1);
 
     pub const fn new(number: u8) -> Self {
         Self(number)
@@ -76,7 +79,7 @@ pub struct FormatLevels {
 }
 
 impl FormatLevels {
-    /// The range that this binary supports.
+    /// The range whose data this binary can open.
     pub const OWN: Self = Self {
         oldest: FormatLevel::FIRST,
         newest: FormatLevel::NEWEST,

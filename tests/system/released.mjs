@@ -7,7 +7,7 @@
 // FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
 // tested. With --short, each data folder is compared only once, at the newest format level and after a restart.
 // Only the newest release's uploads and backups are then checked, and no archive is imported. The long test
-// `released` checks everything.
+// `released` checks everything, and kills each node during its migration.
 //
 // @setup test faults
 // @seconds 120
@@ -22,6 +22,7 @@ import { run } from "../support/process.mjs";
 import { RELEASES } from "../support/released/baseline.mjs";
 import { limitClock } from "../support/released/clock.mjs";
 import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
+import { checkSavedBackup, killDuringMigration } from "../support/released/migration.mjs";
 import { checkCommands, checkConfigKeys } from "../support/released/names.mjs";
 import { Reader, holds } from "../support/released/reader.mjs";
 import { finishUploads } from "../support/released/uploads.mjs";
@@ -42,7 +43,9 @@ async function check(release, isFolderOnly) {
   const [snapshot, restored] = [await json("snapshot.json"), await json("restored.json")];
   const lost = isFolderOnly ? undefined : await withoutCatalogue(work);
   const node = await nodeOver(program, release, work);
+  if (!short) await killDuringMigration(node);
   await node.start();
+  if (!short) await checkSavedBackup(node, join(work, "catalogue.backup"));
   await holds("the data folder", snapshot, (then) => new Reader(node.url).everything(then));
   console.log(`released: ${name}: the data folder says what it said`);
   if (isFolderOnly) return node.remove();
@@ -55,9 +58,9 @@ async function check(release, isFolderOnly) {
   const count = async (headers) => (await (await fetch(`${node.url}/api/v1/videos`, { headers })).json()).total;
   const all = await count({});
   const options = { env: { ...process.env, REELMESH_URL: node.url } };
-  await run(node.program, ["cluster", "raise"], options);
-  assert.equal((await new Reader(node.url).json("/api/v1/cluster/level")).next, null, "one command raises all levels");
-  await run(node.program, ["people", "add", "ana@studio.example", "--admin"], options);
+  await run(node.program, ["cluster", "finalise"], options);
+  assert.equal((await new Reader(node.url).json("/api/v1/cluster/level")).next, null, "the upgrade is finalised");
+  await run(node.program, ["users", "add", "ana@studio.example", "--admin"], options);
   assert.equal(await count({}), undefined, "strangers see nothing any more");
   assert.equal(await count({ Authorization: `Bearer ${notes.token}` }), all, "a token of before sees what it saw");
   const { stdout } = await run(node.program, ["--json", "projects", "ls"], options);

@@ -49,13 +49,13 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
 
 #[tokio::main]
 pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
-    let identity = Identity::open(&dir.join("tls"))?;
+    let identity = Arc::new(Identity::open(&dir.join("tls"))?);
     let address = fs::read_to_string(dir.join("address"))?;
     let tls = identity.server_config(RAFT.names())?;
     let threads = Threads::start()?;
     let endpoint = endpoint::bind_on(&threads, address.parse()?, tls, identity.reset_secret())?;
     let pool = Pool::new(endpoint.clone(), identity.peer_config(RAFT.names())?)?;
-    let (client, _trouble) = node_cluster::Client::new(pool, identity.cluster());
+    let (client, _trouble) = node_cluster::Client::of_node(pool, Arc::clone(&identity));
     let options = raft::Options {
         cluster: Some(identity.cluster()),
         address,

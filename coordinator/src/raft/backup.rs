@@ -5,17 +5,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{self, Seek as _};
+use std::io;
 use std::path::Path;
 
 use futures::future::BoxFuture;
 use futures::stream;
 use openraft::BasicNode;
 use openraft::storage::RaftStateMachine as _;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::task::spawn_blocking;
 
-use catalog::Catalog;
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::{Catalog, Command, Stamp};
 
 use super::error::OpenError;
 use super::storage::snapshots::{self, Snapshots};
@@ -117,16 +119,6 @@ impl Backup {
         snapshots::write(file, &self.meta(Membership::default()), &self.catalog).map(drop)
     }
 
-    /// Copies `written`, the result of [`Self::write`], to `file` in a form that the `backup` command
-    /// of older versions accepts and their `restore` refuses. Blocks.
-    ///
-    /// # Errors
-    /// The disk fails.
-    pub fn wrap(&self, mut written: &File, file: &File) -> io::Result<()> {
-        written.rewind()?;
-        envelope::write(file, &self.catalog, written)
-    }
-
     /// Reads a backup and verifies it. Blocks.
     ///
     /// # Errors
@@ -167,7 +159,11 @@ impl Backup {
     ///
     /// # Errors
     /// The disk fails.
-    pub fn found(self, options: &Options) -> Result<(), OpenError> {
+    pub fn found(mut self, options: &Options) -> Result<(), OpenError> {
+        self.migrate()?;
+        let level = self.catalog.level();
+        (options.promise)(level).map_err(OpenError::io("write", &options.dir))?;
+
         let me = options.node.0;
         let voters = BTreeSet::from([me]);
         let members = BTreeMap::from([(me, BasicNode::new(&options.address))]);
@@ -183,6 +179,22 @@ impl Backup {
         snapshots
             .write(&meta, &catalog)
             .map_err(OpenError::io("write", &dir))?;
+        Ok(())
+    }
+
+    /// Applies the entries of a [migration](super::migration).
+    fn migrate(&mut self) -> Result<(), OpenError> {
+        let catalog = &mut self.catalog;
+        while catalog.level() < FormatLevel::PREVIOUS {
+            let raise = RaiseLevel {
+                to: catalog.level().next(),
+                nodes: catalog.permanent_members().map(|node| node.id).collect(),
+            };
+            self.index += 1;
+            let stamp = Stamp::new(self.index, catalog.at());
+            let reply = catalog.apply(stamp, Command::RaiseLevel(raise)).reply;
+            reply.map_err(|error| OpenError::Raft(error.to_string()))?;
+        }
         Ok(())
     }
 

@@ -98,7 +98,7 @@ impl Proposal {
 /// The error for commands whose encoded `size` exceeds the limit.
 pub(super) fn too_large(size: usize) -> Error {
     Error::Rejected(Rejection::Limit {
-        what: "the encoded command, in bytes,".to_owned(),
+        what: "the request's size in bytes".to_owned(),
         given: size as u64,
         limit: (COMMANDS_MAX - COMMAND_OVERHEAD) as u64,
     })

@@ -43,9 +43,6 @@ impl Handle {
 
     /// The command that the leader must propose next, so that only confirmed time counts.
     pub fn timekeeping(&self) -> Option<DeletionCommand> {
-        if !self.level().records_deletions() {
-            return None;
-        }
         let now = self.now();
         let jump = self.clock_jump().map(Doubt::ClockJump);
         let (clocks, _) = self.clocks();

@@ -100,13 +100,10 @@ impl Handle {
 
     /// Whether this node can store uploads and sessions while it is disconnected.
     pub fn accepts_offline(&self) -> bool {
-        let (level, role) = self.replica().read(|catalog| {
-            let role = catalog.node(self.node()).map(|node| node.role);
-            (catalog.level(), role)
-        });
-        level.accepts_offline_uploads()
-            && role != Some(Role::Worker)
-            && (self.is_in_memory() || self.has_other_voters())
+        let role = self
+            .replica()
+            .read(|catalog| catalog.node(self.node()).map(|node| node.role));
+        role != Some(Role::Worker) && (self.is_in_memory() || self.has_other_voters())
     }
 
     fn has_other_voters(&self) -> bool {

@@ -4,10 +4,11 @@
 //! older versions must no longer open it. Only then is the command committed. So regardless of what
 //! fails in between, a node never finds a log entry that its version can't read.
 //!
-//! From format level 3, offline workers and pool workers are left out. One that is too old stops
-//! with an error when it sees the new format level.
+//! Offline workers and pool workers are left out. One that is too old stops with an error when it
+//! sees the new format level. A [migration](super::migration) leaves out every offline node, because
+//! nothing runs until it is done, and a version that is too old for it can't connect.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,17 +39,6 @@ pub type Promise = Arc<dyn Fn(FormatLevel) -> io::Result<()> + Send + Sync>;
 const PROMISE_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for this node to apply the entry that raised the format level.
 const APPLIED_WITHIN: Duration = Duration::from_secs(2);
-/// How long to wait for a new cluster to raise its format level automatically.
-const NEW_WITHIN: Duration = Duration::from_secs(8);
-
-/// Whether the cluster has no videos, uploads or users yet. Such a cluster will not need a rollback
-/// to an older version, so it raises its format level immediately.
-pub fn is_unused(catalog: &Catalog) -> bool {
-    catalog.videos().next().is_none()
-        && catalog.trash().next().is_none()
-        && catalog.uploads().next().is_none()
-        && !catalog.has_users()
-}
 
 impl Handle {
     /// The cluster's format level, according to the local replica.
@@ -75,13 +65,19 @@ impl Handle {
                 return Ok(());
             }
             if to != self.level().next() {
-                return Err(refused(to, "not the next one"));
+                return Err(refused(
+                    to,
+                    "not the next one, and format levels can't be skipped",
+                ));
             }
             if let Some((_, why)) = self.obstacles().into_iter().next() {
-                return Err(refused(to, &format!("not possible yet ({why})")));
+                return Err(refused(to, &format!("not possible yet: {why}")));
             }
             if self.remote().is_some() {
-                return Err(refused(to, "not raised by a worker"));
+                return Err(refused(
+                    to,
+                    "not available to a worker; run the command on a voter",
+                ));
             }
             let Some(consensus) = self.consensus() else {
                 let nodes = BTreeSet::from([self.node()]);
@@ -97,44 +93,22 @@ impl Handle {
         })
     }
 
-    async fn propose_level(&self, to: FormatLevel, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
+    pub(super) async fn propose_level(
+        &self,
+        to: FormatLevel,
+        nodes: BTreeSet<NodeId>,
+    ) -> Result<(), Error> {
         let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
-        self.propose(Caller::Node, raise).await.map(drop)
-    }
-
-    /// Waits until a cluster that this node has just created has the newest format level. A request
-    /// before that could be refused, or keep the cluster at the first one as if it had been upgraded.
-    pub async fn wait_until_created(&self) {
-        if matches!(&self.members()[..], [only] if only.node == self.node()) {
-            self.wait_for_level(FormatLevel::NEWEST).await;
-        }
-    }
-
-    /// Waits for a new cluster to reach format level `needed`, so that its first commands are not
-    /// rejected. Returns `false` if the cluster isn't new or doesn't reach it in time.
-    pub(super) async fn wait_for_level(&self, needed: FormatLevel) -> bool {
-        let is_new = self.read(|catalog| {
-            // A cluster without members also counts as new, because the first node may propose its
-            // settings before it has announced itself.
-            let is_unannounced = catalog.members().next().is_none();
-            is_unused(catalog) && (is_unannounced || catalog.supports_since(needed).is_some())
-        });
-        let mut changes = self.changes();
-        let begun = changes.wait_for(|_| self.level() >= needed);
-        is_new && matches!(timeout(NEW_WITHIN, begun).await, Ok(Ok(_)))
+        self.commit(Caller::Node, raise).await.map(drop)
     }
 
     /// Rejects forwarded commands that some member would be unable to decode.
     pub(super) async fn check_readable(&self, commands: &[Vec<u8>]) -> Result<(), Error> {
-        let refused = |why: String| {
-            Error::Rejected(Rejection::WrongState {
-                what: "a forwarded command".to_owned(),
-                state: why,
-            })
-        };
+        let refused =
+            |why: String| Error::Rejected(Rejection::wrong_state("a forwarded command", why));
         for command in commands {
             let request: catalog::Request =
-                codec::decode(command).map_err(|error| refused(format!("unreadable ({error})")))?;
+                codec::decode(command).map_err(|error| refused(format!("unreadable: {error}")))?;
             let needed = match &request.command {
                 Command::RaiseLevel(_) => continue,
                 _ => codec::level_of(command).unwrap_or_default(),
@@ -149,7 +123,7 @@ impl Handle {
             if !matches!(timeout(APPLIED_WITHIN, raised).await, Ok(Ok(_))) {
                 let level = self.level();
                 return Err(refused(format!(
-                    "of level {needed}, and the cluster is at level {level}"
+                    "at format level {needed}, but the cluster is at format level {level}"
                 )));
             }
         }
@@ -158,18 +132,13 @@ impl Handle {
 }
 
 fn refused(to: FormatLevel, state: &str) -> Error {
-    Error::Rejected(Rejection::WrongState {
-        what: format!("level {to}"),
-        state: state.to_owned(),
-    })
+    Error::Rejected(Rejection::wrong_state(format!("format level {to}"), state))
 }
 
-/// The names of the workers among `offline`.
-fn offline_workers(catalog: &Catalog, offline: &BTreeSet<NodeId>) -> BTreeMap<NodeId, String> {
-    let workers = catalog
-        .permanent_members()
-        .filter(|node| node.role == Role::Worker && offline.contains(&node.id));
-    workers.map(|node| (node.id, node.name.clone())).collect()
+/// Whether the next format level can begin without the promise of `node`.
+fn is_left_out(catalog: &Catalog, offline: &BTreeSet<NodeId>, node: NodeId) -> bool {
+    let is_worker = catalog.node(node).is_some_and(|it| it.role == Role::Worker);
+    offline.contains(&node) && (is_worker || catalog.level() < FormatLevel::PREVIOUS)
 }
 
 /// Lists the nodes that block the next format level, with a reason for each.
@@ -178,6 +147,10 @@ fn obstacles(
     members: &[Member],
     offline: &BTreeSet<NodeId>,
 ) -> Vec<(NodeId, String)> {
+    if catalog.level() < FormatLevel::PREVIOUS {
+        return Vec::new();
+    }
+
     let mut found: Vec<(NodeId, String)> = catalog
         .members_without_level(catalog.level().next())
         .map(|node| {
@@ -199,17 +172,7 @@ fn obstacles(
     // Keep only the first reason for each node.
     found.sort_by_key(|(id, _)| *id);
     found.dedup_by_key(|(id, _)| *id);
-    let workers = offline_workers(catalog, offline);
-    if catalog.raises_level_without_workers() {
-        found.retain(|(id, _)| !workers.contains_key(id));
-    }
-    for (id, why) in &mut found {
-        if let Some(name) = workers.get(id) {
-            *why = format!(
-                "the worker {name} is offline; start it with the new version, or remove it with `reelmesh nodes rm {name}`"
-            );
-        }
-    }
+    found.retain(|(id, _)| !is_left_out(catalog, offline, *id));
     found
 }
 
@@ -225,16 +188,11 @@ pub(super) async fn lead(
         return Ok(());
     }
     if let Some((_, why)) = handle.obstacles().into_iter().next() {
-        return Err(refused(to, &format!("not possible yet ({why})")));
+        return Err(refused(to, &format!("not possible yet: {why}")));
     }
     let mut members = handle.members();
     let offline = handle.offline(&members);
-    handle.read(|catalog| {
-        if catalog.raises_level_without_workers() {
-            let workers = offline_workers(catalog, &offline);
-            members.retain(|member| !workers.contains_key(&member.node));
-        }
-    });
+    handle.read(|catalog| members.retain(|member| !is_left_out(catalog, &offline, member.node)));
     let others = members
         .iter()
         .filter(|member| member.node != handle.node())
@@ -252,19 +210,22 @@ pub(super) async fn lead(
             );
             let promised: Result<(), CallError> = request.await;
             promised.map_err(|error| {
-                refused(to, &format!("not promised by node {} ({error})", peer.node))
+                refused(to, &format!("not confirmed by node {}: {error}", peer.node))
             })
         });
     try_join_all(others).await?;
     promise(consensus, to)
         .await
-        .map_err(|why| refused(to, &format!("not possible on this node ({why})")))?;
+        .map_err(|why| refused(to, &format!("not possible on this node: {why}")))?;
     let mut nodes: BTreeSet<NodeId> = members.iter().map(|member| member.node).collect();
     // Workers without a replica don't have to promise support, because they have nothing on disk
     // that an older version could misread.
     handle.read(|catalog| {
-        let apart = catalog.permanent_members().filter(|node| node.no_replica);
-        nodes.extend(apart.map(|node| node.id));
+        let is_migration = catalog.level() < FormatLevel::PREVIOUS;
+        let exempt = catalog
+            .permanent_members()
+            .filter(|node| node.no_replica || is_migration);
+        nodes.extend(exempt.map(|node| node.id));
     });
     handle.propose_level(to, nodes).await
 }
@@ -319,20 +280,19 @@ mod tests {
     }
 
     #[test]
-    fn an_offline_worker_blocks_the_next_level_only_below_level_3() {
+    fn a_worker_blocks_the_next_level_only_while_it_is_online() {
         assert_eq!(
-            obstacles_at(FormatLevel::SECOND, &[NodeId(2)]),
-            [
-                "the worker node-2 is offline; start it with the new version, or remove it with `reelmesh nodes rm node-2`"
-            ]
-        );
-        assert_eq!(
-            obstacles_at(FormatLevel::THIRD, &[NodeId(1), NodeId(2)]),
+            obstacles_at(FormatLevel::PREVIOUS, &[NodeId(1), NodeId(2)]),
             ["node-1 is not responding"]
         );
         assert_eq!(
-            obstacles_at(FormatLevel::THIRD, &[]),
+            obstacles_at(FormatLevel::PREVIOUS, &[]),
             ["node-2 runs 1.0.0, which does not support it"]
         );
+    }
+
+    #[test]
+    fn no_node_blocks_a_migration() {
+        assert_eq!(obstacles_at(FormatLevel::FIFTH, &[NodeId(1)]), [""; 0]);
     }
 }

@@ -20,7 +20,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info};
 
 use catalog::access::caller::Caller;
-use catalog::{Catalog, Command, Effect, Rejection, Reply, Request};
+use catalog::rejection::Reason;
+use catalog::{Catalog, Command, Effect, Reply, Request};
 
 use super::batcher::{self, Proposal};
 use super::blocking::blocking;
@@ -130,6 +131,8 @@ pub(super) struct Consensus {
     pub(super) clocks: Arc<Clocks>,
     pub(super) levels: FormatLevels,
     pub(super) promise: Promise,
+    /// The format level of the snapshot that this process started from; the first if there was none.
+    pub(super) snapshot_level: FormatLevel,
     /// The skew of this machine's clock, while it is wrong.
     pub(super) clock_skew: watch::Sender<Option<ClockSkew>>,
     pub(super) contact: Contact,
@@ -213,7 +216,8 @@ impl Handle {
     }
 
     pub(super) fn new_remote(remote: Remote) -> Self {
-        let (node, replica) = (remote.options.node, Replica::new(Catalog::default(), 0));
+        let node = remote.options.node;
+        let replica = Replica::new(Catalog::at_level(FormatLevel::PREVIOUS), 0);
         let backend = Backend::Remote(Box::new(remote));
         Self::with_backend(node, Arc::new(replica), backend, Loaded::default())
     }
@@ -372,31 +376,15 @@ impl Handle {
                 by: caller.by(),
                 command,
             };
-            let level_of = |request: &Request| match &request.command {
+            let level = match &request.command {
                 Command::RaiseLevel(raise) => raise.to,
                 _ => self.level(),
             };
-            let mut encoded = codec::encode_at(level_of(&request), &request);
-            // The error is about the first field that is too new. Later ones can be newer still.
-            let mut reached = None;
-            while let Err(codec::Error::NeedsLevel { needed }) = encoded
-                && reached < Some(needed)
-                && self.wait_for_level(needed).await
-            {
-                reached = Some(needed);
-                encoded = codec::encode_at(level_of(&request), &request);
-            }
-            let encoded = match encoded {
+            let encoded = match codec::encode_at(level, &request) {
                 Ok(encoded) => encoded,
                 Err(codec::Error::TooLarge { size, .. }) => return Err(batcher::too_large(size)),
                 Err(codec::Error::NeedsLevel { needed }) => {
-                    let level = self.level();
-                    return Err(Error::Rejected(Rejection::WrongState {
-                        what: "the cluster".to_owned(),
-                        state: format!(
-                            "at level {level}, and this needs level {needed}, which begins an hour after all nodes run the new version, or with `reelmesh cluster raise`"
-                        ),
-                    }));
+                    return Err(Error::Rejected(Reason::NeedsLevel { needed, level }.into()));
                 }
                 Err(error) => return Err(Error::Storage(error.to_string())),
             };

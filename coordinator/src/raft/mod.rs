@@ -22,6 +22,7 @@ pub mod expiry;
 pub mod format_level;
 pub mod idempotency;
 pub mod leader_task;
+mod migration;
 pub mod proxy_rules;
 mod read_index;
 mod request_ids;
@@ -73,9 +74,10 @@ pub use batcher::gather;
 pub use clock::ClockSkew;
 pub use error::{Error, OpenError};
 pub use exclusion::Exclusion;
-pub use format_level::{Promise, is_unused};
+pub use format_level::Promise;
 pub use handle::{Eviction, Handle};
 pub use membership::{Change, Member, Refusal};
+pub use migration::MakeBackup;
 pub use network::{CallError, Network, NoPeers, Peer};
 pub use state_machine::Machine;
 pub use storage::disk::{Disk, Durability};
@@ -127,9 +129,8 @@ pub struct Options {
     /// The format levels that this binary supports.
     pub levels: FormatLevels,
     pub promise: Promise,
-    /// The format level that the data folder records. After a join it is the cluster's, although
-    /// the replica is still empty.
-    pub folder_level: FormatLevel,
+    /// The format level of a new cluster. Only tests of upgrades choose another than the newest.
+    pub first_level: FormatLevel,
     /// The runtime for Raft, or `None` to create one with two threads. Long tasks must not run on
     /// it.
     pub threads: Option<tokio::runtime::Handle>,
@@ -187,7 +188,7 @@ impl Options {
             pace: RaftTiming::default(),
             levels: FormatLevels::OWN,
             promise: Arc::new(|_| Ok(())),
-            folder_level: FormatLevel::FIRST,
+            first_level: FormatLevel::NEWEST,
             threads: None,
         }
     }
@@ -332,7 +333,7 @@ async fn start_on_threads(
     });
     let started = opened.await;
     let started = started.map_err(|error| OpenError::Raft(error.to_string()))??;
-    Ok(started.into_parts(&options, threads))
+    started.into_parts(&options, threads).await
 }
 
 /// As [`open`], but on the current runtime and with the log on `disk`. For simulations, in which
@@ -363,7 +364,7 @@ async fn start_here(
     })?;
     let items = folder::load(&options.dir)?;
     let started = start(options.clone(), storage, items, network).await?;
-    Ok(started.into_parts(&options, Threads::Here))
+    started.into_parts(&options, Threads::Here).await
 }
 
 /// Opens the catalogue on a worker without a replica. It is empty until a voter has responded.
@@ -387,10 +388,15 @@ struct Started {
     network: Arc<dyn Network>,
     clocks: Arc<Clocks>,
     items: Loaded,
+    snapshot_level: FormatLevel,
 }
 
 impl Started {
-    fn into_parts(self, options: &Options, threads: Threads) -> (Handle, Service) {
+    async fn into_parts(
+        self,
+        options: &Options,
+        threads: Threads,
+    ) -> Result<(Handle, Service), OpenError> {
         let consensus = Consensus {
             dir: options.dir.clone(),
             raft: self.raft,
@@ -408,16 +414,22 @@ impl Started {
             promise: Arc::clone(&options.promise),
             clock_skew: watch::channel(None).0,
             contact: Contact::default(),
-            verified_voters: VerifiedVoters::new(options.folder_level),
+            verified_voters: VerifiedVoters::default(),
+            snapshot_level: self.snapshot_level,
             quarantined: watch::channel(None).0,
             restarts: watch::channel(false).0,
             last_restart: Mutex::default(),
         };
         let handle = Handle::new(options.node, self.replica, consensus, self.items);
+        if options.bootstrap {
+            let created = handle.start_cluster_at(options.first_level).await;
+            created.map_err(|error| OpenError::Raft(error.to_string()))?;
+        }
+
         let service = Service {
             handle: handle.clone(),
         };
-        (handle, service)
+        Ok((handle, service))
     }
 }
 
@@ -431,6 +443,7 @@ async fn start(
     let config = options.raft_config().validate().map_err(|e| failed(&e))?;
     let node = options.node;
     let replica = machine.replica();
+    let snapshot_level = replica.read(catalog::Catalog::level);
     let backlog = machine.backlog();
     let links = Links::new(Arc::clone(&network));
     let raft = Raft::new(
@@ -504,6 +517,7 @@ async fn start(
         network,
         clocks,
         items,
+        snapshot_level,
     })
 }
 

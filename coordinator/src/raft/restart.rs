@@ -84,24 +84,21 @@ pub(super) async fn lead(
     // Confirm that this node is still the leader. Otherwise an old and a new leader could each
     // restart a node at the same time.
     handle.linearize().await?;
-    let refused = |state: String| {
-        Error::Rejected(Rejection::WrongState {
-            what: "a restart".to_owned(),
-            state,
-        })
-    };
+    let refused = |state: String| Error::Rejected(Rejection::wrong_state("a restart", state));
     if node.is_pool_worker() {
         return Err(refused(
             "not available for a pool worker; stop it and start a new one instead".to_owned(),
         ));
     }
     if let Some((_, why)) = handle.restart_obstacles().into_iter().next() {
-        return Err(refused(format!("not possible yet ({why})")));
+        return Err(refused(format!("not possible yet: {why}")));
     }
     {
         let mut last = consensus.last_restart.lock().expect("never poisoned");
         if last.is_some_and(|at| at.elapsed() < GONE_AFTER) {
-            return Err(refused("under way on another node".to_owned()));
+            return Err(refused(
+                "in progress on another node; try again when it is back".to_owned(),
+            ));
         }
         *last = Some(Instant::now());
     }

@@ -276,7 +276,6 @@ async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
-    use protocol::format_level::FormatLevel;
     use protocol::id::{BlobHash, UploadId, VideoId};
     use testkit::commands;
     use tokio::time::sleep;
@@ -397,9 +396,6 @@ mod tests {
     async fn a_frozen_leader_waits_for_reports_before_it_removes_pool_workers() {
         let world = World::new();
         world.fill().await;
-        for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-            world.propose(commands::raise_level(to)).await;
-        }
         let token = BlobHash::of(b"token");
         let create = commands::create_pool_token("night", Some("here"), token);
         let admit = commands::admit_worker(token, BlobHash::of(b"key"), "blade");

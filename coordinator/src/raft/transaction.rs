@@ -23,9 +23,6 @@ impl Handle {
     /// Like [`Self::propose`], but applies `commands` in order, completely or not at all. Returns
     /// the reply of the first command that changes anything.
     ///
-    /// Below format level 4, the commands are committed one by one, so a failure keeps the earlier
-    /// ones.
-    ///
     /// # Errors
     /// As for [`Self::propose`].
     pub fn propose_all(
@@ -38,9 +35,7 @@ impl Handle {
                 return Ok(Reply::Already);
             }
             self.check_connected()?;
-            let reply = if !self.level().has_transactions() {
-                self.commit_each(caller, commands).await?
-            } else if let Some(stored) = self.stored_reply() {
+            let reply = if let Some(stored) = self.stored_reply() {
                 stored?
             } else {
                 self.commit_together(caller, commands).await?
@@ -61,11 +56,6 @@ impl Handle {
         commands: Vec<Command>,
     ) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
-            // Without transactions, replies are stored by position. A retry with only the remaining
-            // commands would get the replies of the earlier ones, and skip its own.
-            if !self.level().has_transactions() {
-                return idempotency::side_step(self.propose_all(caller, commands)).await;
-            }
             if let Some(stored) = self.stored_reply() {
                 return stored.map_err(Error::Rejected);
             }
@@ -93,33 +83,6 @@ impl Handle {
         Some(stored.reply)
     }
 
-    fn parts(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
-        self.replica().read(|all| all.proposals(caller, command))
-    }
-
-    async fn commit_each(&self, caller: Caller, commands: Vec<Command>) -> Result<Reply, Error> {
-        // `apply` can't check expected values yet, so check them here, against current data.
-        if commands.iter().any(|it| matches!(it, Command::Expect(_))) {
-            self.linearize().await?;
-        }
-        let mut first = Reply::Already;
-        for command in commands {
-            if let Command::Expect(expected) = &command {
-                if !self.is_retry() {
-                    self.replica().read(|all| all.check_expectation(expected))?;
-                }
-                continue;
-            }
-            for part in self.parts(caller, command)? {
-                let reply = self.commit(caller, part).await?;
-                if first == Reply::Already {
-                    first = reply;
-                }
-            }
-        }
-        Ok(first)
-    }
-
     async fn commit_together(
         &self,
         caller: Caller,
@@ -127,7 +90,7 @@ impl Handle {
     ) -> Result<Reply, Error> {
         let mut parts = Vec::new();
         for command in commands {
-            parts.extend(self.parts(caller, command)?);
+            parts.extend(self.replica().read(|all| all.proposals(caller, command))?);
         }
         let level = self.level();
         let is_large = |part: &Command| {

@@ -80,7 +80,7 @@ fn denial(catalog: &Catalog, worker: NodeId) -> Rejection {
         "this worker was removed from its pool".to_owned()
     } else {
         let name = catalog.node(worker).map_or("", |node| &node.name);
-        format!("node {name} is a worker, which only renders; use another node")
+        format!("node {name} is a worker and can only render; connect to another node")
     };
     Rejection::Denied(why)
 }

@@ -263,9 +263,7 @@ impl Cluster {
     /// Picks the version that a machine starts with, and returns its newest format level.
     fn newest_level(&self, has_old_versions: bool) -> FormatLevel {
         if has_old_versions && self.shared.chance(|c| c.happens(500)) {
-            return self
-                .shared
-                .chance(|c| *c.one_of(&[FormatLevel::FIRST, FormatLevel::SECOND]));
+            return FormatLevel::PREVIOUS;
         }
         FormatLevel::NEWEST
     }
@@ -304,6 +302,7 @@ impl Cluster {
                 }),
                 address: machine.address.clone(),
                 bootstrap: id == NodeId(1),
+                first_level: FormatLevel::PREVIOUS,
                 ..Options::new(dir, id, clock)
             };
             if !self.is_large {
@@ -726,12 +725,7 @@ fn copy_files(from: &Path, to: &Path) {
 
 pub fn node_record(id: NodeId, address: String, levels: FormatLevels, role: Role) -> Node {
     let program = "0.1.0".to_owned();
-    // The release that has only format level 1 doesn't list format levels in its version.
-    let version = if levels.newest == FormatLevel::FIRST {
-        program
-    } else {
-        Version { program, levels }.to_string()
-    };
+    let version = Version { program, levels }.to_string();
     Node {
         name: format!("node-{id}"),
         site: if id.0.is_multiple_of(2) {

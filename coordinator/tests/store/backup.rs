@@ -106,17 +106,7 @@ async fn a_catalogue_that_is_read_in_batches_is_not_taken_for_damaged() {
     let size_bytes = file.metadata().expect("written").len();
     assert!(size_bytes > 1 << 20, "{size_bytes} bytes are read at once");
 
-    // The envelope for older CLIs has several parts, and must give back the same bytes.
-    let (wrapped, unwrapped) = (dir.path().join("wrapped"), dir.path().join("unwrapped"));
-    let create = |path: &Path| std::fs::File::create(path).expect("writable");
-    let plain = std::fs::File::open(&file).expect("readable");
-    let wrapping = Backup::of(&handle).wrap(&plain, &create(&wrapped));
-    wrapping.expect("written");
-    let backup = Backup::read(&wrapped).expect("whole");
-    backup.write(&create(&unwrapped)).expect("written");
-    let hash = |path: &Path| BlobHash::of(&std::fs::read(path).expect("readable"));
-    assert_eq!(hash(&unwrapped), hash(&file));
-
+    let backup = Backup::read(&file).expect("whole");
     backup.found(&options(dir.path())).expect("empty");
     let (loaded, _service) = open(options(dir.path()), NoPeers).await.expect("opens");
     assert_eq!(names(&loaded), names(&handle));

@@ -79,28 +79,13 @@ async fn a_node_alone_is_ready_at_once_and_after_every_start() {
 }
 
 #[tokio::test]
-async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need() {
+async fn a_new_cluster_starts_at_the_newest_level_with_its_first_command() {
     let dir = TempDir::new().expect("a folder");
     let (handle, _service) = start(options(dir.path())).await;
-    let mut settings = protocol::cluster::settings::Settings::default();
-    settings.ladder.av1 = true;
-    settings.archive_copies = Some(2);
-    let begin = async {
-        let mut announce = announce(1);
-        if let Command::AnnounceNode { node } = &mut announce {
-            "0.2.0 (levels 1-4)".clone_into(&mut node.version);
-        }
-        handle.propose(Caller::Node, announce).await.expect("new");
-        for level in [2, 3, 4].map(protocol::format_level::FormatLevel::new) {
-            handle.raise_level(level).await.expect("supported");
-        }
-    };
-    // The settings are proposed before the node has announced itself.
-    let (set, ()) = tokio::join!(
-        handle.propose(Caller::Node, Command::SetSettings { settings }),
-        begin
-    );
-    set.expect("not refused");
+
+    assert_eq!(handle.level(), protocol::format_level::FormatLevel::NEWEST);
+    // Entries 0 and 1 are the membership and the leader's empty entry.
+    assert_eq!(*handle.changes().borrow(), 2);
     handle.shutdown().await;
 }
 

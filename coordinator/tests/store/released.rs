@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use coordinator::raft::Backup;
+use protocol::format_level::FormatLevel;
 use tempfile::TempDir;
 
 use super::options;
@@ -37,6 +38,15 @@ async fn the_log_of_585cf39e_gives_the_same_catalogue() {
 #[tokio::test]
 async fn the_log_of_e9d34256_gives_the_same_catalogue() {
     replay("e9d34256").await;
+}
+
+#[test]
+fn a_backup_in_an_envelope_is_read() {
+    let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");
+    let backup = Backup::read(&releases.join("e9d34256/envelope.backup")).expect("whole");
+
+    assert_eq!(backup.catalog.level(), FormatLevel::SIXTH);
+    assert!(backup.catalog.has_users());
 }
 
 async fn replay(commit: &str) {

@@ -9,9 +9,9 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
-use protocol::legacy::refusal::Refusal;
+use protocol::cluster::refusal::Refusal;
 use quinn::crypto::rustls::QuicClientConfig;
-use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, VarInt};
+use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, TransportErrorCode};
 
 use super::dial::{self, Cause, Failure};
 use super::distrust::{Distrusted, close_on_change};
@@ -29,8 +29,8 @@ const PATIENT_IDLE_MAX: Duration = Duration::from_secs(30);
 /// Initial round-trip estimate, which determines when a handshake is repeated.
 const FIRST_RTT: Duration = Duration::from_millis(50);
 
-/// QUIC application close code for a refused peer. The close reason is a human-readable message.
-pub const CLOSE_PEER_REFUSED: VarInt = VarInt::from_u32(13);
+/// The TLS alert `no_application_protocol` (RFC 7301, 3.2).
+const NO_COMMON_PROTOCOL: u8 = 120;
 
 /// Why a connection attempt failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -45,6 +45,11 @@ pub enum DialError {
         "the server at {address} is not the expected node, or belongs to another cluster ({why})"
     )]
     Foreign { address: String, why: String },
+    /// The two sides have no format level in common.
+    #[error(
+        "the node at {address} runs a version of Reelmesh that is too old or too new for this one; install the same version on both"
+    )]
+    Incompatible { address: String },
     /// The peer refused this node, for the given reason.
     #[error("{why}")]
     Unwanted { why: Refusal },
@@ -212,6 +217,9 @@ impl Inner {
         dialled.map_err(|Failure { address, cause }| match cause {
             Cause::Unresolved => DialError::NoHost { address },
             Cause::Silent => DialError::Silent { address },
+            Cause::Failed(error) if error.closed().is_some_and(is_incompatible) => {
+                DialError::Incompatible { address }
+            }
             // Report every refusal as `Unwanted`, whatever its reason, because cluster recovery uses
             // that error to detect that the peer is running.
             Cause::Failed(error) => error.closed().and_then(unwanted).unwrap_or_else(|| {
@@ -246,15 +254,19 @@ pub fn refusal(error: &ConnectionError) -> Option<DialError> {
     }
 }
 
-/// The reason that the peer gave with [`CLOSE_PEER_REFUSED`].
+/// The reason that the peer gave for a refusal.
 fn unwanted(error: &ConnectionError) -> Option<DialError> {
-    match error {
-        ConnectionError::ApplicationClosed(close) if close.error_code == CLOSE_PEER_REFUSED => {
-            let why = Refusal::from_text(String::from_utf8_lossy(&close.reason).into_owned());
-            Some(DialError::Unwanted { why })
-        }
-        _ => None,
-    }
+    let ConnectionError::ApplicationClosed(close) = error else {
+        return None;
+    };
+    let text = String::from_utf8_lossy(&close.reason).into_owned();
+    let why = Refusal::of_close(close.error_code.into(), text)?;
+    Some(DialError::Unwanted { why })
+}
+
+fn is_incompatible(error: &ConnectionError) -> bool {
+    let code = TransportErrorCode::crypto(NO_COMMON_PROTOCOL);
+    matches!(error, ConnectionError::ConnectionClosed(close) if close.error_code == code)
 }
 
 #[cfg(test)]
@@ -266,12 +278,12 @@ mod tests {
         let closed = |reason: &'static str| {
             refusal(&ConnectionError::ApplicationClosed(
                 quinn::ApplicationClose {
-                    error_code: CLOSE_PEER_REFUSED,
+                    error_code: 13_u32.into(),
                     reason: reason.into(),
                 },
             ))
         };
-        // This is the exact close reason that nodes of released versions send.
+        // This is the exact close reason that version 0.4.0 sends.
         let full = closed("too many connections, try again later");
         assert_eq!(full, Some(DialError::Full));
         let why = Refusal::Other("removed".to_owned());

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use protocol::cluster::alpn::level_of;
+use protocol::cluster::refusal::Refusal;
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
-use protocol::legacy::refusal::Refusal;
 use quinn::{Connection, Endpoint, Incoming, VarInt};
 use rustls::pki_types::CertificateDer;
 use tokio::sync::Semaphore;
@@ -27,11 +27,6 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Time that handlers have to finish at shutdown.
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
-
-/// QUIC application close code for a connection beyond its protocol's connection limit. Nodes of
-/// released versions use the same code to refuse a peer, so only [`Refusal::Full`] tells the two
-/// cases apart.
-const CLOSE_FULL: VarInt = VarInt::from_u32(13);
 
 /// QUIC application close code for a shutdown of the node; other codes are defined by each
 /// protocol.
@@ -145,9 +140,15 @@ impl Router {
         };
         match route.permits.try_acquire() {
             Ok(_permit) => route.handler.accept(connection, shutdown).await,
-            Err(_) => connection.close(CLOSE_FULL, Refusal::Full.to_string().as_bytes()),
+            Err(_) => refuse(&connection, &Refusal::Full),
         }
     }
+}
+
+/// Closes a connection without serving it.
+pub fn refuse(connection: &Connection, why: &Refusal) {
+    let code = VarInt::from_u32(why.code(level(connection)));
+    connection.close(code, why.to_string().as_bytes());
 }
 
 /// Completes the handshake of a connection.

@@ -249,9 +249,7 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
     if voters.is_empty() {
         return Vec::new();
     }
-    let remedy = if !catalog.level().manages_ca() {
-        "They get it automatically from an upgraded node that has it. If the key is lost, finish the upgrade and run `reelmesh cluster rotate-ca`."
-    } else if catalog.ca_key_holders().is_empty() {
+    let remedy = if catalog.ca_key_holders().is_empty() {
         "No other node has it either. Run `reelmesh cluster rotate-ca` to create a new CA."
     } else {
         "They get it automatically once a node that has it is online. `reelmesh cluster rotate-ca --status` lists those nodes."
@@ -266,7 +264,6 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
 mod tests {
     use catalog::cluster::ca::CaState;
     use catalog::snapshot::Record;
-    use protocol::format_level::FormatLevel;
     use testkit::cluster::voter;
 
     use super::*;
@@ -278,8 +275,7 @@ mod tests {
             holders: nodes.into_iter().zip(holds).collect(),
             ..CaState::default()
         };
-        let level = Record::FormatLevel(FormatLevel::FOURTH);
-        let records = [level, Record::Ca(state)].into_iter();
+        let records = [Record::Ca(state)].into_iter();
         let records = records.chain(nodes.map(|id| Record::Node(voter(id))));
         warnings(&Catalog::from_records(records), None).concat()
     }

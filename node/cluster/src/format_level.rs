@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
-use coordinator::raft::{Error, Handle, is_unused};
+use coordinator::raft::{Error, Handle};
 use protocol::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
-/// Maximum interval between checks.
+/// Interval between checks.
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// When the next format level takes effect automatically: `after` from the time at which all nodes
@@ -30,15 +30,12 @@ pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
     Some(since + after?)
 }
 
-/// Raises the format level to the newest that all nodes support. The delay applies only once: a
-/// restart or a first upload between two steps must not reset it.
-async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
-    loop {
-        catalog.raise_level(catalog.level().next()).await?;
-        if catalog.level() == FormatLevel::NEWEST || !catalog.obstacles().is_empty() {
-            return Ok(());
-        }
-    }
+/// Whether the cluster has no videos, uploads or users, and so will not need a downgrade.
+fn is_unused(catalog: &Catalog) -> bool {
+    catalog.videos().next().is_none()
+        && catalog.trash().next().is_none()
+        && catalog.uploads().next().is_none()
+        && !catalog.has_users()
 }
 
 /// Runs until `shutdown`. If `after` is `None`, a cluster in use only changes its format level on
@@ -59,16 +56,8 @@ impl LeaderTask for Raiser {
     const NAME: &'static str = "format level";
     const WAITS_FIRST: bool = true;
 
-    fn next(&self, catalog: &Handle) -> Next {
-        // An unused cluster raises its format level without a delay, so it checks on every change.
-        if catalog.level() < FormatLevel::NEWEST && catalog.read(is_unused) {
-            Next::OnChange {
-                pause: Duration::ZERO,
-                within: PAUSE,
-            }
-        } else {
-            Next::After(PAUSE)
-        }
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(PAUSE)
     }
 
     async fn step(&mut self, catalog: &Handle) -> Result<(), Error> {
@@ -84,9 +73,7 @@ impl LeaderTask for Raiser {
         if !is_due || !catalog.obstacles().is_empty() {
             return Ok(());
         }
-        match raise_fully(catalog).await {
-            // A new cluster starts at the first level, which isn't an upgrade.
-            Ok(()) if catalog.read(is_unused) => {}
+        match catalog.raise_level(next).await {
             Ok(()) => {
                 info!(level = %catalog.level(), "finalised the upgrade to a new format level; older versions can no longer read its data");
             }
@@ -116,13 +103,16 @@ mod tests {
         let announced = Timestamp::from_millis(1000);
         let node = Node {
             name: String::new(),
-            version: "0.1.0 (levels 1-3)".to_owned(),
+            version: format!("0.1.0 (levels 1-{})", FormatLevel::NEWEST),
             slots: 0,
             cpu_cores: 0,
             announced_at: announced,
             ..voter(NodeId(1))
         };
-        let records = [Record::FormatLevel(FormatLevel::SECOND), Record::Node(node)];
+        let records = [
+            Record::FormatLevel(FormatLevel::PREVIOUS),
+            Record::Node(node),
+        ];
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
         let create =

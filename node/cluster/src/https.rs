@@ -19,11 +19,7 @@ const ATTEMPTS: usize = 5;
 /// Creates or extends the CA certificate in the catalogue, unless it already covers `names`.
 pub async fn publish(catalog: &raft::Handle, ca: &Ca, names: &Names) -> anyhow::Result<()> {
     for _ in 0..ATTEMPTS {
-        let (level, state) = catalog.read(|catalog| (catalog.level(), catalog.ca().clone()));
-        ensure!(
-            level.has_https_ca(),
-            "the HTTPS CA needs format level 5; upgrade all nodes, and run `reelmesh cluster finalise`"
-        );
+        let state = catalog.read(|catalog| catalog.ca().clone());
         let Some(next) = next_revision(&state, ca, names)? else {
             return Ok(());
         };

@@ -5,12 +5,12 @@ use std::time::Duration;
 use coordinator::raft::Handle;
 use node_base::authority::peers;
 use node_base::runtime::spawn;
+use protocol::cluster::refusal::Refusal;
 use protocol::id::{ClusterId, NodeId};
-use protocol::legacy::refusal::{REMOVED, Refusal};
+use protocol::legacy::refusal::REMOVED;
 use quinn::Connection;
 use tracing::{debug, warn};
-use transport::pool::CLOSE_PEER_REFUSED;
-use transport::router::peer_certificates;
+use transport::router::{peer_certificates, refuse};
 
 /// Interval between checks that a connected pool worker is still in its pool.
 const RECHECK: Duration = Duration::from_millis(500);
@@ -101,7 +101,7 @@ fn close_if_refused(connection: &Connection, judged: Result<NodeId, Refusal>) ->
             } else {
                 warn!(%remote, "rejected a peer: {why}");
             }
-            connection.close(CLOSE_PEER_REFUSED, why.to_string().as_bytes());
+            refuse(connection, why);
         })
         .ok()
 }

@@ -12,8 +12,8 @@ use node_base::authority::Identity;
 use parking_lot::Mutex;
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
 use protocol::cluster::raft::{Answer, MESSAGE_MAX, Request};
+use protocol::cluster::refusal::Refusal;
 use protocol::id::{ClusterId, NodeId};
-use protocol::legacy::refusal::Refusal;
 use quinn::Connection;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -206,6 +206,10 @@ impl Network for Client {
 
 #[cfg(test)]
 mod tests {
+    use protocol::cluster::alpn::RAFT;
+    use tokio_util::sync::CancellationToken;
+    use transport::{Router, Threads, endpoint};
+
     use super::*;
 
     #[test]
@@ -214,5 +218,25 @@ mod tests {
         assert_eq!(["UnknownIssuer", "BadSignature"].map(check), [true; 2]);
         let others = ["Expired", "NotValidYet", "certificate not valid for name"];
         assert_eq!(others.map(check), [false; 3]);
+    }
+
+    /// `cluster recover` relies on this error to see that such a node is running.
+    #[tokio::test]
+    async fn a_node_of_an_older_release_is_incompatible() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = Identity::open(dir.path()).unwrap();
+        let threads = Threads::start().unwrap();
+        let tls = identity
+            .server_config(vec![b"reelmesh-raft/5".to_vec()])
+            .unwrap();
+        let loopback = ([127, 0, 0, 1], 0).into();
+        let server = endpoint::bind_on(&threads, loopback, tls, identity.reset_secret()).unwrap();
+        let address = server.local_addr().unwrap().to_string();
+        tokio::spawn(Router::default().run(server, CancellationToken::new()));
+
+        let pool = Pool::patient(None, identity.peer_config(RAFT.names()).unwrap()).unwrap();
+        let dialled = pool.connection(&address, SERVER_NAME).await;
+
+        assert_eq!(dialled.unwrap_err(), DialError::Incompatible { address });
     }
 }

@@ -8,13 +8,10 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command, Rejection, Stamp};
 use coordinator::raft::{self, Handle};
 use node_base::config;
-use node_base::config::shared::{self, RULES, SITES, Shared};
+use node_base::config::shared::{self, RULES, Shared};
 use node_base::config::startup::StartedWith;
 use node_base::runtime::now;
-use protocol::cluster::settings::SignInPolicy;
 use protocol::codec;
-use protocol::format_level::FormatLevel;
-use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;
 use tokio::sync::watch;
@@ -41,14 +38,11 @@ pub enum Error {
 
 impl Error {
     /// Whether it is certain that [`apply_with`] has changed nothing.
-    pub const fn changed_nothing(&self, level: FormatLevel) -> bool {
-        match self {
-            Self::File(_) => true,
-            Self::Catalog(raft::Error::Rejected(_) | raft::Error::NotLeader { .. }) => {
-                level.has_transactions()
-            }
-            Self::Catalog(_) => false,
-        }
+    pub const fn changed_nothing(&self) -> bool {
+        matches!(
+            self,
+            Self::File(_) | Self::Catalog(raft::Error::Rejected(_) | raft::Error::NotLeader { .. })
+        )
     }
 }
 
@@ -179,8 +173,6 @@ pub async fn apply_with(
     let is_rule = |(key, _): &(String, Value)| key.starts_with(RULES);
     let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
-    let (lazy, has_sites) = (settings.ladder.lazy, !settings.sites.is_empty());
-    let sign_in = settings.sign_in;
     let warnings: Vec<String> = loosened(catalog.level(), &before, &settings)
         .iter()
         .map(|change| format!("The file loosens {change}."))
@@ -207,17 +199,10 @@ pub async fn apply_with(
     }
     commands.extend(later);
 
-    let proposed = match mode {
-        Mode::Apply => catalog.propose_all(caller, commands).await.map(drop),
-        Mode::DryRun => apply_to_copy(catalog, caller, commands).map_err(raft::Error::from),
-    };
-    // Check the format level afterwards, because a proposal waits for one that is being raised.
-    if let Err(raft::Error::Rejected(_)) = &proposed {
-        check_lazy(lazy, catalog.level())?;
-        check_sites(has_sites, catalog.level())?;
-        check_sign_in(sign_in, catalog.level())?;
+    match mode {
+        Mode::Apply => drop(catalog.propose_all(caller, commands).await?),
+        Mode::DryRun => apply_to_copy(catalog, caller, commands).map_err(raft::Error::from)?,
     }
-    proposed?;
 
     let describe = match mode {
         Mode::Apply => Difference::made,
@@ -268,44 +253,6 @@ pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> Star
         });
         nodes.collect()
     })
-}
-
-fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
-    let (is_used, rule) = (lazy != Lazy::Never, FormatLevel::renders_on_demand);
-    check_level(is_used, rule, "render.lazy", "lazy rendering", level)
-}
-
-fn check_sites(has_sites: bool, level: FormatLevel) -> Result<(), config::Error> {
-    let rule = FormatLevel::has_sites;
-    check_level(has_sites, rule, SITES, "a [[site]] section", level)
-}
-
-fn check_sign_in(policy: SignInPolicy, level: FormatLevel) -> Result<(), config::Error> {
-    let key = if policy.disable_passwords {
-        shared::DISABLE_PASSWORDS
-    } else {
-        shared::REQUIRE_TOTP
-    };
-    let is_used = policy != SignInPolicy::default();
-    check_level(is_used, FormatLevel::has_totp, key, "this setting", level)
-}
-
-fn check_level(
-    is_used: bool,
-    rule: fn(FormatLevel) -> bool,
-    key: &str,
-    feature: &str,
-    level: FormatLevel,
-) -> Result<(), config::Error> {
-    if !is_used || rule(level) {
-        return Ok(());
-    }
-    let problem = format!(
-        "{feature} requires format level {}, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
-        FormatLevel::first_with(rule).number(),
-        level.number()
-    );
-    Err(config::Error::invalid(key, problem))
 }
 
 impl Difference {
@@ -453,14 +400,13 @@ mod tests {
             let refused = apply_with(&catalog, Caller::Node, &file, Vec::new(), mode).await;
             let error = refused.unwrap_err();
             assert!(matches!(error, Error::Catalog(_)), "{error:?}");
-            assert!(error.changed_nothing(catalog.level()));
-            assert!(!error.changed_nothing(FormatLevel::THIRD));
+            assert!(error.changed_nothing());
             assert_eq!(catalog.read(of_cluster), before);
         }
     }
 
     #[tokio::test]
-    async fn a_site_is_applied_and_removed_and_needs_format_level_3() {
+    async fn a_site_is_applied_and_removed() {
         let catalog = Handle::in_memory(NodeId(1));
         let limit = || catalog.read(|catalog| catalog.site("here")?.bytes_per_s);
         let file = read("[[site]]\nname = \"here\"\nbandwidth = \"8000kbit/s\"").shared();
@@ -473,30 +419,16 @@ mod tests {
             "{changes:?}"
         );
         assert_eq!(limit(), None);
-
-        check_sites(false, FormatLevel::SECOND).unwrap();
-        let error = check_sites(true, FormatLevel::SECOND).unwrap_err();
-        assert!(
-            error
-                .to_string()
-                .contains("[[site]] section requires format level 3")
-        );
     }
 
     #[tokio::test]
-    async fn lazy_rendering_is_applied_and_needs_format_level_3() {
+    async fn lazy_rendering_is_applied() {
         let catalog = Handle::in_memory(NodeId(1));
         let file = read("[render]\nlazy = \"in-place\"\n[[node]]\nname = \"a\"").shared();
         apply(&catalog, Caller::Node, &file).await.unwrap();
-        assert_eq!(catalog.read(|c| c.settings().ladder.lazy), Lazy::InPlace);
-
-        check_lazy(Lazy::Never, FormatLevel::FIRST).unwrap();
-        let error = check_lazy(Lazy::InPlace, FormatLevel::FIRST)
-            .unwrap_err()
-            .to_string();
-        assert!(
-            error.starts_with("render.lazy") && error.contains("finalise"),
-            "{error}"
+        assert_eq!(
+            catalog.read(|c| c.settings().ladder.lazy),
+            protocol::media::Lazy::InPlace
         );
     }
 }

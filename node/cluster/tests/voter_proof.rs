@@ -64,7 +64,7 @@ impl Machine {
         Self { dir, identity }
     }
 
-    async fn start(&self, folder_level: FormatLevel) -> Running {
+    async fn start(&self) -> Running {
         let identity = &self.identity;
         let threads = Threads::start().expect("threads");
         let tls = identity.server_config(RAFT.names()).expect("valid");
@@ -83,7 +83,6 @@ impl Machine {
             address: peer.address.clone(),
             bootstrap: identity.is_founder(),
             durability: raft::Durability::Process,
-            folder_level,
             threads: Some(threads.handle()),
             ..raft::Options::new(
                 self.dir.path(),
@@ -185,9 +184,9 @@ async fn check_refused(sender: &Running, target: &Running, signatures: &[Vec<u8>
 async fn workers_and_learners_cannot_lead_a_new_node_or_one_without_a_majority() {
     let first = Machine::founder();
     let machines = [2, 3].map(|id| first.admit(id));
-    let leader = first.start(FormatLevel::NEWEST).await;
-    let learner = machines[0].start(FormatLevel::NEWEST).await;
-    let worker = machines[1].start(FormatLevel::NEWEST).await;
+    let leader = first.start().await;
+    let learner = machines[0].start().await;
+    let worker = machines[1].start().await;
     let signatures = first.identity.voter_signatures();
 
     leader.add(&worker, Role::Worker).await;
@@ -210,15 +209,13 @@ async fn workers_and_learners_cannot_lead_a_new_node_or_one_without_a_majority()
 enum Proof {
     CaKey,
     KnownVoter,
-    /// Released nodes send no proof.
-    None,
 }
 
-async fn check_missed_promotion(level: FormatLevel, proof: Proof) {
+async fn check_missed_promotion(proof: Proof) {
     let first = Machine::founder();
     let [second, third] = [2, 3].map(|id| first.admit(id));
-    let founder = first.start(level).await;
-    let (promoted, lagging) = (second.start(level).await, third.start(level).await);
+    let founder = first.start().await;
+    let (promoted, lagging) = (second.start().await, third.start().await);
     founder.add(&promoted, Role::Worker).await;
     founder.add(&lagging, Role::Learner).await;
     lagging.stop().await;
@@ -235,7 +232,7 @@ async fn check_missed_promotion(level: FormatLevel, proof: Proof) {
         founder.stop().await;
     }
 
-    let lagging = third.start(level).await;
+    let lagging = third.start().await;
     promoted.add(&lagging, Role::Learner).await;
     assert_eq!(lagging.catalog.leader(), Some(NodeId(2)));
 
@@ -246,15 +243,10 @@ async fn check_missed_promotion(level: FormatLevel, proof: Proof) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_missed_promotion_is_accepted_while_all_known_voters_are_offline() {
-    check_missed_promotion(FormatLevel::NEWEST, Proof::CaKey).await;
+    check_missed_promotion(Proof::CaKey).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_known_voter_confirms_a_promoted_node_that_lacks_the_ca_key() {
-    check_missed_promotion(FormatLevel::NEWEST, Proof::KnownVoter).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_released_leader_needs_no_proof_during_an_upgrade() {
-    check_missed_promotion(FormatLevel::FIFTH, Proof::None).await;
+    check_missed_promotion(Proof::KnownVoter).await;
 }

@@ -6,7 +6,7 @@ use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
-use protocol::format_level::{FormatLevel, FormatLevels, Version};
+use protocol::format_level::{FormatLevels, Version};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
@@ -43,7 +43,6 @@ impl Service {
             loop {
                 let abilities = self.abilities.borrow_and_update().clone();
                 self.holds_level.mark_unchanged();
-                let is_url_due = self.node.has_catalogue() && !catalog.level().announces_urls();
                 let announced = self.announce(abilities, is_first).await;
                 self.refused.send_replace(match &announced {
                     Err(Error::Rejected(why)) => Some(why.to_string()),
@@ -58,7 +57,6 @@ impl Service {
                 tokio::select! {
                     Ok(()) = self.abilities.changed() => {}
                     Ok(()) = self.holds_level.changed() => {}
-                    () = wait_for_rule(&catalog, FormatLevel::announces_urls), if is_url_due => {}
                     // The media service has ended, so nothing more will change.
                     else => std::future::pending::<()>().await,
                 }
@@ -79,7 +77,7 @@ impl Service {
         });
         // `apply` may have changed the site since this node started.
         let placed = before.as_ref().filter(|_| !is_first);
-        let has_url = self.node.has_catalogue() && self.catalog.level().announces_urls();
+        let has_url = self.node.has_catalogue();
         let levels = if *self.holds_level.borrow() {
             crate::legacy::LEVELS_WITHOUT_CHOICES
         } else {
@@ -106,17 +104,6 @@ impl Service {
             ..Default::default()
         };
         self.catalog.announce(node).await
-    }
-}
-
-/// Returns once the cluster's format level has `rule`.
-pub(super) async fn wait_for_rule(catalog: &Handle, rule: fn(FormatLevel) -> bool) {
-    let mut changes = catalog.changes();
-    while !rule(catalog.level()) {
-        if changes.changed().await.is_err() {
-            // The catalogue is closed, so the node is stopping.
-            std::future::pending::<()>().await;
-        }
     }
 }
 

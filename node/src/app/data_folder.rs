@@ -109,7 +109,7 @@ impl DataFolder {
         if self.level()? < level {
             write(&self.path, level)?;
         }
-        if level.stores_own_level() && !self.path.join(LOCK).is_dir() {
+        if level > FormatLevel::FIRST && !self.path.join(LOCK).is_dir() {
             locks.push(crate::legacy::lock_out_first_level(&self.path)?);
         }
         Ok(())

@@ -34,8 +34,6 @@ const ORIGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Marker file beside the keys, from `cluster init` until the first node has opened the other names.
 const NEW_CLUSTER: &str = "new-cluster";
-/// How long the first node waits for the format level that has join secrets.
-const LEVEL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// A join token as given by the user. It is parsed only if the machine has to join: a node that has
 /// joined starts with any token, even an invalid one.
@@ -186,10 +184,6 @@ pub(super) async fn open_initial_names(
     }
 
     if let Some(names) = names {
-        let raised = announce::wait_for_rule(catalog, FormatLevel::has_join_secrets);
-        tokio::time::timeout(LEVEL_TIMEOUT, raised)
-            .await
-            .context("the format level is too low")?;
         let open = Command::Cluster(ClusterCommand::OpenNames(names));
         catalog.propose(Caller::Node, open).await?;
     }
@@ -319,7 +313,6 @@ pub(super) fn raft_options(
         pace,
         cluster: Some(identity.cluster()),
         promise: Arc::new(move |level| promising.support(level)),
-        folder_level: folder.level().context("cannot read the format level")?,
         address: node.peer_address().unwrap_or_default(),
         bootstrap: identity.is_founder() && !data_dir.join("tls").join(LOG_DELETED).exists(),
         threads: Some(threads.handle()),

@@ -56,6 +56,8 @@ pub(crate) use identity::{JoinToken, found, join_only};
 /// Longest wait for a service that may be stuck in a hung mount. Their work resumes after a restart.
 const FEATURE_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
+const JOINING: &str = "This node is waiting for a voter to admit it. Its log has the reason.";
+
 /// Start options in addition to the machine's section of the configuration file.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Start {
@@ -113,7 +115,10 @@ impl App {
             let joined = Box::pin(identify(&config, &node, &folder, options.token.as_ref()));
             let socket = listeners.socket.as_ref();
             Arc::new(if config.cluster.join_secret_path().is_some() {
-                listeners.acceptor.refuse_during(socket, joined).await?
+                listeners
+                    .acceptor
+                    .refuse_during(socket, JOINING, joined)
+                    .await?
             } else {
                 joined.await?
             })
@@ -125,7 +130,15 @@ impl App {
         // Services stop in reverse order: first those that accept work, last the catalogue.
         let [mut services, mut features, mut rendering] =
             [(); 3].map(|()| Services::of(node.has_catalogue()));
-        let core = start::core::start(config, node, fingerprints, &folder, identity, &mut services);
+        let core = start::core::start(
+            config,
+            node,
+            fingerprints,
+            &folder,
+            identity,
+            &mut listeners,
+            &mut services,
+        );
         let mut core = Box::pin(core).await?;
         let holds_level = postponed.apply_with(&mut core.config, &core.catalog);
         features.add_on_replica("reserve file", |stop| {

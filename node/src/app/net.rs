@@ -14,7 +14,7 @@ use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::origin;
 use protocol::cluster::alpn::{
-    BANDWIDTH, CA, CHECK, CONFIG, DOWNLOAD, OFFLINE, ORIGIN, Protocol, RENDITION, VERIFY,
+    BANDWIDTH, CA, CHECK, CONFIG, DOWNLOAD, OFFLINE, ORIGIN, Protocol, RAFT, RENDITION, VERIFY,
 };
 use transport::Threads;
 
@@ -54,7 +54,7 @@ pub(crate) fn route_offline(
 
 impl Net {
     pub(crate) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
-        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RESULT, SPOOL, UPLOAD, VITALS};
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
@@ -114,6 +114,14 @@ impl Net {
         )?)
     }
 
+    /// A router that serves only Raft.
+    pub(crate) fn raft_router(&self, peers: node_cluster::Peers) -> transport::Router {
+        let server = Arc::new(node_cluster::Server::new(peers));
+        transport::Router::default()
+            .closing_on(self.identity.distrusted())
+            .route(RAFT.names(), server, PEERS_MAX)
+    }
+
     /// Maps each protocol to the service that handles it.
     pub(crate) fn router(
         &self,
@@ -124,7 +132,7 @@ impl Net {
         runner: &node_render::Handle,
         origin: &origin::Handle,
     ) -> transport::Router {
-        use protocol::cluster::alpn::{BLOB, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, LOG, RESULT, SPOOL, UPLOAD, VITALS};
         let admit = || {
             let peers = peers.clone();
             Box::new(move |connection: &quinn::Connection| peers.admit(connection))
@@ -140,8 +148,8 @@ impl Net {
             peers: peers.clone(),
             totp_secrets: self.totp_secrets.clone(),
         });
-        let mut router = transport::Router::default()
-            .closing_on(self.identity.distrusted())
+        let mut router = self
+            .raft_router(peers.clone())
             .route(CA.names(), ca, PEERS_MAX);
         if !peers.catalog.has_no_replica() {
             let arbiter = node_cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
@@ -162,11 +170,6 @@ impl Net {
                 UPLOAD.names(),
                 Arc::new(upload::quic::Server::new(uploads.clone())),
                 UPLOADS_MAX,
-            )
-            .route(
-                RAFT.names(),
-                Arc::new(node_cluster::Server::new(peers.clone())),
-                PEERS_MAX,
             )
             .route(
                 BLOB.names(),

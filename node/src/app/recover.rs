@@ -180,7 +180,7 @@ async fn answers(
             peer == Some((node, cluster))
         }
         // The node is running, even though it refuses the connection.
-        Err(DialError::Unwanted { .. }) => true,
+        Err(DialError::Unwanted { .. } | DialError::Incompatible { .. }) => true,
         Err(_) => false,
     };
     Ok(answers.then(|| format!("node {node} at {address}")))

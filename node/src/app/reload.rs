@@ -66,7 +66,7 @@ pub(super) async fn apply_file(
         sentences
             .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &desired).await?);
         let started_with = settings::started_with(catalog, statuses);
-        sentences.extend(config.restarts(&started_with, catalog.level().announces_urls()));
+        sentences.extend(config.restarts(&started_with));
         anyhow::Ok(())
     }
     .await;

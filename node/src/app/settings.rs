@@ -121,8 +121,6 @@ pub(super) struct Service {
     pub(super) path: Option<PathBuf>,
     /// Current settings of the file, for `/readyz`.
     pub(super) file: watch::Sender<Option<Shared>>,
-    /// Whether the file's sign-in policy is waiting for a format level that can store it.
-    pub(super) is_policy_deferred: watch::Sender<bool>,
 }
 
 impl Service {
@@ -140,10 +138,6 @@ impl Service {
             loop {
                 self.wait().await;
                 self.poll(&mut record).await;
-                if let Err(error) = Box::pin(self.apply_deferred_policy(&mut record)).await {
-                    warn!(%error, "cannot apply the configuration file's sign-in policy yet; retrying");
-                    tokio::time::sleep(RETRY).await;
-                }
             }
         };
         shutdown.run_until_cancelled(work).await;
@@ -155,7 +149,7 @@ impl Service {
         let before = self.catalog.read(settings::of_cluster);
         let mut commits = self.catalog.changes();
         let changed = async {
-            while self.catalog.read(settings::of_cluster) == before && !self.is_policy_due() {
+            while self.catalog.read(settings::of_cluster) == before {
                 tokio::time::sleep(COMPARE_PAUSE).await;
                 drop(tokio::time::timeout(RETRY, commits.changed()).await);
             }
@@ -168,7 +162,6 @@ impl Service {
         // The leader and the cluster's settings are only known after a linearisable read.
         self.catalog.linearize().await?;
         let known = Record::load(&self.data_dir, self.cluster);
-        let is_deferred = !self.catalog.level().has_totp();
         let mut changed = match &known {
             Some(record) => {
                 record.changed_in(&self.config, &self.catalog.read(settings::of_cluster))
@@ -231,7 +224,6 @@ impl Service {
         });
         self.reconcile(&mut record, &self.config);
         self.keep(&record);
-        self.is_policy_deferred.send_replace(is_deferred);
         Ok(record)
     }
 
@@ -283,37 +275,6 @@ impl Service {
         removed
     }
 
-    fn is_policy_due(&self) -> bool {
-        *self.is_policy_deferred.borrow() && self.catalog.level().has_totp()
-    }
-
-    /// After an upgrade, proposes the sign-in policy that this node has enforced from its file.
-    async fn apply_deferred_policy(&self, record: &mut Record) -> Result<(), settings::Error> {
-        if !self.is_policy_due() {
-            return Ok(());
-        }
-
-        self.catalog.linearize().await?;
-        let file = self.file.borrow().clone().unwrap_or_default();
-        let mut policy = file.clone();
-        policy.retain(|key, value| {
-            [REQUIRE_TOTP, DISABLE_PASSWORDS].contains(&key.as_str()) && !value.is_null()
-        });
-        self.remove_weaker(&mut policy);
-        let caller = catalog::access::caller::Caller::Node;
-        for sentence in settings::apply(&self.catalog, caller, &policy).await? {
-            info!("applied from the configuration file: {sentence}");
-        }
-
-        // The local replica must have the policy before the API stops reading the file.
-        self.catalog.linearize().await?;
-        self.is_policy_deferred.send_replace(false);
-        if self.reconcile(record, &file) {
-            self.keep(record);
-        }
-        Ok(())
-    }
-
     async fn poll(&self, record: &mut Record) {
         let Some(path) = self.path.clone() else {
             return;
@@ -324,7 +285,7 @@ impl Service {
             return;
         };
         super::defaults::keep_open(&mut config, &self.catalog);
-        // An emptied file must not relax a sign-in policy that only the file has so far.
+        // An empty file is never applied, so it differs from nothing.
         if config.outline == Outline::Empty {
             return;
         }
@@ -400,7 +361,6 @@ mod tests {
                 cluster: cluster(),
                 data_dir: self.dir.path().to_owned(),
                 file: watch::channel(Some(config.clone())).0,
-                is_policy_deferred: watch::channel(true).0,
                 outline: loaded.outline,
                 omitted: loaded.omitted,
                 config,
@@ -482,14 +442,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_deferred_sign_in_policy_is_applied_and_no_restart_relaxes_it() {
+    async fn no_restart_relaxes_the_sign_in_policy() {
         let catalog = Handle::in_memory(NodeId(1));
         let machine = Machine::new(&catalog);
         machine.write("[auth]\nrequire_totp = \"all\"");
-        let service = machine.service();
-        let mut record = Record::load(machine.dir.path(), cluster()).unwrap();
-        service.apply_deferred_policy(&mut record).await.unwrap();
-        assert!(!service.is_policy_due());
+        machine.restart().await;
 
         for old in [DEFAULTS, "[auth]\nrequire_totp = \"administrators\""] {
             machine.write(old);

@@ -112,13 +112,12 @@ pub(crate) async fn restore(
     let replaced = replaced.map(|identity| identity.cluster());
     let beside = data_dir.join(STAGING);
     remove(&beside)?;
-    folder
-        .support(backup.catalog.level())
-        .with_context(|| format!("cannot write to {}", data_dir.display()))?;
     let identity = Identity::open(&beside.join("tls")).context("cannot create this node's keys")?;
+    let promising = folder.clone();
     let options = raft::Options {
         cluster: Some(identity.cluster()),
         address: node.peer_address().unwrap_or_default(),
+        promise: Arc::new(move |level| promising.support(level)),
         ..raft::Options::new(&beside, identity.node(), Arc::new(now))
     };
     totp_secrets::Store::new(&data_dir)

@@ -1,8 +1,8 @@
 //! Pure: protocol names for the TLS handshake (RFC 7301, ALPN).
 //!
 //! All protocols share one QUIC port. Each name ends with the format [`FormatLevel`] of the messages, as
-//! in `reelmesh-blob/2`. Both sides offer one name per supported level, so a connection uses the
-//! newest level that both support, regardless of the cluster's level.
+//! in `reelmesh-blob/7`. Both sides offer their newest level and the one before, so a connection
+//! uses the newest level that both support, regardless of the cluster's level.
 
 use crate::format_level::FormatLevel;
 use crate::id::{ClusterId, NodeId};
@@ -49,10 +49,9 @@ pub const JOIN: Protocol = Protocol("reelmesh-join");
 impl Protocol {
     /// The protocol's ALPN names in order of preference, newest format level first.
     pub fn names(self) -> Vec<Vec<u8>> {
-        (FormatLevel::FIRST.number()..=FormatLevel::NEWEST.number())
-            .rev()
+        [FormatLevel::NEWEST, FormatLevel::PREVIOUS]
             .map(|level| format!("{}/{level}", self.0).into_bytes())
-            .collect()
+            .into()
     }
 }
 
@@ -86,12 +85,9 @@ mod tests {
     use crate::time::Timestamp;
 
     #[test]
-    fn every_level_has_a_name() {
+    fn only_the_last_two_levels_have_a_name() {
         let names = BLOB.names();
-        assert_eq!(
-            names.last().map(Vec::as_slice),
-            Some(&b"reelmesh-blob/1"[..])
-        );
+        assert_eq!(names, [b"reelmesh-blob/7", b"reelmesh-blob/6"]);
         assert_eq!(level_of(&names[0]), FormatLevel::NEWEST);
         assert_eq!(level_of(b"h3"), FormatLevel::FIRST);
     }

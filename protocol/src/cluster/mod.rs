@@ -11,6 +11,8 @@ pub mod node_status;
 pub mod origin;
 pub mod origin_peer;
 pub mod raft;
+pub mod readiness;
+pub mod refusal;
 pub mod rendezvous;
 pub mod rendition;
 pub mod result;

@@ -2,6 +2,5 @@
 
 pub(crate) mod audio;
 mod probe;
-pub mod readiness;
 pub mod refusal;
 mod rules;

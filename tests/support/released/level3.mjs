@@ -8,6 +8,7 @@ import { TestNode } from "../node.mjs";
 import { failsWith, isRunning, killNow, run, start } from "../process.mjs";
 import { until } from "../wait.mjs";
 import { bearer, send } from "./fixture.mjs";
+import { checkWaitsFor } from "./migration.mjs";
 import { holds, mapEntries, Reader } from "./reader.mjs";
 
 /** An inbox shows the last 30 days, so it is compared only while its items are younger than this. */
@@ -114,7 +115,7 @@ async function onlyCard(reader) {
 }
 
 /** Starts the cluster in `work`/pending on free ports. The uploads that its learner accepted offline must sync. */
-export async function checkPending(program, work, { token, videos, card, proxies = {} }) {
+export async function checkPending(program, work, { token, videos, card, proxies = {} }, needsMigration) {
   const folder = join(work, "pending");
   const [voter, learner] = [await TestNode.in(folder, program, "a"), await TestNode.in(folder, program, "b")];
   const config = (await readFile(voter.config, "utf8"))
@@ -124,7 +125,9 @@ export async function checkPending(program, work, { token, videos, card, proxies
     .replace("127.0.0.1:8081", learner.http)
     .replace("127.0.0.1:7444", learner.quic);
   await writeFile(voter.config, config);
-  await Promise.all([voter.start(), learner.start()]);
+  if (needsMigration) await checkWaitsFor(learner, [voter.name]);
+  else learner.launch();
+  await Promise.all([voter.start(), learner.ready()]);
 
   const reader = new Reader(voter.url, bearer(token));
   await holds("the offline uploads", { videos, card, proxies }, async () => {

@@ -1,5 +1,5 @@
-// Checks the data of a release that has users, projects and review links: at its own format level, at the newest, and
-// restored from its backup.
+// Checks the data of a release that has users, projects and review links: at the previous format level, at the newest,
+// and restored from its backup.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -14,6 +14,7 @@ import { checkLevel3, checkPending, readLevel3, undoExpectedChanges } from "./le
 import { checkImport, checkLevel4, readLevel4 } from "./level4.mjs";
 import { checkAccess, checkEncryptedBackup, checkLevel5, readLevel5 } from "./level5.mjs";
 import { checkKilled, checkPulls, finishRenders } from "./level6.mjs";
+import { checkSavedBackup, killDuringMigration } from "./migration.mjs";
 import { checkMetrics } from "./names.mjs";
 import { Reader, holds, mapEntries } from "./reader.mjs";
 import { finishUploads } from "./uploads.mjs";
@@ -164,11 +165,13 @@ async function checkDataFolder(node, release, work, json, say, { isShort, isFold
     await checkPulls(node, notes);
     say("the pulled files are unchanged");
   }
+  if (!isShort) await killDuringMigration(node);
   await node.start();
-  const ana = isShort ? await signIn(node, notes, "ana") : (await check("at its own format level")).ana;
+  if (!isShort && !notes.level6) await checkSavedBackup(node, join(work, "catalogue.backup"));
+  const ana = isShort ? await signIn(node, notes, "ana") : (await check("after kills during the upgrade")).ana;
   // Directly after a release, its data is already at the newest format level.
   if ((await new Reader(node.url, ana).json("/api/v1/cluster/level")).next !== null) {
-    const { stdout } = await run(node.program, ["cluster", "raise", "--json", "--to", node.url]);
+    const { stdout } = await run(node.program, ["cluster", "finalise", "--json", "--server", node.url]);
     assert.equal(JSON.parse(stdout).next, null);
     if (!isShort) await check("at the newest format level");
   }
@@ -255,6 +258,6 @@ export async function checkWithUsers(program, release, work, json, size) {
     say("the killed node has every acknowledged change");
   }
   if (!pending) return;
-  await checkPending(program, work, pending);
+  await checkPending(program, work, pending, !notes.level6);
   say("offline uploads sync");
 }

@@ -33,7 +33,7 @@ impl Handle {
             if let Err(why) = self.check_worker(from, request.kind) {
                 return Answer::Failed(why);
             }
-            if voter_proof::is_needed(self, consensus, from, request.kind) {
+            if voter_proof::is_needed(consensus, from, request.kind) {
                 return Answer::NeedsProof;
             }
 

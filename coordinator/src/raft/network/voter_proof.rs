@@ -11,13 +11,12 @@ use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use protocol::cluster::raft::{Answer, Kind};
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use super::{CallError, Network, Peer, ask, send};
-use crate::raft::handle::{Consensus, Handle};
+use crate::raft::handle::Consensus;
 use crate::raft::membership;
 
 /// A proof expires, so that it doesn't outlive a rotation of the CA.
@@ -28,21 +27,12 @@ const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
 const VERIFIED_WITHIN: Duration = Duration::from_secs(3);
 
 /// The voters that aren't in this node's Raft membership yet.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct VerifiedVoters {
-    /// See [`crate::raft::Options::folder_level`].
-    folder_level: FormatLevel,
     verified_at: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 impl VerifiedVoters {
-    pub(crate) fn new(folder_level: FormatLevel) -> Self {
-        Self {
-            folder_level,
-            verified_at: Mutex::default(),
-        }
-    }
-
     fn contains(&self, node: NodeId) -> bool {
         let verified_at = self.verified_at.lock().expect("never poisoned");
         let at = verified_at.get(&node);
@@ -81,16 +71,10 @@ const fn is_for_voters(kind: Kind) -> bool {
 }
 
 /// Whether `from` must send its proof before a request of this kind.
-pub(super) fn is_needed(handle: &Handle, consensus: &Consensus, from: NodeId, kind: Kind) -> bool {
-    let verified = &consensus.verified_voters;
-    // The format level comes last, so that a known leader's heartbeat never waits for the catalogue.
+pub(super) fn is_needed(consensus: &Consensus, from: NodeId, kind: Kind) -> bool {
     is_for_voters(kind)
         && !membership::voters(&consensus.raft).contains(&from)
-        && !verified.contains(from)
-        && handle
-            .level()
-            .max(verified.folder_level)
-            .requires_voter_proof()
+        && !consensus.verified_voters.contains(from)
 }
 
 /// Sends this node's proof to `peer`.

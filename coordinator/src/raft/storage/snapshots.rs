@@ -394,14 +394,14 @@ impl Trailer {
     }
 }
 
-pub(crate) struct Writer<'a> {
+struct Writer<'a> {
     file: BufWriter<&'a File>,
     block: Vec<u8>,
     totals: Trailer,
 }
 
 impl<'a> Writer<'a> {
-    pub(crate) fn begin(file: &'a File) -> io::Result<Self> {
+    fn begin(file: &'a File) -> io::Result<Self> {
         let mut file = BufWriter::new(file);
         file.write_all(MAGIC)?;
         file.write_all(&FORMAT.to_le_bytes())?;
@@ -412,7 +412,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    pub(crate) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
+    fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
         let bytes = codec::encode_at(level, value).map_err(io::Error::other)?;
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.totals.frames += 1;
@@ -444,7 +444,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the trailer and syncs the file; returns the number of records.
-    pub(crate) fn finish(mut self) -> io::Result<u64> {
+    fn finish(mut self) -> io::Result<u64> {
         if !self.block.is_empty() {
             self.end_block()?;
         }

@@ -102,7 +102,7 @@ impl Handle {
                 address = %record.address,
                 "another machine has started with this node's keys; telling it to stop"
             ),
-            // The last announcement was made without knowing that the format level has instances.
+            // Another process has asked for a replica.
             None => {}
         }
         if let Err(error) = self.propose_node(node.clone()).await {
@@ -115,9 +115,7 @@ impl Handle {
     /// each process has its own keys.
     fn instance(&self) -> Option<Instance> {
         let remote = self.remote().filter(|_| !self.node().is_pool_worker())?;
-        self.level()
-            .identifies_worker_processes()
-            .then_some(remote.instance)
+        Some(remote.instance)
     }
 
     async fn propose_node(&self, mut node: Node) -> Result<(), Error> {

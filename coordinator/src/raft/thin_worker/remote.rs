@@ -21,7 +21,7 @@ use protocol::id::{BlobHash, ClusterId, NodeId};
 use protocol::time::Backoff;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
-use tracing::debug;
+use tracing::{debug, warn};
 
 use super::feed::{LONG_POLL_TIMEOUT, WorkPoll, WorkUpdate};
 use crate::raft::batcher::{self, APPLIED_WITHIN, Committed, LEADER_WITHIN};
@@ -88,6 +88,8 @@ struct State {
     awaited: u64,
     /// The cluster's format level, if it is too new for this binary.
     unsupported_level: Option<FormatLevel>,
+    /// Whether the cluster has sent a catalogue that needs a [migration](crate::raft::migration).
+    has_seen_old_level: bool,
 }
 
 impl fmt::Debug for Remote {
@@ -115,6 +117,7 @@ impl Remote {
                 answered: None,
                 awaited: 0,
                 unsupported_level: None,
+                has_seen_old_level: false,
             }),
             hurry: Notify::new(),
             options,
@@ -216,13 +219,23 @@ impl Remote {
         let Some(all) = all else {
             return Ok(records.keys().copied().collect());
         };
+        let catalog = Catalog::from_records(all).with_time(news.at);
+        if catalog.level() < FormatLevel::PREVIOUS {
+            if !std::mem::replace(&mut self.state().has_seen_old_level, true) {
+                warn!(
+                    "this worker cannot start yet: the cluster's data is too old; upgrade its voters"
+                );
+            }
+            return Ok(news.records);
+        }
+
         self.state().answered = Some(Instant::now());
         self.leader.send_if_modified(|known| {
             let is_new = *known != news.leader;
             *known = news.leader;
             is_new
         });
-        replica.replace(Catalog::from_records(all).with_time(news.at), news.index);
+        replica.replace(catalog, news.index);
         Ok(news.records)
     }
 

@@ -15,7 +15,7 @@ const ANSWERED_WITHIN: Duration = Duration::from_secs(1);
 impl Handle {
     /// On a pool worker, asks a voter about the first of `originals`. Returns `None` if none answers.
     pub async fn retentions(&self, originals: &[BlobHash]) -> Option<Vec<Retention>> {
-        if originals.is_empty() || !self.level().caches_originals() {
+        if originals.is_empty() {
             return Some(Vec::new());
         }
 

@@ -1,5 +1,6 @@
 //! Tests several replicas in one process, over a partitioned, lossy or slow network.
 
+mod migration;
 mod recovery;
 mod worker;
 
@@ -18,6 +19,7 @@ use coordinator::raft::{
 };
 use futures::future::BoxFuture;
 use protocol::cluster::raft::{Answer, Kind, Request};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tempfile::TempDir;
@@ -92,6 +94,11 @@ struct Wire {
 }
 
 impl Network for Wire {
+    /// These nodes are honest, so each one that sends a proof has the CA key.
+    fn is_signed_voter(&self, _node: NodeId, _signatures: &[Vec<u8>]) -> bool {
+        true
+    }
+
     fn call(
         &self,
         peer: Peer,
@@ -138,6 +145,7 @@ struct Cluster {
     members: BTreeMap<NodeId, Member>,
     snapshot_every: u64,
     pace: RaftTiming,
+    first_level: FormatLevel,
 }
 
 /// Short timeouts, so that the tests are fast.
@@ -167,11 +175,16 @@ fn options(dir: &Path, node: NodeId) -> Options {
 
 impl Cluster {
     async fn new(snapshot_every: u64, pace: RaftTiming) -> Self {
+        Self::at_level(FormatLevel::NEWEST, snapshot_every, pace).await
+    }
+
+    async fn at_level(first_level: FormatLevel, snapshot_every: u64, pace: RaftTiming) -> Self {
         let mut cluster = Self {
             net: Arc::default(),
             members: BTreeMap::new(),
             snapshot_every,
             pace,
+            first_level,
         };
         cluster.start(1).await;
         cluster
@@ -201,6 +214,7 @@ impl Cluster {
         let options = Options {
             snapshot_every: self.snapshot_every,
             pace: self.pace,
+            first_level: self.first_level,
             ..options(dir.path(), node)
         };
         let (handle, service) = open(options, wire).await.expect("opens");

@@ -10,7 +10,7 @@ use catalog::cluster::pool::{Departure, PoolCommand};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
 use protocol::cluster::raft::{Answer, Kind, Request};
-use protocol::format_level::{FormatLevel, FormatLevels, Version};
+use protocol::format_level::{FormatLevels, Version};
 use protocol::id::{BlobHash, NodeId, UserId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
@@ -56,11 +56,6 @@ async fn a_worker_hands_in_results_and_nothing_else() {
             .await
             .expect("announced");
     }
-    eventually("the newest level", || async {
-        let next = leader.level().next().min(FormatLevel::NEWEST);
-        leader.raise_level(next).await.is_ok() && worker.level() == FormatLevel::NEWEST
-    })
-    .await;
     // Until the first user exists, any client that can reach a node has full access.
     let first = worker.propose(Caller::Node, administrator(1)).await;
     first.expect("the first administrator");
@@ -107,16 +102,21 @@ async fn newest_cluster() -> Cluster {
         ..voter(NodeId(1))
     };
     leader.announce(node).await.expect("announced");
-    eventually("the newest level", || async {
-        let next = leader.level().next().min(FormatLevel::NEWEST);
-        leader.raise_level(next).await.is_ok() && leader.level() == FormatLevel::NEWEST
-    })
-    .await;
     cluster
 }
 
-/// Starts a worker without a replica, whose clock shows `started_ms`.
+/// Like [`connect_remote`], and waits for the first update.
 async fn start_remote(cluster: &Cluster, node: NodeId, started_ms: i64) -> Handle {
+    let handle = connect_remote(cluster, node, started_ms);
+    eventually("the first update", || {
+        std::future::ready(handle.has_caught_up())
+    })
+    .await;
+    handle
+}
+
+/// Starts a worker without a replica, whose clock shows `started_ms`.
+pub(super) fn connect_remote(cluster: &Cluster, node: NodeId, started_ms: i64) -> Handle {
     let options = RemoteOptions {
         node,
         cluster: None,
@@ -133,10 +133,6 @@ async fn start_remote(cluster: &Cluster, node: NodeId, started_ms: i64) -> Handl
     };
     let (handle, service) = open_remote(options, wire);
     tokio::spawn(service.run(CancellationToken::new()));
-    eventually("the first update", || {
-        std::future::ready(handle.has_caught_up())
-    })
-    .await;
     handle
 }
 

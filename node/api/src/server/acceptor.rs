@@ -19,6 +19,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use node_base::local_socket::Socket;
 use node_base::runtime::spawn;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
@@ -50,8 +51,6 @@ const PAUSE: Duration = Duration::from_millis(100);
 const WATCHDOG_INTERVAL: Duration = Duration::from_secs(1);
 /// The node counts as stuck if the watchdog's task has not run within this time, whatever the load.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
-
-const JOINING: &str = "This node is waiting for a voter to admit it. Its log has the reason.";
 
 /// Accepts connections until it is dropped.
 #[derive(Debug)]
@@ -100,21 +99,22 @@ impl Acceptor {
         self.address
     }
 
-    /// Awaits `join`, which can take hours, so requests get 503 meanwhile instead of being queued.
-    /// TLS connections are closed, because the node has no keys yet.
+    /// Awaits `wait`, which can take hours, so requests get 503 with `reason` meanwhile instead of
+    /// being queued. TLS connections are closed, because the node may have no certificate yet.
     pub async fn refuse_during<T>(
         &mut self,
         socket: Option<&Socket>,
-        join: impl Future<Output = T>,
+        reason: &'static str,
+        wait: impl Future<Output = T>,
     ) -> T {
-        let mut join = std::pin::pin!(join);
-        self.checks.is_joining.store(true, Ordering::Relaxed);
+        let mut wait = std::pin::pin!(wait);
+        *self.checks.waits_because.lock() = Some(reason);
 
-        let joined = loop {
+        let result = loop {
             let checks = self.checks.clone();
             tokio::select! {
                 biased;
-                joined = &mut join => break joined,
+                result = &mut wait => break result,
                 Some(stream) = async { socket?.accept().await.ok() } => {
                     spawn(async move { checks.answer(stream, Peer::Socket).await });
                 }
@@ -129,8 +129,8 @@ impl Acceptor {
             }
         };
 
-        self.checks.is_joining.store(false, Ordering::Relaxed);
-        joined
+        *self.checks.waits_because.lock() = None;
+        result
     }
 
     /// Serves health checks, including `/readyz`, with `routes` from now on.
@@ -252,7 +252,8 @@ struct Checks {
     routes: Arc<OnceLock<Router>>,
     /// Whether the node's main runtime has stopped running tasks.
     is_stuck: Arc<AtomicBool>,
-    is_joining: Arc<AtomicBool>,
+    /// The reason given to [`Acceptor::refuse_during`].
+    waits_because: Arc<Mutex<Option<&'static str>>>,
 }
 
 impl Checks {
@@ -288,8 +289,11 @@ impl Checks {
             let reason = "The node has been unresponsive for 30 seconds.";
             return crate::Error::unavailable("stuck", reason).into_response();
         }
+        let reason = self
+            .waits_because
+            .lock()
+            .unwrap_or("This node is starting.");
         if !matches!(request.uri().path(), "/healthz" | "/readyz") {
-            let reason = "This node has not joined the cluster yet.";
             return crate::Error::unavailable("starting", reason).into_response();
         }
         match self.routes.get().cloned() {
@@ -298,8 +302,7 @@ impl Checks {
                 response
             }
             None if request.uri().path() == "/healthz" => health::healthz().await,
-            None if self.is_joining.load(Ordering::Relaxed) => health::starting(JOINING),
-            None => health::starting("This node is starting."),
+            None => health::starting(reason),
         }
     }
 }
@@ -311,6 +314,8 @@ mod tests {
     use tokio::io::AsyncReadExt as _;
 
     use super::*;
+
+    const JOINING: &str = "This node is joining.";
 
     #[test]
     fn health_checks_are_recognised_by_their_first_bytes() {
@@ -377,7 +382,7 @@ mod tests {
             assert!(tls.read_exact(&mut [0]).is_err());
         });
 
-        acceptor.refuse_during(None, requests).await;
+        acceptor.refuse_during(None, JOINING, requests).await;
         assert!(!ask(address, "/readyz").contains(JOINING));
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use catalog::cluster::node::Role;
 use coordinator::raft::{Exclusion, Handle, Peer};
 use futures::future::join_all;
-use protocol::legacy::refusal::Refusal;
+use protocol::cluster::refusal::Refusal;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 

@@ -10,7 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AdmitNode, ClusterCommand};
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::{AdmitWorker, PoolCommand};
-use catalog::{Command, Rejection, Reply};
+use catalog::{Command, Reply};
 use coordinator::raft::{Error as RaftError, Handle};
 use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
@@ -132,7 +132,7 @@ impl Server {
             Ok(reply) => Err(unavailable(&format!(
                 "unexpected reply from the catalogue: {reply:?}"
             ))),
-            Err(RaftError::Rejected(why @ Rejection::Limit { .. })) => {
+            Err(RaftError::Rejected(why)) if why.kind() == catalog::rejection::Kind::Limit => {
                 Err(Answer::PoolFull(why.to_string()))
             }
             Err(RaftError::Rejected(why)) => Err(Answer::Refused(why.to_string())),
@@ -168,12 +168,7 @@ impl Server {
             name: request.name,
             site: request.site,
             address: request.address,
-            // Nodes of every version can join at format level 1.
-            levels: if self.catalog.level().stores_own_level() {
-                request.levels
-            } else {
-                FormatLevels::default()
-            },
+            levels: request.levels,
         }));
         let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, role }) => (node, role),
@@ -334,7 +329,10 @@ impl Failures {
                 self.has_other_ca = true;
                 self.reasons.push(format!("{address}: {OTHER_CLUSTER}"));
             }
-            DialError::Foreign { .. } | DialError::Unwanted { .. } | DialError::Full => {
+            DialError::Foreign { .. }
+            | DialError::Incompatible { .. }
+            | DialError::Unwanted { .. }
+            | DialError::Full => {
                 self.add_response(error.to_string());
             }
             DialError::NoHost { .. } | DialError::Silent { .. } | DialError::Other { .. } => {

@@ -66,7 +66,7 @@ impl LeaderTask for Reconciler {
 async fn write_after_move(catalog: &Handle, node: NodeId) {
     for _ in 0..WRITES_AFTER_MOVE {
         tokio::time::sleep(2 * PAUSE).await;
-        // No upload has this ID, and every format level has this command.
+        // No upload has this ID.
         let upload = UploadId::default();
         let written = catalog.propose(Caller::Node, Command::AbortUpload { upload });
         if let Err(error) = written.await

@@ -71,10 +71,6 @@ async fn request_admission(
     let connection = dial(address, None)
         .await
         .map_err(|error| error.to_string())?;
-    if !transport::level(&connection).has_join_secrets() {
-        return Err("the voter's version has no join secrets; upgrade it".to_owned());
-    }
-
     let session = session_of(&connection).ok_or("the TLS handshake is incomplete")?;
     let request = request(secret, &session, machine, public_key);
     verify(secret, &session, exchange(&connection, &request).await?)
@@ -186,9 +182,6 @@ impl Server {
             .linearize()
             .await
             .map_err(|error| error.to_string())?;
-        if !self.catalog.level().has_join_secrets() {
-            return Err("join secrets require format level 5; upgrade all nodes, then run `reelmesh cluster finalise`".to_owned());
-        }
 
         // This explains a refusal, and keeps retries out of the Raft log. The admission itself is
         // checked again when it is applied.

@@ -1,7 +1,5 @@
 //! Collects the warnings about one storage, for `/readyz` and the log.
 
-use protocol::legacy::readiness::HAS_ARCHIVED;
-
 use super::{Service, remount};
 
 impl Service {
@@ -28,7 +26,7 @@ impl Service {
             if let Some(first) = requests.archived.keys().next() {
                 let count = requests.archived.len();
                 warnings.push(format!(
-                    "{name} {HAS_ARCHIVED}, such as {first:?} ({count} in total). Restore them to render their videos; they are checked every 6 hours."
+                    "{name} has archived objects, such as {first:?} ({count} in total). Restore them to render their videos; they are checked every 6 hours."
                 ));
             }
         }

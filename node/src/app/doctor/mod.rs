@@ -23,7 +23,7 @@ use node_storage::folders::access;
 use node_storage::mount::Mount;
 use node_storage::origin::check;
 use node_storage::origin::check::{Outcome, Step};
-use protocol::legacy::readiness::Problem;
+use protocol::cluster::readiness::Readiness;
 
 pub(crate) use self::gpu_report::GpuReport;
 
@@ -38,15 +38,16 @@ const SYNCS: u32 = 8;
 
 /// Runs all checks, and passes each result to `tell` as it is known. Leaves nothing on the disk.
 ///
-/// `node_warnings` are those of the node's `/readyz`, or `None` if the node is not running.
+/// `readiness` is the node's `/readyz`, or `None` if the node is not running.
 pub(crate) async fn examine(
     config: &Config,
     node: &config::Node,
     environment: node_storage::origin::Environment<'_>,
-    node_warnings: Option<&[String]>,
+    readiness: Option<&Readiness>,
     mut tell: impl FnMut(Step),
 ) {
-    let runs = node_warnings.is_some();
+    let runs = readiness.is_some();
+    let disabled_gpus = readiness.map(|it| it.disabled_gpus.as_slice());
     let mut folders = match super::origin::section(config, node).store() {
         Ok(config::Store::Folder(path)) => vec![node.data_dir.join(path)],
         _ => Vec::new(),
@@ -123,9 +124,6 @@ pub(crate) async fn examine(
             timed("in_place", began, seen);
         }
     }
-    for seen in archived(node_warnings.unwrap_or_default()) {
-        timed("in_place", Instant::now(), seen);
-    }
     if let Some(provider) = oidc::Provider::new(config.oidc.clone()) {
         let began = Instant::now();
         let public = config.http.public_url.as_ref();
@@ -140,7 +138,7 @@ pub(crate) async fn examine(
     }
     let began = Instant::now();
     let (encoders, others) =
-        rendering::check(config, node, node_warnings.unwrap_or_default()).await;
+        rendering::check(config, node, disabled_gpus.unwrap_or_default()).await;
     timed("rendering", began, encoders);
     for (name, seen) in others {
         timed(name, Instant::now(), seen);
@@ -434,18 +432,6 @@ async fn bucket(
     ))
 }
 
-/// Reports the archived objects that the running node has found. A listing doesn't reveal them.
-fn archived(node_warnings: &[String]) -> impl Iterator<Item = CheckResult> {
-    let found = node_warnings.iter();
-    let found = found.filter(|text| Problem::of(text) == Problem::ArchivedObjects);
-    found.map(|text| {
-        warning(
-            text,
-            "restore the objects in the storage provider's console",
-        )
-    })
-}
-
 /// The nearest parent folder that exists.
 fn existing_ancestor(path: &Path) -> &Path {
     let parents = path.ancestors().find(|path| path.is_dir());
@@ -634,14 +620,6 @@ mod tests {
         std::fs::write(dir.path().join("a.mov"), "a").unwrap();
         assert_eq!(check_readable(dir.path()).0, Outcome::Ok);
         assert_eq!(check_readable(&dir.path().join("away")).0, Outcome::Failed);
-    }
-
-    #[test]
-    fn the_archived_objects_of_the_running_node_are_reported() {
-        let text = "The bucket s3://a has archived objects (2 in total).".to_owned();
-        let warnings = ["The disk is full.".to_owned(), text.clone()];
-        let found: Vec<_> = archived(&warnings).map(|it| (it.0, it.1)).collect();
-        assert_eq!(found, [(Outcome::Warning, text)]);
     }
 
     #[test]

@@ -10,7 +10,6 @@ use node_render::gpu::status;
 use node_render::process::Launcher;
 use node_render::sandbox::Confinement;
 use protocol::gpu::Gpu;
-use protocol::legacy::readiness::Problem;
 use protocol::media::elements::{self, Purpose, Requirement};
 use protocol::worker::Encoder;
 use tempfile::TempDir;
@@ -78,7 +77,7 @@ fn broken(error: &dyn std::fmt::Display) -> CheckResult {
 pub(super) async fn check(
     config: &Config,
     node: &config::Node,
-    node_warnings: &[String],
+    disabled_gpus: &[String],
 ) -> (CheckResult, Vec<(&'static str, CheckResult)>) {
     let uses_gpus = config.render.hardware == config::Hardware::Auto;
     let trial = match Trial::run(config, node, uses_gpus).await {
@@ -87,7 +86,7 @@ pub(super) async fn check(
     };
     let gpus = trial.hardware.gpus.iter();
     let mut gpus: Vec<_> = gpus
-        .map(|gpu| check_gpu(&describe(config, gpu), node_warnings))
+        .map(|gpu| check_gpu(&describe(config, gpu), disabled_gpus))
         .collect();
     let is_restricted = VISIBLE_DEVICES
         .iter()
@@ -121,11 +120,10 @@ pub(super) fn describe(config: &Config, gpu: &Gpu) -> body::Gpu {
     body::Gpu::from(&status::describe(gpu, render::ladder_sessions(config)))
 }
 
-fn check_gpu(described: &body::Gpu, node_warnings: &[String]) -> CheckResult {
+fn check_gpu(described: &body::Gpu, disabled_gpus: &[String]) -> CheckResult {
     let name = format!("{} ({})", described.id, described.name);
     let is_usable = described.state == "available";
-    let disabled = Problem::GpuDisabled(&name);
-    if is_usable && node_warnings.iter().any(|it| Problem::of(it) == disabled) {
+    if is_usable && disabled_gpus.contains(&described.id) {
         warning(
             format!("{name} passed this short test, but the running node has disabled it"),
             "run `reelmesh doctor --gpu` for a longer test",
@@ -255,8 +253,8 @@ mod tests {
             filters: Vec::new(),
             problems: Vec::new(),
         };
-        let seen = |text: &str| check_gpu(&gpu, &[text.to_owned()]).1;
-        assert!(seen("GPU nvidia0 (T4) is disabled.").ends_with("has disabled it"));
-        assert!(seen("GPU nvidia1 (T4) is disabled.").ends_with("is available"));
+        let seen = |disabled: &str| check_gpu(&gpu, &[disabled.to_owned()]).1;
+        assert!(seen("nvidia0").ends_with("has disabled it"));
+        assert!(seen("nvidia1").ends_with("is available"));
     }
 }

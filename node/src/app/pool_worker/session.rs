@@ -16,7 +16,7 @@ use node_render::{Preflight, handover};
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use protocol::cluster::alpn::{self, Protocol};
-use protocol::legacy::refusal::Refusal;
+use protocol::cluster::refusal::Refusal;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};

@@ -152,12 +152,7 @@ pub(crate) fn start(
         routes,
         tls: core.net.http_tls()?,
     };
-    let catalog = core.catalog.clone();
-    services.add("http", |stop| async move {
-        // Meanwhile, connections are queued and `/readyz` reports that the node is starting.
-        stop.run_until_cancelled(catalog.wait_until_created()).await;
-        server.run(stop).await
-    });
+    services.add("http", |stop| server.run(stop));
     Ok(())
 }
 
@@ -222,7 +217,6 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         out_of_contact: Reading::new(move || contact.out_of_contact_for()),
         trouble: core.refusal.clone(),
         file: cluster.file,
-        is_policy_deferred: cluster.is_policy_deferred,
         unannounced: cluster.unannounced,
         nodes_with_other_origin: publish.nodes_with_other_origin,
         warnings: [

@@ -19,8 +19,6 @@ use crate::app::{announce, identity, replica, settings};
 pub(crate) struct Cluster {
     /// The cluster-wide settings in this node's configuration file.
     pub(crate) file: watch::Receiver<Option<Shared>>,
-    /// Whether the file's sign-in policy is waiting for a format level that can store it.
-    pub(crate) is_policy_deferred: watch::Receiver<bool>,
     /// Why the cluster rejects this node's announcement, if it does.
     pub(crate) unannounced: watch::Receiver<Option<String>>,
 }
@@ -66,7 +64,6 @@ pub(crate) fn start(
 
     let shared = config.shared();
     let (sender, file) = watch::channel(config_path.is_some().then(|| shared.clone()));
-    let (deferred, is_policy_deferred) = watch::channel(!catalog.level().has_totp());
     let names = config.nodes.iter().map(|node| node.name.clone());
     let settings = settings::Service {
         catalog: catalog.clone(),
@@ -78,7 +75,6 @@ pub(crate) fn start(
         other_nodes: names.filter(|name| *name != core.node.name).collect(),
         path: config_path,
         file: sender,
-        is_policy_deferred: deferred,
     };
     services.add_on_replica("settings", |stop| settings.run(stop));
 
@@ -96,11 +92,7 @@ pub(crate) fn start(
     services.add_on_replica("string-outs", |stop| {
         raft::stringouts::run(catalog.clone(), stop)
     });
-    Cluster {
-        file,
-        is_policy_deferred,
-        unannounced,
-    }
+    Cluster { file, unannounced }
 }
 
 fn delete_replica(core: &Core, services: &mut Services) {

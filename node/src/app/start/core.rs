@@ -24,6 +24,7 @@ use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tracing::error;
 
+use super::api::Listeners;
 use crate::app::data_folder::DataFolder;
 use crate::app::identity::{mark_log_created, raft_options};
 use crate::app::net::Net;
@@ -70,12 +71,18 @@ pub(crate) async fn start(
     fingerprints: Fingerprints,
     folder: &DataFolder,
     identity: Arc<Identity>,
+    listeners: &mut Listeners,
     services: &mut Services,
 ) -> anyhow::Result<Core> {
     let data_dir = folder.path().to_owned();
     let net = Net::open(&identity, &node)?;
     let (catalog, refusal) =
         start_catalogue(&config, &node, folder, &identity, &net, services).await?;
+    let peers = node_cluster::Peers {
+        cluster: identity.cluster(),
+        catalog: catalog.clone(),
+    };
+    Box::pin(super::migration::run(peers, &net, folder, listeners)).await?;
 
     let opener = origin_opener(&config, &node, &data_dir, &catalog, &identity, &net)?;
     let (link, moved) = (

@@ -6,6 +6,7 @@ pub(super) mod cluster;
 pub(super) mod core;
 mod https;
 pub(super) mod ingest;
+mod migration;
 pub(super) mod notify;
 pub(super) mod publish;
 pub(super) mod render;

@@ -1,6 +1,6 @@
 // Upgrades a cluster of three nodes without a stop: to a newer program, back, forth again with kills, and to the next
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
-// catalogues of all nodes must stay equal.
+// catalogues of all nodes must stay equal. It also upgrades a cluster that was never finalised, with a voter missing.
 //
 //     node tests/system/long/cluster/upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
 //
@@ -15,7 +15,7 @@
 // @required
 // @final
 // @short --short
-// @seconds 45
+// @seconds 90
 // @covers protocol/src crates/record-derive crates/transport/src crates/catalog/src coordinator/src node/cluster/src
 // @covers node/ingest/src/upload node/base/src/upload_client node/storage/src/blob node/storage/src/offline
 // @covers node/render/src/handover node/api/src/upload node/src/backups node/src/app/net.rs tests/released
@@ -25,6 +25,7 @@ import { resolve } from "node:path";
 import { readArguments } from "../../../support/arguments.mjs";
 import { skip } from "../../../support/farm/namespaces.mjs";
 import { Round } from "../../../support/upgrade/round.mjs";
+import { checkMissingVoter, checkRolling } from "../../../support/upgrade/unfinalised.mjs";
 
 const usage = "upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds N] [--seed N]";
 const [{ short, rounds, seed }, ...paths] = readArguments(usage, { short: false, rounds: 1, seed: 1 });
@@ -38,6 +39,10 @@ const complain = (text) => {
   failures += 1;
   console.error(`FAILED: ${text}`);
 };
+
+await checkRolling(program, older);
+await checkMissingVoter(program, older);
+say("a cluster that was never finalised upgrades, also without one of its voters");
 
 const results = [];
 for (let round = 0; round < rounds; round += 1) {

@@ -4,7 +4,6 @@ use catalog::command::{AssignJob, FailJob};
 use catalog::render::job::{Job, Phase};
 use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::failure::{Failure, FailureClass, FailureCode};
-use protocol::legacy::readiness::HAS_ARCHIVED;
 use testkit::world::at_ms;
 
 use super::identity::mp4;
@@ -108,7 +107,7 @@ async fn an_archived_object_is_reported_and_not_requested_again() {
     assert!(reader.step().await.unwrap(), "no pause before other files");
     let (video, warnings) = listed(&mut service, &warnings).await;
     assert!(video.is_archived() && video.failure.is_none());
-    assert!(warnings.contains(HAS_ARCHIVED), "{warnings}");
+    assert!(warnings.contains("has archived objects"), "{warnings}");
     let count = store.requests().len();
     for _ in 0..3 {
         assert!(!reader.step().await.unwrap());
