@@ -99,7 +99,6 @@ const EDITING = [
   'POST /videos/$unshared/proxies {"preset":"prores-proxy"} => newProxy=id',
   `POST /luts?name=$name ${LUT} => lut=blake3`,
   `POST /imports ${EDL}`,
-  `POST /clips/import?dry_run=true ${EDL}`,
   `POST /imports/list?format=edl ${CUTS}`,
   `POST /imports/clips ${CUTS}`,
   `POST /grades/import ${GRADE}`,

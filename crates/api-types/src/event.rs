@@ -35,7 +35,6 @@ pub struct Notification {
     pub approval: Option<Decision>,
     /// The string-out that the approval is about. `filename` is then its name, and `video_id` its
     /// first video.
-    #[serde(default)]
     pub stringout_id: Option<protocol::id::StringoutId>,
 }
 

@@ -40,7 +40,6 @@ pub struct Job {
     pub node: Option<String>,
     /// Name of a second node that runs the job because the first is slow; `null` if there is none.
     /// The first result is used.
-    #[serde(default)]
     pub duplicate_node: Option<String>,
     /// Number of attempts, including the current one.
     pub attempts: u32,
@@ -55,23 +54,18 @@ pub struct Job {
     /// files aren't in the origin yet, with one full sentence per reason. Empty otherwise.
     pub waiting_because: Vec<String>,
     /// What its cancellation means for the video, in full sentences; `null` unless it is cancelled.
-    #[serde(default)]
     pub cancellation: Option<String>,
     /// Why the last attempt was placed on its node's CPU or GPU, as a full sentence. `null` for
-    /// queued jobs, for jobs other than pieces, subclips and edit proxies, and below format level 3.
-    #[serde(default)]
+    /// queued jobs, and for jobs other than pieces, subclips and edit proxies.
     pub placed_because: Option<String>,
     /// The last failed attempt; `null` if none has failed.
     pub failure: Option<Failure>,
-    #[serde(default)]
     pub priority: Priority,
     /// Whether it renders a few segments that a viewer has requested or will need soon. Such a job
     /// is removed when it is finished, and causes no `job` events.
-    #[serde(default)]
     pub on_demand: bool,
     /// When a queued or running job will be finished. Only `GET /jobs` and `GET /jobs/{id}` have it,
     /// and not in the job's first two seconds.
-    #[serde(default)]
     pub estimate: Option<Estimate>,
 }
 

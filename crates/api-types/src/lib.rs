@@ -29,6 +29,9 @@ use serde::{Deserialize, Serialize};
 /// Response header with the BLAKE3 hash of the body, in hexadecimal.
 pub const CHECKSUM_HEADER: &str = "reelmesh-blake3";
 
+/// Response header with the node's version, such as `0.5.0`.
+pub const VERSION_HEADER: &str = "reelmesh-version";
+
 /// Response header of a node that was removed from its cluster, and so has an outdated catalogue.
 pub const NODE_REMOVED_HEADER: &str = "reelmesh-node-removed";
 

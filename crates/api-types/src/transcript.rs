@@ -31,10 +31,8 @@ pub struct Transcript {
     /// Name of the subtitle file; `null` for other sources.
     pub filename: Option<String>,
     /// The earlier subtitle files that this one has replaced, newest first.
-    #[serde(default)]
     pub replaced_files: Vec<ReplacedSubtitles>,
     /// Whether exports use this transcript if they name neither a transcript nor a language.
-    #[serde(default)]
     pub is_default: bool,
     /// Whether its text can be read. It stays `true` while the video is transcribed again.
     pub is_ready: bool,
@@ -229,7 +227,6 @@ pub struct SpeechSetup {
     /// Names of the running nodes and pool workers that have a speech engine.
     pub nodes: Vec<String>,
     /// Whether one of their engines uses a GPU.
-    #[serde(default)]
     pub has_gpu: bool,
     /// What is missing and how to add it, in full sentences. Empty if videos can be transcribed.
     pub missing: Vec<String>,
@@ -242,11 +239,9 @@ pub struct SpeechSetup {
 pub struct SpeechModel {
     pub name: String,
     pub size_bytes: u64,
-    /// BLAKE3 hash of the model's file. Older nodes leave it out.
-    #[serde(default)]
+    /// BLAKE3 hash of the model's file.
     pub blake3: Option<String>,
     /// Whether no node or archive has the file, so that it must be added again.
-    #[serde(default)]
     pub is_lost: bool,
 }
 

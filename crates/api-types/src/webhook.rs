@@ -15,7 +15,6 @@ pub struct Webhook {
     pub url: String,
     pub kinds: Vec<EventKind>,
     /// Whether it receives `alert.started` and `alert.ended`.
-    #[serde(default)]
     pub alerts: bool,
     /// `null` means all projects except restricted ones.
     pub project: Option<ProjectId>,
@@ -143,7 +142,6 @@ pub struct WebhookDelivery {
     pub id: MessageId,
     pub kind: EventKind,
     /// The message's `type`. It equals `kind`, except that `kind` is `webhook.test` for alerts.
-    #[serde(default)]
     pub event: Option<String>,
     /// When the event occurred.
     pub at: Timestamp,

@@ -1,5 +1,4 @@
-//! Builds the HTML fragments that the node inserts into pages: escaped text, initial data and
-//! image preloads.
+//! Builds the HTML fragments that the node inserts into pages: initial data and image preloads.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,6 +7,7 @@
 )]
 
 use api_types::library::video::Thumbnail;
+use quick_xml::escape::escape;
 
 /// A link that loads a poster in parallel with the scripts. `sizes` is the attribute of the `<img>`
 /// that will show it.
@@ -19,8 +19,8 @@ pub(super) fn preload_image(thumbnails: &[Thumbnail], sizes: &str) -> String {
     let sources: Vec<String> = thumbnails.iter().map(source).collect();
     format!(
         "<link rel=\"preload\" as=\"image\" imagesrcset=\"{}\" imagesizes=\"{}\" fetchpriority=\"high\">",
-        escaped(&sources.join(", ")),
-        escaped(sizes)
+        escape(sources.join(", ")),
+        escape(sizes)
     )
 }
 
@@ -34,21 +34,6 @@ pub(super) fn data(json: &serde_json::Value) -> String {
 pub(super) fn account_page(title: &str, body: &str) -> String {
     let page = include_str!("access/session/page.html");
     page.replace("{title}", title).replace("{body}", body)
-}
-
-pub(super) fn escaped(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            other => out.push(other),
-        }
-    }
-    out
 }
 
 #[cfg(test)]
@@ -70,8 +55,8 @@ mod tests {
     #[test]
     fn file_names_cannot_become_markup() {
         assert_eq!(
-            escaped("<img src=x onerror='a'>&\""),
-            "&lt;img src=x onerror=&#39;a&#39;&gt;&amp;&quot;"
+            escape("<img src=x onerror='a'>&\""),
+            "&lt;img src=x onerror=&apos;a&apos;&gt;&amp;&quot;"
         );
         let script = data(&serde_json::json!({ "a": "</script><b>" }));
         assert!(

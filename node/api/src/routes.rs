@@ -29,7 +29,7 @@ use crate::cluster::{
     origin_move, origin_sweep, pool, sites,
 };
 use crate::editing::grade;
-use crate::editing::timeline_import::one_step;
+use crate::editing::timeline_import::LIST_MAX_BYTES;
 use crate::editing::{
     audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, pull, quality,
     stringout, subclip, timeline_import,
@@ -143,7 +143,7 @@ fn videos() -> Vec<Route> {
         route!(fields::change, On(Video, Permission::Edit), Keyed),
         route!(fields::list_fields, CheckedByHandler, Safe),
         route!(fields::change_fields, CheckedByHandler, Keyed).body_limit(fields::BODY_MAX_BYTES),
-        route!(field_import::import_fields, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(field_import::import_fields, CheckedByHandler, Keyed).body_limit(LIST_MAX_BYTES),
         route!(video::remove, On(Video, Permission::Edit), Keyed),
         route!(users::of_video, On(Video, Permission::Watch), Safe),
         route!(original::original, On(Video, Permission::DownloadOriginal), Safe),
@@ -276,15 +276,14 @@ fn transcripts() -> Vec<Route> {
 #[rustfmt::skip]
 fn imports() -> Vec<Route> {
     vec![
-        route!(one_step::import, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
-        route!(marker_import::import, On(Video, Permission::Comment), Keyed).body_limit(one_step::LIST_MAX_BYTES),
-        route!(timeline_import::read, OnNamed(Permission::Watch), Safe).body_limit(one_step::LIST_MAX_BYTES),
-        route!(timeline_import::create::subclips, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(marker_import::import, On(Video, Permission::Comment), Keyed).body_limit(LIST_MAX_BYTES),
+        route!(timeline_import::read, OnNamed(Permission::Watch), Safe).body_limit(LIST_MAX_BYTES),
+        route!(timeline_import::create::subclips, CheckedByHandler, Keyed).body_limit(LIST_MAX_BYTES),
         route!(quality::list_formats, On(Video, Permission::Watch), Safe),
-        route!(pull::create, OnNamed(Permission::DownloadOriginal), REPEATABLE).body_limit(2 * one_step::LIST_MAX_BYTES),
-        route!(pull::zip::download, OnNamed(Permission::DownloadOriginal), Safe).body_limit(2 * one_step::LIST_MAX_BYTES),
+        route!(pull::create, OnNamed(Permission::DownloadOriginal), REPEATABLE).body_limit(2 * LIST_MAX_BYTES),
+        route!(pull::zip::download, OnNamed(Permission::DownloadOriginal), Safe).body_limit(2 * LIST_MAX_BYTES),
         route!(pull::download::download, CheckedByHandler, Safe),
-        route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(LIST_MAX_BYTES),
     ]
 }
 
@@ -308,9 +307,9 @@ fn proxies() -> Vec<Route> {
         route!(preset::rename_lut, Admin, Keyed),
         route!(grade::set_grade, On(Video, Permission::Edit), Keyed),
         route!(grade::remove_grade, On(Video, Permission::Edit), Keyed),
-        route!(grade::import_grade, On(Video, Permission::Edit), Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(grade::import_grade, On(Video, Permission::Edit), Keyed).body_limit(LIST_MAX_BYTES),
         route!(grade::export_grade, On(Video, Permission::Watch), Safe),
-        route!(timeline_import::grades::import_grades, CheckedByHandler, Keyed).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::grades::import_grades, CheckedByHandler, Keyed).body_limit(LIST_MAX_BYTES),
         route!(proxy_rule::list, CheckedByHandler, Safe),
         route!(proxy_rule::create, CheckedByHandler, Keyed),
         route!(proxy_rule::estimate, CheckedByHandler, Safe),

@@ -233,8 +233,6 @@ pub struct ApiState {
     pub trouble: node_cluster::RefusalReason,
     /// Cluster-wide settings from this node's configuration file; `None` without a file.
     pub file: watch::Receiver<Option<Shared>>,
-    /// Whether the file's sign-in policy is waiting for a format level that can store it.
-    pub is_policy_deferred: watch::Receiver<bool>,
     /// Why the cluster rejects this node's announcement, if it does.
     pub unannounced: watch::Receiver<Option<String>>,
     /// Nodes that appear to publish to a different origin than this one.
@@ -375,7 +373,6 @@ impl Api {
             deliveries: Vec::new(),
             disk_floor_bytes: 1 << 30,
             file: watch::channel(None).1,
-            is_policy_deferred: watch::channel(false).1,
             unannounced: watch::channel(None).1,
             nodes_with_other_origin: watch::channel(Vec::new()).1,
             warnings: Vec::new(),

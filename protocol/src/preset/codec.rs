@@ -9,12 +9,14 @@ use crate::media::Resolution;
 use crate::media::probe::{Alpha, VideoTrack};
 
 /// Video codec of a preset. `h264_intra` is H.264 in which every frame is a keyframe. `h264` is a
-/// review file: an MP4 for playback, which is not meant for relinking.
-// Append only. Released clients know only the first five, so the API has its own enum.
+/// review file: an MP4 for playback, which is not meant for relinking. The master codecs are
+/// `prores_422`, `prores_hq`, `prores_4444`, `dnxhr_sq`, `dnxhr_hq` and `dnxhr_hqx`.
+// Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Record,
 )]
 #[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum EditCodec {
     ProresProxy = 0,

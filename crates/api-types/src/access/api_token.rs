@@ -85,6 +85,5 @@ pub struct ApiToken {
     /// size.
     pub used_bytes: u64,
     pub created_at: Timestamp,
-    #[serde(default)]
     pub access: TokenAccess,
 }

@@ -22,23 +22,18 @@ pub struct Me {
     pub user: Option<User>,
     pub is_admin: bool,
     /// Whether single sign-on is available.
-    #[serde(default)]
     #[serde(rename = "has_directory")]
     pub has_sso: bool,
     /// How often the user gets email notifications; `null` if the cluster doesn't send email or the
     /// username isn't an email address.
-    #[serde(default)]
     pub mail: Option<MailChoice>,
     /// The projects that the account can see, in alphabetical order.
     pub projects: Vec<MyProject>,
     /// The project of an upload that names none; `null` if the account can't upload.
-    #[serde(default)]
     pub default_project: Option<ProjectId>,
     /// The user's two-factor authentication; `null` unless the account is a user with a password.
-    #[serde(default)]
     pub totp: Option<TotpStatus>,
     /// Whether `auth.disable_passwords` is on.
-    #[serde(default)]
     pub passwords_disabled: bool,
 }
 
@@ -158,7 +153,6 @@ pub struct User {
     /// `true` until the user sets a password or uses single sign-on for the first time.
     pub is_invited: bool,
     /// Whether the user signs in with single sign-on.
-    #[serde(default)]
     #[serde(rename = "is_by_directory")]
     pub is_sso: bool,
     /// Whether the user has two-factor authentication. Lists omit it, except that `GET /people`
@@ -210,7 +204,6 @@ pub struct Invitation {
     pub path: String,
     pub valid_until: Timestamp,
     /// Whether the link was also emailed to the user.
-    #[serde(default)]
     pub is_mailed: bool,
 }
 
@@ -231,7 +224,6 @@ pub struct Group {
     pub name: String,
     pub members: Vec<UserId>,
     /// The identity provider's group from which this group's members are synced.
-    #[serde(default)]
     #[serde(rename = "directory_name")]
     pub sso_name: Option<String>,
 }
@@ -273,7 +265,6 @@ pub struct Project {
     /// Whether editors can download originals.
     pub editors_download_originals: bool,
     /// Whether editors can create review links.
-    #[serde(default)]
     pub editors_share: bool,
     /// Whether the project is hidden from administrators who aren't members.
     #[serde(rename = "is_sealed")]
@@ -283,32 +274,23 @@ pub struct Project {
     /// Deletion lock: no original can be permanently deleted before this time.
     pub locked_until: Option<Timestamp>,
     /// Total size of the project's originals, excluding the trash.
-    #[serde(default)]
     pub used_bytes: u64,
     /// Limit for `used_bytes`; `null` if unlimited.
-    #[serde(default)]
     pub quota_bytes: Option<u64>,
     /// Number of nodes that store each original; `null` to use `cluster.copies`.
-    #[serde(default)]
     pub copies: Option<u32>,
     /// Scheduling weight. When several projects have queued jobs, they share the render capacity in
     /// proportion to their weights.
-    #[serde(default)]
     pub share: u32,
     /// The default preset for edit proxies.
-    #[serde(default)]
     pub preset: Option<String>,
     /// Names of the worker pools that can render the project while it is restricted (`is_sealed`).
-    #[serde(default)]
     pub pools: Vec<String>,
     /// The sites that must each hold a copy of every original.
-    #[serde(default)]
     pub original_sites: Vec<String>,
     /// The sites that must not store or render its originals.
-    #[serde(default)]
     pub excluded_sites: Vec<String>,
     /// The sites that get its renditions in advance, and play them without the origin.
-    #[serde(default)]
     pub rendition_sites: Vec<String>,
 }
 
@@ -409,7 +391,6 @@ pub struct MovePreview {
     /// The active review links that would lose a video.
     pub links: Vec<LosingVideo>,
     /// The string-outs in which a video would become a gap.
-    #[serde(default)]
     pub stringouts: Vec<LosingVideo>,
     /// The deletion lock that would move with the videos; `null` if there is none.
     pub locked_until: Option<Timestamp>,

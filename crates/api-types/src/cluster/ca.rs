@@ -21,7 +21,6 @@ pub struct CaStatus {
     /// Pool tokens that must be revoked before the rotation continues.
     pub waiting_for_tokens: Vec<OldPoolToken>,
     /// The names that the HTTPS CA covers; empty if the cluster has no HTTPS CA.
-    #[serde(default)]
     pub https_names: Vec<String>,
 }
 

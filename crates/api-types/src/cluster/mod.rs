@@ -96,17 +96,13 @@ pub struct Applied {
     /// the cluster already matched the configuration.
     pub sentences: Vec<String>,
     /// A full sentence for each security or retention setting that the configuration loosens.
-    #[serde(default)]
     pub warnings: Vec<String>,
-    /// Whether settings were applied as well. Older nodes apply only `nodes`.
-    #[serde(default)]
-    pub compared_settings: bool,
     /// For each online node, hashes of the settings that it read when it started, by key; `null` if
     /// its version doesn't report them. `reelmesh apply` uses them to name the nodes to restart.
-    #[serde(default)]
     pub started_with: BTreeMap<String, Option<BTreeMap<String, u32>>>,
-    /// Whether the nodes learn each other's web UI addresses without a restart (format level 5).
-    #[serde(default)]
+    /// Always `true`. The CLI of 0.4.0 needs this and `announces_urls` during a rolling upgrade.
+    pub compared_settings: bool,
+    /// Always `true`.
     pub announces_urls: bool,
 }
 

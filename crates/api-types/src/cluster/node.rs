@@ -34,18 +34,14 @@ pub struct Node {
     /// Number of videos whose original is only on this node; `null` in lists.
     pub sole_originals: Option<u64>,
     /// What the cluster would lose if the node were removed now; `null` in lists.
-    #[serde(default)]
     pub removal: Option<NodeRemoval>,
     pub version: String,
     /// The installed version that will run after a restart; `null` if it is already running.
-    #[serde(default)]
     pub installed_version: Option<String>,
     /// Why the restart into `installed_version` is delayed, as a clause such as
     /// `north-1 is offline`; `null` if no other node delays it.
-    #[serde(default)]
     pub restart_waits_for: Option<String>,
     /// The format levels that the node supports.
-    #[serde(default)]
     pub levels: FormatLevels,
     /// `up`, or `away` if it has not reported for several seconds.
     pub state: String,
@@ -59,10 +55,8 @@ pub struct Node {
     /// Number of jobs that it is running now.
     pub slots_busy: u16,
     /// Those of its jobs that are in projects that you can see.
-    #[serde(default)]
     pub running_jobs: Vec<RunningJob>,
     /// Number of its jobs in other projects.
-    #[serde(default)]
     pub hidden_jobs: u64,
     pub cpu_cores: u16,
     /// Usage of all CPU cores, 0 to 1000.
@@ -74,7 +68,6 @@ pub struct Node {
     pub disk_free_bytes: Option<u64>,
     /// Disk space that it keeps free (`limits.disk_reserve`). With less than twice as much free, it
     /// is low on space.
-    #[serde(default)]
     pub disk_reserve_bytes: Option<u64>,
     /// Video encoders that passed a test, such as `x264enc`. A node without encoders renders
     /// nothing.
@@ -89,31 +82,25 @@ pub struct Node {
     pub resting: Option<String>,
     /// The exact reason if `resting` is `in_use` because of a command or a signal: `paused` or
     /// `shutting_down`. Otherwise `null`.
-    #[serde(default)]
     pub hold: Option<String>,
     /// Why the node can't write to the origin; `null` if it can. It gets no jobs while another node
     /// can publish.
-    #[serde(default)]
     pub publish_problem: Option<String>,
     /// Name of its pool; `null` unless it is a pool worker.
-    #[serde(default)]
     pub pool: Option<String>,
     /// Job types that failed repeatedly on this node. The scheduler prefers other nodes for them
     /// for a while.
     pub barred: Vec<Bar>,
     /// File names of videos whose original is damaged on this node; empty except for the responding
     /// node.
-    #[serde(default)]
     pub damaged_originals: Vec<String>,
     /// Number of its running jobs that can use the hardware encoder; `null` if it has no hardware
     /// encoder.
     pub gpu_sessions: Option<u16>,
-    /// Its GPUs, including those that it can't use. Empty below format level 3.
-    #[serde(default)]
+    /// Its GPUs, including those that it can't use.
     pub gpus: Vec<Gpu>,
     /// The GStreamer elements that it lacks. Other nodes take the jobs that need them. Camera raw
     /// decoders are listed only for the formats in `render.raw`.
-    #[serde(default)]
     pub missing_elements: Vec<MissingElement>,
     /// Disk space used by cached segments.
     pub cache_bytes: Option<u64>,
@@ -121,7 +108,6 @@ pub struct Node {
     pub scratch_bytes: Option<u64>,
     /// Time of its last scheduled backup of the catalogue; `null` if there is none, and except for
     /// the responding node.
-    #[serde(default)]
     pub last_backup_at: Option<Timestamp>,
     /// Connections to other nodes, as measured by this node.
     pub links: Vec<Link>,

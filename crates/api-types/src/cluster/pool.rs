@@ -19,7 +19,6 @@ pub struct Pool {
     /// Maximum number of workers; `null` if only the cluster's limit applies.
     pub max_workers: Option<u32>,
     /// Whether speech jobs count as demand while it has no workers.
-    #[serde(default)]
     pub speech_demand: bool,
     pub created_at: Timestamp,
     /// Number of workers that have joined and are still running.
@@ -55,7 +54,6 @@ pub struct PoolToken {
     pub workers: u32,
     /// Why new workers can't reach the cluster with this token alone, as a clause; `null` if they
     /// can.
-    #[serde(default)]
     pub problem: Option<String>,
 }
 

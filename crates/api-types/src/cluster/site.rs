@@ -17,7 +17,7 @@ pub struct Connection {
     pub since: Option<Timestamp>,
     /// The other sites at which no voter or learner responds.
     pub unreachable_sites: Vec<UnreachableSite>,
-    /// Whether it accepts uploads. Without a majority, that needs format level 3.
+    /// Whether it accepts uploads.
     pub accepts_uploads: bool,
     /// When it stops serving users unless it reconnects; `null` while it is connected, and in a
     /// cluster without users.
@@ -70,7 +70,6 @@ pub struct Site {
     pub waiting_to_sync: u64,
     /// The nodes at other sites through which its rendered files go to and from the origin. Empty if
     /// it accesses the origin itself.
-    #[serde(default)]
     pub origin_through: Vec<String>,
 }
 

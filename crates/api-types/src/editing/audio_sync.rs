@@ -13,20 +13,14 @@ pub struct SyncedAudio {
     /// before the video.
     pub start_ns: i64,
     pub found_by: FoundBy,
-    /// Whether the recording was matched by the name of an image sequence's shot. `found_by` is then
-    /// `person`, because older clients reject other values.
-    #[serde(default)]
-    pub is_by_name: bool,
     /// Whether a user needs to confirm the match.
     pub is_doubtful: bool,
     /// Whether the video plays with this audio. A video uses at most one recording.
     pub is_used: bool,
     /// What contradicts the match, such as a different recording date. `null` if nothing does.
-    #[serde(default)]
     pub conflict: Option<String>,
     /// The other files of the take, if `is_used` is `true` and each track was recorded to its own
     /// file. Exported timelines include them. Playback, edit proxies and subclip files don't.
-    #[serde(default)]
     pub other_tracks: Vec<NamedVideo>,
 }
 
@@ -38,7 +32,8 @@ pub struct NamedVideo {
     pub filename: String,
 }
 
-/// How a recording was synced: by `timecode`, by waveform (`listening`), or by a user (`person`).
+/// How a recording was synced: by `timecode`, by waveform (`listening`), by a user (`person`), or
+/// by the `name` of an image sequence's shot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -48,6 +43,7 @@ pub enum FoundBy {
     Waveform,
     #[serde(rename = "person")]
     User,
+    Name,
 }
 
 /// Confirms that an audio recording belongs to a video.

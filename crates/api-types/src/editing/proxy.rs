@@ -20,49 +20,6 @@ pub enum ProxyStatus {
     Failed,
 }
 
-/// Video codec of a proxy. `h264_intra` is H.264 in which every frame is a keyframe. `h264` is a
-/// review file: an MP4 for playback, which is not meant for relinking. Beside a `master_codec`, it is
-/// the nearest of these.
-// Released clients fail on a new value, so newer codecs are only in `master_codec`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = EditCodec))]
-pub enum ProxyCodec {
-    ProresProxy,
-    ProresLt,
-    DnxhrLb,
-    H264Intra,
-    H264,
-}
-
-impl ProxyCodec {
-    /// The values of `codec` and `master_codec` that stand for `codec`.
-    pub fn split(codec: EditCodec) -> (Self, Option<String>) {
-        let nearest = match codec {
-            EditCodec::ProresProxy => Self::ProresProxy,
-            EditCodec::ProresLt
-            | EditCodec::Prores422
-            | EditCodec::ProresHq
-            | EditCodec::Prores4444 => Self::ProresLt,
-            EditCodec::DnxhrLb | EditCodec::DnxhrSq | EditCodec::DnxhrHq | EditCodec::DnxhrHqx => {
-                Self::DnxhrLb
-            }
-            EditCodec::H264Intra => Self::H264Intra,
-            EditCodec::H264 => Self::H264,
-        };
-        (nearest, codec.is_master().then(|| codec.to_string()))
-    }
-
-    /// The codec that this value and `master_codec` stand for; `None` if `master_codec` is unknown.
-    pub fn join(self, master_codec: Option<&str>) -> Option<EditCodec> {
-        let is_meant = |codec: &EditCodec| match master_codec {
-            Some(name) => codec.is_master() && codec.as_str() == name,
-            None => Self::split(*codec) == (self, None),
-        };
-        EditCodec::ALL.into_iter().find(is_meant)
-    }
-}
-
 /// An edit proxy: a smaller file that an NLE can relink to the original, or a review file.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -73,16 +30,10 @@ pub struct Proxy {
     pub preset: String,
     /// Version of the preset when the proxy was requested.
     pub preset_version: u32,
-    pub codec: ProxyCodec,
-    /// `prores_422`, `prores_hq`, `prores_4444`, `dnxhr_sq`, `dnxhr_hq` or `dnxhr_hqx`, which then
-    /// replaces `codec`; `null` for other codecs.
-    #[serde(default)]
-    pub master_codec: Option<String>,
+    pub codec: EditCodec,
     /// Whether downloading the file needs the permission to download originals, as a master does.
-    #[serde(default)]
     pub needs_original_permission: bool,
     /// The file's format beside the original's; `null` if the video hasn't been analysed.
-    #[serde(default)]
     pub format: Option<OutputFormat>,
     /// Frame size as stored in the file; `null` if unknown.
     pub resolution: Option<Resolution>,
@@ -102,11 +53,9 @@ pub struct Proxy {
     /// Why rendering failed; `null` if it did not fail.
     pub error: Option<VideoError>,
     /// Whether the file starts with a slate, which makes it one frame longer than the original.
-    #[serde(default)]
     pub slate: bool,
     /// Whether a value in its burn-ins or slate, such as a field, has changed since it was
     /// requested. Request the proxy again to get a current one.
-    #[serde(default)]
     pub outdated: bool,
     /// The lost or damaged frames that the file contains, why it may lack something that its
     /// preset asks for, and the `warning` of its `format`, in full sentences.
@@ -143,11 +92,7 @@ pub struct Preset {
     /// Built-in presets cannot be deleted or changed, but a saved preset can replace `h264`,
     /// `review` or one with a master codec.
     pub built_in: bool,
-    pub codec: ProxyCodec,
-    /// `prores_422`, `prores_hq`, `prores_4444`, `dnxhr_sq`, `dnxhr_hq` or `dnxhr_hqx`, which then
-    /// replaces `codec`; `null` for other codecs.
-    #[serde(default)]
-    pub master_codec: Option<String>,
+    pub codec: EditCodec,
     /// Maximum length of the shorter side in pixels. The proxy can be larger if that makes it an
     /// integer fraction of the original's size.
     pub lines: u32,
@@ -155,17 +100,13 @@ pub struct Preset {
     pub lut: Option<String>,
     pub burn_in: BurnIn,
     /// Whether the video's colour transform is applied.
-    #[serde(default)]
     #[serde(rename = "look")]
     pub colour_transform: bool,
     /// Whether the video's synced audio is included.
-    #[serde(default)]
     #[serde(rename = "synced_sound")]
     pub synced_audio: bool,
-    #[serde(default)]
     pub overlays: Overlays,
     /// The logo's PNG file in Base64; `null` without a logo.
-    #[serde(default)]
     pub logo_png: Option<String>,
 }
 
@@ -182,12 +123,7 @@ pub struct Presets {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PresetChange {
-    pub codec: ProxyCodec,
-    /// `prores_422`, `prores_hq`, `prores_4444`, `dnxhr_sq`, `dnxhr_hq` or `dnxhr_hqx`, which then
-    /// replaces `codec`. If it is left out and `codec` is unchanged, a saved preset keeps its master
-    /// codec; an empty string removes it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub master_codec: Option<String>,
+    pub codec: EditCodec,
     /// Maximum length of the shorter side in pixels, 64 to 4320. If it is `null` or left out, it is
     /// 540, or 4320 with a master codec.
     #[serde(default)]

@@ -140,7 +140,6 @@ pub struct Pull {
     /// Whether all files have finished.
     pub is_finished: bool,
     /// When all files will be rendered; `null` in a dry run, and if none is queued or being rendered.
-    #[serde(default)]
     pub estimate: Option<Estimate>,
     /// Why the unfinished files are not progressing, in full sentences.
     #[serde(default)]

@@ -25,7 +25,6 @@ pub struct Stringout {
     pub size: Resolution,
     /// The timecode of the first frame, as in its exports: `01:00:00:00`, or `01:00:00;00` for
     /// drop-frame. Frame numbers on the timeline still count from 0.
-    #[serde(default)]
     pub start_timecode: String,
     pub duration_frames: u64,
     pub item_count: u64,
@@ -37,17 +36,14 @@ pub struct Stringout {
     #[serde(default, rename = "verdicts")]
     pub approvals: Vec<crate::review::review_link::Approval>,
     /// Whether the media of its videos needs a playback grant, like `private` of a video.
-    #[serde(default)]
     pub private: bool,
     /// The items in order. Empty in lists of string-outs.
     pub items: Vec<StringoutItem>,
     /// The comments whose frames were removed or trimmed away, without those that are older than
     /// the string-out. Empty in lists of string-outs.
-    #[serde(default)]
     pub cut_comments: Vec<CutComment>,
     /// Changes with the name, the format and the items. Send it as `expected` to apply an edit only
     /// to this state. Empty in lists of string-outs.
-    #[serde(default)]
     pub revision: String,
     /// The posters of the first item's video.
     pub thumbnails: Vec<Thumbnail>,
@@ -55,7 +51,6 @@ pub struct Stringout {
     pub status: SubclipStatus,
     /// The file's format beside that of the source which loses the most; `null` without a video
     /// item, and in lists of string-outs.
-    #[serde(default)]
     pub format: Option<OutputFormat>,
     /// Progress of rendering the file, 0 to 1000.
     pub progress_permille: u16,
@@ -144,21 +139,16 @@ pub struct StringoutSource {
     #[serde(rename = "out")]
     pub out_timecode: Option<String>,
     /// How long a still is held, in timeline frames; `null` for other sources.
-    #[serde(default)]
     pub hold_frames: Option<u64>,
     /// Whether it is an audio-only file, which plays over black.
-    #[serde(default)]
     pub is_audio: bool,
     /// The audio that plays: `default`, a track such as `2`, or a channel such as `2:1`, counted
     /// from 1. If the video has a synced recording, these are the recording's tracks.
-    #[serde(default)]
     pub audio_track: String,
     /// The number of channels in each of those tracks; 0 if a track can't be played.
-    #[serde(default)]
     pub audio_channels: Vec<u16>,
     /// The position of `audio_track` among the audio renditions of the video's playlist, counted
     /// from 0. `null` if it has no rendition, so that only the rendered string-out plays it.
-    #[serde(default)]
     pub audio_rendition: Option<u16>,
     pub follow_newest: bool,
     /// The video's version number, starting at 1. `versions` is the total.
@@ -169,7 +159,6 @@ pub struct StringoutSource {
     /// The video's smallest poster.
     pub thumbnail: Option<Thumbnail>,
     /// The video's waveform index; `null` without audio, and until the audio is rendered.
-    #[serde(default)]
     pub peaks_url: Option<String>,
 }
 

@@ -35,19 +35,15 @@ pub struct Subclip {
     pub mode: Mode,
     /// Whether the file has the original's quality. For an image sequence, it is then a ZIP archive of
     /// the original frames.
-    #[serde(default)]
     pub original_quality: bool,
     /// Whether downloading the file needs the permission to download originals.
-    #[serde(default)]
     pub needs_original_permission: bool,
     /// The name of the preset that the file is encoded with, if any.
-    #[serde(default)]
     pub preset: Option<String>,
     /// A sentence that describes how the file's video track is produced.
     pub made_by: String,
     /// The file's format beside the original's; `null` for an audio-only file, and if the video
     /// doesn't support the mode.
-    #[serde(default)]
     pub format: Option<OutputFormat>,
     pub status: SubclipStatus,
     /// Progress of rendering the file, 0 to 1000.
@@ -60,10 +56,8 @@ pub struct Subclip {
     /// First frame after the subclip.
     pub out_frame: u64,
     /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub in_frame_number: Option<i64>,
     /// `out_frame` as a frame number; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source; `null` if the frame rate has no timecode.
     #[serde(rename = "in")]
@@ -181,55 +175,3 @@ pub struct SubclipChange {
     pub preset: Option<String>,
 }
 
-/// The result of a timeline import from an NLE.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = CutList))]
-pub struct SubclipImport {
-    /// Number of new subclips.
-    #[serde(rename = "new_clips")]
-    pub new_subclips: u64,
-    /// Number of new markers.
-    pub new_markers: u64,
-    pub cuts: Vec<Cut>,
-}
-
-/// One event of an imported timeline.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Cut {
-    /// The file or reel name that the event refers to.
-    pub media: String,
-    pub outcome: CutOutcome,
-    /// Why no video matches; `null` if one does.
-    pub reason: Option<String>,
-    /// The video that matches the event's file or reel name and its timecode.
-    pub video_id: Option<VideoId>,
-    pub filename: Option<String>,
-    /// Name of the subclip.
-    pub name: Option<String>,
-    /// First frame, counted from 0 at the start of the source.
-    pub in_frame: Option<u64>,
-    /// First frame after the subclip.
-    pub out_frame: Option<u64>,
-    /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
-    #[serde(default)]
-    pub in_frame_number: Option<i64>,
-    /// `out_frame` as a frame number; `null` if the video has no frame numbers.
-    #[serde(default)]
-    pub out_frame_number: Option<i64>,
-    /// Number of new markers from this event.
-    pub new_markers: u64,
-}
-
-/// The result for one event. `new`: a subclip was created, or would be in a dry run. `known`: the
-/// video already has this subclip. `marker`: the event has only markers. `missed`: no video
-/// matches.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub enum CutOutcome {
-    New,
-    Known,
-    Marker,
-    Missed,
-}

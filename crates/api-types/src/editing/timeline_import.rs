@@ -15,7 +15,6 @@ pub struct Import {
     /// The title stored in the timeline file.
     pub title: Option<String>,
     /// The timeline's own frame rate; `null` if the file doesn't have one.
-    #[serde(default)]
     pub frame_rate: Option<FrameRate>,
     /// The events in timeline order. The video and audio of one cut are merged into one event.
     pub lines: Vec<ImportLine>,
@@ -23,7 +22,6 @@ pub struct Import {
     #[serde(rename = "remarks")]
     pub warnings: Vec<String>,
     /// Number of events that could not be read, and may be missing from `lines`.
-    #[serde(default)]
     pub unreadable_events: u64,
 }
 
@@ -35,13 +33,15 @@ pub struct ImportLine {
     pub line: u32,
     /// The event number of an EDL as it is written, such as `008`. For other formats, `line` with
     /// three digits. Both sides of a transition can have the same number.
-    #[serde(default)]
     pub event: String,
+    /// The numbers of the later events of an EDL that use the same frames, unless those are listed too.
+    #[serde(default)]
+    pub repeated_by: Vec<String>,
     /// The event's name in the timeline; `null` if it is the same as the file name.
     pub name: Option<String>,
     /// The file or reel name that the event refers to.
     pub media: String,
-    /// In point as written in the timeline file: a timecode, a time or a frame count.
+    /// In point according to the timeline file: a timecode, a time or a frame count.
     pub start: String,
     /// Out point, in the same notation.
     pub end: String,
@@ -83,23 +83,20 @@ pub struct ImportCandidate {
     /// First frame after the range.
     pub out_frame: u64,
     /// Number of frames that a transition adds before the cut itself.
-    #[serde(default)]
     pub transition_in_frames: u64,
     /// Number of frames that a transition adds after the cut itself.
-    #[serde(default)]
     pub transition_out_frames: u64,
     /// Number of frames that the timeline shows, transitions included, but that the video doesn't
     /// have.
-    #[serde(default)]
     pub missing_frames: u64,
-    /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
+    /// Number of frames after the end of the video, for which the timeline holds its last frame.
     #[serde(default)]
+    pub held_frames: u64,
+    /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
     pub in_frame_number: Option<i64>,
     /// `out_frame` as a frame number; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub out_frame_number: Option<i64>,
     /// How long the event holds a still, in milliseconds; `null` for other media, or if unknown.
-    #[serde(default)]
     pub hold_ms: Option<u64>,
     /// In point as a timecode of the video.
     pub start: String,
@@ -180,6 +177,9 @@ pub struct ImportCut {
     /// Create only the markers and no subclip. Use this for an event that matched as `marker`.
     #[serde(default)]
     pub markers_only: bool,
+    /// Number of frames for which a new timeline holds the last frame, if the cut ends with the video.
+    #[serde(default)]
+    pub held_frames: u64,
     /// How long a new timeline holds a still, in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ms: Option<u64>,

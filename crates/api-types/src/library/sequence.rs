@@ -22,14 +22,13 @@ pub struct OpenSequence {
     /// sequence.
     pub folder: String,
     /// Where the frames really are. It keeps the frames of another shot or version from replacing
-    /// those with the same `folder`, and needs format level 4.
+    /// those with the same `folder`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<SourceFolder>,
     pub project: Option<ProjectId>,
     /// The frames that the finished shot will have.
     pub expected: Option<NumberRange>,
-    /// Replaces `expected` with a frame list, such as `1001-1100x2` or `1001-1010,1020`. Steps and
-    /// gaps need format level 4.
+    /// Replaces `expected` with a frame list, such as `1001-1100x2` or `1001-1010,1020`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected_frames: Option<String>,
     /// Settings that are `null` stay unchanged.
@@ -50,7 +49,7 @@ pub struct OpenSequence {
 pub struct NewSettings {
     frame_rate: Option<FrameRate>,
     colour_space: Option<ColourSpace>,
-    /// Older clients leave it out, which keeps it. `null` removes it.
+    /// It is kept if it is left out. `null` removes it.
     #[serde(deserialize_with = "some")]
     #[expect(clippy::option_option, reason = "`null` and a missing field differ")]
     log_colour_space: Option<Option<ColourSpace>>,

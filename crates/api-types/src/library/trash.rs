@@ -22,16 +22,12 @@ pub struct TrashedVideo {
     /// Set for an upload from a disconnected site that the catalogue couldn't accept: the reason,
     /// as a full sentence. It stays until a manager restores or deletes it, regardless of
     /// `kept_until`.
-    #[serde(default)]
     pub held_because: Option<String>,
     /// URL of a small poster image; `null` if the video wasn't rendered, or has only audio.
-    #[serde(default)]
     pub thumbnail_url: Option<String>,
     /// Path of the folder that it was deleted from; empty for the project's top folder.
-    #[serde(default)]
     pub folder_path: String,
     /// The end of its deletion lock; `null` if it isn't locked.
-    #[serde(default)]
     pub locked_until: Option<Timestamp>,
 }
 
@@ -54,7 +50,6 @@ pub struct TrashedComment {
     /// When the comment will be permanently deleted.
     pub kept_until: Timestamp,
     /// The parent comment, if this is a reply that was deleted on its own.
-    #[serde(default)]
     pub reply_to: Option<CommentId>,
 }
 

@@ -54,8 +54,6 @@ pub struct Video {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
     pub status: VideoStatus,
-    /// Older nodes leave it out.
-    #[serde(default)]
     pub kind: Option<MediaKind>,
     /// Progress within the current status, 0 to 1000. Measured in bytes while uploading, and in
     /// frames while rendering.
@@ -69,7 +67,6 @@ pub struct Video {
     pub start_timecode: Option<String>,
     /// The number of frame 0, such as 1001: from the file names of an image sequence, or as a user
     /// has set it. `null` if the frames have no numbers.
-    #[serde(default)]
     pub first_frame_number: Option<i64>,
     /// Width in pixels as displayed: upright, with square pixels.
     pub width: Option<u32>,
@@ -78,21 +75,16 @@ pub struct Video {
     /// `none` for an audio-only file, which plays with a placeholder image.
     pub video_codec: Option<String>,
     /// Whether the original is HDR (PQ or HLG).
-    #[serde(default)]
     pub hdr: Option<bool>,
     /// Bits per colour component.
-    #[serde(default)]
     pub bit_depth: Option<u8>,
     /// Make and model of the camera, if the file's metadata has them.
-    #[serde(default)]
     pub camera: Option<String>,
     /// The camera's log curve, if the file's metadata has it: `s-log2`, `s-log3`, `s-log3-cine`,
     /// `logc3`, `logc4`, `v-log` or `d-log`.
-    #[serde(default)]
     pub log: Option<String>,
     /// The colour transform used for display. `null` for HDR, and if none was chosen and the file's
     /// metadata has no log curve.
-    #[serde(default)]
     #[serde(rename = "look")]
     pub colour_transform: Option<ColourTransform>,
     /// Present if the original has the full range or a wide gamut.
@@ -100,31 +92,23 @@ pub struct Video {
     pub source_colour: Option<SourceColour>,
     /// The video's ASC CDL. An image sequence is rendered with it; for other videos, `look` has the
     /// grade that a player applies.
-    #[serde(default)]
     pub grade: Option<Cdl>,
     /// Name of the reel, tape or card, if the file's metadata has it.
-    #[serde(default)]
     pub reel: Option<String>,
     /// The scene as written by the camera or audio recorder, such as `12A`. `take`, `circled` and
     /// `note` come from the same source.
-    #[serde(default)]
     pub scene: Option<String>,
-    #[serde(default)]
     pub take: Option<String>,
     /// Whether the take is circled (marked as good); `null` if the file has no take metadata.
-    #[serde(default)]
     pub circled: Option<bool>,
-    #[serde(default)]
     pub note: Option<String>,
     /// The recording time from the file's metadata, in RFC 3339 format. Has no offset if the file
     /// has no time zone.
-    #[serde(default)]
     pub recorded_at: Option<String>,
     pub container: Option<String>,
     /// Audio tracks of the source.
     pub audio_tracks: Vec<AudioTrack>,
     /// Which of them play by default; `null` without audio, and until the original is analysed.
-    #[serde(default)]
     pub audio_selection: Option<AudioSelection>,
     /// The qualities that players can choose from.
     pub renditions: Vec<Rendition>,
@@ -139,17 +123,13 @@ pub struct Video {
     /// bypass the CDN; otherwise `null`. Prefer it to `hls_url`. It is set while the node is
     /// disconnected, if its site stores the video's renditions, and if a CDN may lack parts of the
     /// video because they are rendered on demand or not published yet.
-    #[serde(default)]
     pub direct_hls_url: Option<String>,
     /// Whether the whole duration plays, at `direct_hls_url` if it is set and otherwise at
     /// `hls_url`. Missing segments are rendered when they are requested.
-    #[serde(default)]
     pub seekable: bool,
     /// Whether playback needs a grant from `POST /videos/{id}/grant`.
-    #[serde(default)]
     pub private: bool,
     /// The project that it belongs to.
-    #[serde(default)]
     pub project: ProjectId,
     /// Index of the sprite sheets with thumbnails for scrubbing, as JSON (see `Sprites`);
     /// `sprites.vtt` in the same folder has the same content as `WebVTT`. `null` until the start
@@ -168,20 +148,16 @@ pub struct Video {
     /// Sorted by name.
     pub tags: Vec<String>,
     /// Free-form fields by name, such as `shot` and `artist`.
-    #[serde(default)]
     pub fields: std::collections::BTreeMap<String, String>,
     /// Display labels by field name. Absent if no field has one.
     #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub field_labels: std::collections::BTreeMap<String, String>,
     /// Star rating from 1 to 5; 0 if the video is unrated.
-    #[serde(default)]
     pub rating: u8,
     /// May be empty or have several lines.
-    #[serde(default)]
     pub description: String,
     /// The overall status of its proxies: the first of `rendering`, `queued`, `failed` and `ready`
     /// that one of them has; `null` if it has none.
-    #[serde(default)]
     pub proxy_status: Option<ProxyStatus>,
     /// Only in the results of a search with `q`: up to three matching texts, best first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -190,7 +166,6 @@ pub struct Video {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spoken_matches: Vec<SpokenMatch>,
     /// Changes whenever the text of one of its transcripts does; `null` if none is ready.
-    #[serde(default)]
     pub transcripts_revision: Option<String>,
     /// The bins that contain it.
     pub bins: Vec<BinId>,
@@ -200,80 +175,59 @@ pub struct Video {
     /// The nodes that have the original.
     pub copies: Vec<Copy>,
     /// Whether the original is safe; `null` until the upload is complete.
-    #[serde(default)]
     pub original: Option<OriginalSafety>,
     /// The original's copies in archives; `null` if it has none.
-    #[serde(default)]
     pub archive: Option<ArchivalSummary>,
     /// Whether it was uploaded while its site was disconnected, and is not in the catalogue yet.
     /// It is listed and played only at that site, and can't be edited.
-    #[serde(default)]
     pub waiting_to_sync: bool,
     /// Names of the nodes that are currently receiving, analysing or rendering the video, in
     /// alphabetical order.
-    #[serde(default)]
     pub at_work: Vec<String>,
     /// Why analysis or rendering is slow or not progressing, with one full sentence per reason.
     /// Empty while it progresses normally, and when there is nothing to render.
-    #[serde(default)]
     pub waiting_because: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.
     #[serde(rename = "remarks")]
     pub notices: Vec<String>,
     /// The `remarks` that users should see prominently, because something is missing or may look
     /// or sound wrong.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// Whether the original is a still image.
-    #[serde(default)]
     pub is_still: bool,
     /// Set if the video is an image sequence.
-    #[serde(default)]
     pub sequence: Option<Sequence>,
     /// The further files of a spanned recording, in playback order, and the audio files of P2
     /// clips. `size_bytes`, `blake3` and `/videos/{id}/original` cover only the first file.
-    #[serde(default)]
     pub parts: Vec<VideoPart>,
     /// Set if this file is one of the `parts` of another video. It then appears in no list and
     /// can't be played, and `status`, `progress_permille` and `error` are those of that video.
-    #[serde(default)]
     pub part_of: Option<VideoId>,
     /// Whether further files are being added to the video, after which it is rendered again.
-    #[serde(default)]
     pub joining: bool,
     /// Whether a grade file beside the video is about to be read and applied.
-    #[serde(default)]
     pub grading: bool,
     /// Why the video failed; `null` if it did not fail.
     pub error: Option<VideoError>,
     /// The unfinished upload; `null` if there is none.
     pub upload: Option<VideoUpload>,
     /// The video's locations on camera cards.
-    #[serde(default)]
     pub cards: Vec<CardLocation>,
     /// Location of the original, if it is in-place media on external storage.
-    #[serde(default)]
     pub in_place: Option<StorageLocation>,
     /// The number of this version, starting at 1.
-    #[serde(default)]
     pub version: u64,
     /// Total number of versions of the video.
-    #[serde(default)]
     pub versions: u64,
-    #[serde(default)]
     #[serde(rename = "verdicts")]
     pub approvals: Vec<Approval>,
     /// The overall approval status; `null` if no approval was given or requested.
-    #[serde(default)]
     pub review: Option<ReviewState>,
     /// The reviewers whose approval is pending.
-    #[serde(default)]
     pub waits_for: Vec<Awaited>,
-    /// Its folder. The top folder has the project's ID. `null` below format level 5.
-    #[serde(default)]
+    /// Its folder. The top folder has the project's ID.
     pub folder_id: Option<FolderId>,
     /// The path of that folder; empty for the top folder.
-    #[serde(default)]
     pub folder_path: String,
 }
 
@@ -365,7 +319,6 @@ pub struct Copy {
     pub node: String,
     pub site: String,
     /// Whether the node doesn't respond, so that this copy isn't counted.
-    #[serde(default)]
     pub is_offline: bool,
 }
 
@@ -380,10 +333,8 @@ pub struct AudioTrack {
     /// ISO 639 code; `null` if the source names no language.
     pub language: Option<String>,
     /// The channels that contain data, such as Dolby E, and can't be played, counted from 0.
-    #[serde(default)]
     pub data_channels: Vec<u16>,
     /// Name of the track in the source, such as `Boom`; `null` if it has none.
-    #[serde(default)]
     pub label: Option<String>,
 }
 
@@ -394,13 +345,11 @@ pub struct Rendition {
     /// Such as `720p`.
     pub name: String,
     pub resolution: Resolution,
-    #[serde(default)]
     pub codec: VideoCodec,
     pub video_kbps: u32,
     /// Whether it is a copy of the source's video track instead of an encoded one.
     pub copy: bool,
     /// Whether it is rendered only when it is watched.
-    #[serde(default)]
     pub on_demand: bool,
 }
 
@@ -442,7 +391,7 @@ pub struct VideoChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
     /// The number of the first frame, such as 1001, or 0 to remove it. It can be set while the file
-    /// is uploading, but not for an image sequence. Needs format level 4.
+    /// is uploading, but not for an image sequence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_frame_number: Option<i32>,
 }
@@ -467,10 +416,10 @@ pub struct FieldChanges {
     pub videos: Vec<VideoId>,
     /// New values by name or label. `null` or an empty value removes a field.
     pub fields: std::collections::BTreeMap<String, Option<String>>,
-    /// New display labels by field name. `null` removes a label. Needs format level 5.
+    /// New display labels by field name. `null` removes a label.
     #[serde(default)]
     pub labels: std::collections::BTreeMap<String, Option<String>>,
-    /// Further changes, for other videos. Needs format level 5.
+    /// Further changes, for other videos.
     #[serde(default)]
     pub groups: Vec<FieldChangeGroup>,
 }
@@ -528,11 +477,9 @@ pub struct ArchiveSummary {
     /// Number of videos that have a file in the archive.
     pub files: u64,
     /// Number of further files of spanned recordings.
-    #[serde(default)]
     pub parts: u64,
     pub size_bytes: u64,
     /// Names of the videos that are left out because their original can't be read.
-    #[serde(default)]
     pub unavailable: Vec<String>,
     /// All files that the archive lacks, including unfinished uploads and proxies.
     #[serde(default)]

@@ -34,7 +34,6 @@ pub struct SigningKey {
     /// Whether new grants are signed with it.
     pub signs: bool,
     /// Whether this is the next key. Give it to your CDN before it starts signing.
-    #[serde(default)]
     pub announced: bool,
 }
 

@@ -47,7 +47,6 @@ pub struct InboxItem {
     #[serde(default, rename = "verdict")]
     pub approval: Option<Decision>,
     /// Whether the string-out has been edited since that decision.
-    #[serde(default)]
     pub outdated: bool,
 }
 
@@ -60,7 +59,6 @@ pub struct InboxStringout {
     /// The frame on the string-out's timeline.
     pub frame: u64,
     /// `frame` as the timecode that the string-out's exports have.
-    #[serde(default)]
     pub timecode: String,
     pub frame_rate: FrameRate,
 }

@@ -23,10 +23,8 @@ pub struct Bin {
     pub videos: u64,
     pub created_at: Timestamp,
     /// The bin's project. A bin can only contain videos of its project.
-    #[serde(default)]
     pub project: ProjectId,
     /// The parent bin; `null` for a top-level bin.
-    #[serde(default)]
     pub parent: Option<BinId>,
 }
 
@@ -126,21 +124,15 @@ pub struct Facets {
     /// The 200 newest cards, sorted by name.
     pub cards: Vec<CardCount>,
     /// Camera makes and models, at most 200.
-    #[serde(default)]
     pub cameras: Vec<NameCount>,
     /// Reel names, at most 200.
-    #[serde(default)]
     pub reels: Vec<NameCount>,
     /// Number of HDR videos.
-    #[serde(default)]
     pub hdr: u64,
     /// Number of videos that have been analysed and are not HDR.
-    #[serde(default)]
     pub sdr: u64,
-    #[serde(default)]
     pub bit_depths: Vec<BitDepthCount>,
     /// Saved searches, in alphabetical order.
-    #[serde(default)]
     pub searches: Vec<SavedSearch>,
 }
 
@@ -205,10 +197,8 @@ pub struct Comment {
     /// First frame after the commented range; `in_frame` + 1 for a single frame.
     pub out_frame: u64,
     /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub in_frame_number: Option<i64>,
     /// `out_frame` as a frame number; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source; `null` if the frame rate has no timecode.
     #[serde(rename = "in")]
@@ -222,7 +212,6 @@ pub struct Comment {
     /// The signed-in user's name, or the name that the author entered; can be empty.
     pub author: String,
     /// The user who wrote the comment, if they were signed in.
-    #[serde(default)]
     pub author_id: Option<UserId>,
     pub created_at: Timestamp,
     /// When the text was last edited; `null` if it never was.
@@ -235,27 +224,21 @@ pub struct Comment {
     #[serde(rename = "comments")]
     pub replies: Vec<Reply>,
     /// Whether guests with a review link can see the comment.
-    #[serde(default)]
     pub shared: bool,
     /// Whether the guests of all review links see what guests write in this thread. Otherwise, only
     /// each author's own link shows it.
     #[serde(default)]
     pub all_links: bool,
     /// Whether a guest wrote the comment through a review link.
-    #[serde(default)]
     pub guest: bool,
-    #[serde(default)]
     pub strokes: Vec<Stroke>,
     /// The comment on an earlier version that this one was carried over from.
-    #[serde(default)]
     pub carried_from: Option<CommentId>,
     /// The number of the version on which it was first written; `null` if it wasn't carried over, or
     /// that comment no longer exists.
-    #[serde(default)]
     pub carried_from_version: Option<u64>,
     /// Whether the carried-over comment's position needs checking, because the frame match was
     /// uncertain.
-    #[serde(default)]
     pub is_doubtful: bool,
 }
 
@@ -267,16 +250,13 @@ pub struct Reply {
     pub text: String,
     pub author: String,
     /// The user who wrote the reply, if they were signed in.
-    #[serde(default)]
     pub author_id: Option<UserId>,
     pub created_at: Timestamp,
     /// When the text was last edited; `null` if it never was.
     pub edited_at: Option<Timestamp>,
     /// Whether guests who can see the comment can also see this reply.
-    #[serde(default)]
     pub shared: bool,
     /// Whether a guest wrote the reply through a review link.
-    #[serde(default)]
     pub guest: bool,
 }
 

@@ -69,24 +69,18 @@ pub struct ReviewLink {
     /// The guests who used the link, most recent first.
     pub visits: Vec<Visit>,
     /// The string-outs that the link shows before its `items`. Guests get only their frames.
-    #[serde(default)]
     pub stringouts: Vec<StringoutId>,
     /// Whether guests get only the frames of a subclip, which is rendered for them. Otherwise they
     /// can fetch its whole video.
-    #[serde(default)]
     pub restrict_subclips: bool,
     /// Whether the player overlays the guest's name.
-    #[serde(default)]
     pub watermark: bool,
     /// Whether guests can download an MP4 of what they are shown.
-    #[serde(default)]
     pub download_mp4: bool,
     /// Whether `verdicts` also applies to its string-outs; `false` for links that were created
     /// before format level 4.
-    #[serde(default)]
     pub approves_stringouts: bool,
     /// The smallest poster of the first video.
-    #[serde(default)]
     pub thumbnail: Option<Thumbnail>,
 }
 
@@ -241,11 +235,9 @@ pub struct Version {
     pub approvals: Vec<Approval>,
     /// Whether the previous version's open comments are still to be carried over. That happens once
     /// both versions are rendered.
-    #[serde(default)]
     #[serde(rename = "awaits_notes")]
     pub awaits_comments: bool,
     /// The previous version's open comments whose frames aren't in this version.
-    #[serde(default)]
     #[serde(rename = "gone_notes")]
     pub gone_comments: Vec<CommentId>,
 }
@@ -379,16 +371,12 @@ pub struct Review {
     /// presenter.
     pub leading: Option<Leading>,
     /// Name of the user who created the link; `null` in a cluster without users.
-    #[serde(default)]
     pub sender: Option<String>,
     /// The studio's name, if an administrator has set one.
-    #[serde(default)]
     pub studio: Option<String>,
     /// The URL of the studio's logo, if there is one.
-    #[serde(default)]
     pub logo_url: Option<String>,
     /// Whether the player overlays the guest's name.
-    #[serde(default)]
     pub watermark: bool,
 }
 
@@ -405,25 +393,19 @@ pub struct ReviewVideo {
     pub width: Option<u32>,
     pub height: Option<u32>,
     /// The camera's log curve, as in `Video`; `null` for HDR.
-    #[serde(default)]
     pub log: Option<String>,
     /// The colour transform, as in `Video`.
-    #[serde(default)]
     #[serde(rename = "look")]
     pub colour_transform: Option<ColourTransform>,
     /// The number of frame 0, as in `Video`.
-    #[serde(default)]
     pub first_frame_number: Option<i64>,
     /// Set for an image sequence, as in `Video`. Its `folder` is empty.
-    #[serde(default)]
     pub sequence: Option<Sequence>,
     /// The finished render that is played. It changes with every update of an image sequence.
-    #[serde(default)]
     pub generation: Option<GenerationId>,
     /// Valid until `renew_at`. Fetch the review link's content again to get a new URL.
     pub hls_url: Option<String>,
     /// Whether the whole duration plays at `hls_url`.
-    #[serde(default)]
     pub seekable: bool,
     pub sprites_url: Option<String>,
     pub peaks_url: Option<String>,
@@ -441,14 +423,11 @@ pub struct ReviewVideo {
     pub approvals: Vec<ReviewApproval>,
     pub files: Vec<ReviewFile>,
     /// The URL of an MP4 download, if the link allows it and the file is ready.
-    #[serde(default)]
     pub mp4_url: Option<String>,
     /// Set for a string-out or a restricted subclip. `id` is then its ID instead of a video's, and
     /// all frames count from its start.
-    #[serde(default)]
     pub timeline: Option<ReviewTimeline>,
     /// Changes whenever a transcript of its sources does; `null` if they have none.
-    #[serde(default)]
     pub transcripts_revision: Option<String>,
 }
 
@@ -459,10 +438,8 @@ pub struct ReviewTimeline {
     /// Whether it is a string-out.
     pub is_stringout: bool,
     /// The timecode of a string-out's first frame, as in its exports; `null` for a subclip.
-    #[serde(default)]
     pub start_timecode: Option<String>,
     /// Whether the link's `verdicts` applies to it.
-    #[serde(default)]
     pub can_approve: bool,
     /// Changes whenever its frames do. Send it with a new comment or decision.
     pub revision: String,
@@ -509,10 +486,8 @@ pub struct SharedComment {
     pub in_frame: u64,
     pub out_frame: u64,
     /// `in_frame` as a frame number, such as 1001; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub in_frame_number: Option<i64>,
     /// `out_frame` as a frame number; `null` if the video has no frame numbers.
-    #[serde(default)]
     pub out_frame_number: Option<i64>,
     #[serde(rename = "in")]
     pub in_timecode: Option<String>,
@@ -531,7 +506,6 @@ pub struct SharedComment {
     #[serde(rename = "comments")]
     pub replies: Vec<ReviewReply>,
     /// The number of the earlier version on which it was written; `null` if it wasn't carried over.
-    #[serde(default)]
     pub carried_from_version: Option<u64>,
 }
 

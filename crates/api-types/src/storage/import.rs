@@ -38,18 +38,14 @@ pub struct ArchiveImport {
     /// The files that the library or the trash already has.
     pub known: u64,
     /// The known files that were found at a path in the archive that the catalogue didn't have.
-    #[serde(default)]
     pub relinked: FileTotal,
     /// The known files that move to a restricted project, because the archive has recorded that.
-    #[serde(default)]
     pub moved: FileTotal,
     /// Descriptions of the first moves and renames.
-    #[serde(default)]
     pub changes: Vec<String>,
     /// The files that an index lists, but that are no longer in the archive.
     pub missing: u64,
     /// The files that were deleted permanently, but are still in the archive. They are skipped.
-    #[serde(default)]
     pub deleted: u64,
     /// The files and indexes that can't be imported.
     pub failed: u64,

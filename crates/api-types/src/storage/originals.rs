@@ -128,18 +128,15 @@ pub struct OriginalsChange {
     /// Why the nodes will keep some originals after they are archived.
     pub kept_because: Vec<ArchiveWait>,
     /// Number of files of which the archive will have the only copy, although `copies` is above 1.
-    #[serde(default)]
     pub single_copy_files: u64,
     /// The part of `changed` and `remaining` that is restored from cold archives.
     pub cold_bytes: u64,
     /// The part of `changed` and `remaining` that a restore only keeps on the nodes, because they
     /// still have it.
-    #[serde(default)]
     pub still_on_nodes: FileTotal,
     /// Whether the nodes have space for a restore; `null` if that is unknown or doesn't apply.
     pub has_room: Option<bool>,
     /// The traffic for `changed` and `remaining`; `null` for a cancellation.
-    #[serde(default)]
     pub traffic: Option<ArchiveTraffic>,
 }
 
@@ -192,7 +189,6 @@ pub struct OriginalsStatus {
     /// In an archive, and kept on the nodes.
     pub copied: FileTotal,
     /// The part of `copied` that never leaves the nodes: subtitle files and speech models.
-    #[serde(default)]
     pub always_on_nodes: FileTotal,
     /// Only in archives.
     pub archived: FileTotal,
@@ -200,7 +196,6 @@ pub struct OriginalsStatus {
     /// Damaged or missing in an archive, with no readable copy to repair it from.
     pub damaged: FileTotal,
     /// The part of `damaged` that was damaged or lost on the nodes before an archive had it.
-    #[serde(default)]
     pub damaged_on_nodes: FileTotal,
     /// The bytes of `copying` and `restoring` that have been transferred.
     pub transferred_bytes: u64,

@@ -49,7 +49,6 @@ pub struct PolicyPreview {
     pub files: u64,
     pub size_bytes: u64,
     /// The traffic of archiving these files.
-    #[serde(default)]
     pub traffic: Option<ArchiveTraffic>,
     /// Up to 100 of the videos, oldest first.
     pub first_videos: Vec<PolicyVideo>,

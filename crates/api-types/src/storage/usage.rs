@@ -61,10 +61,8 @@ pub struct DiskStorage {
     /// Unfinished renders.
     pub scratch_bytes: u64,
     /// Second copies of rendered files, if the origin is on another node's disk.
-    #[serde(default)]
     pub second_copies_bytes: u64,
     /// Second copies that the node has yet to fetch. They use no space yet.
-    #[serde(default)]
     pub missing_copies_bytes: u64,
     /// Everything else, such as the catalogue, an origin on this disk and other programs' files.
     pub other_bytes: u64,

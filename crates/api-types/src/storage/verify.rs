@@ -25,9 +25,7 @@ pub struct VerifyOriginals {
     pub include_archives: bool,
     /// Also checks the copies in archives at no cost: it reads those in folders, compares the
     /// metadata of those in buckets, and skips tapes. Originals that no node has always get this
-    /// check. It is ignored below format level 5.
-    // Older nodes refuse a request that has the field.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    /// check.
     pub check_archives: bool,
     /// Reads nothing, and only reports when each copy was last verified.
     pub dry_run: bool,
@@ -50,10 +48,8 @@ pub struct Verification {
     pub archive_bytes: u64,
     pub results: ResultCounts,
     /// Number of originals that are only in archives, and of which no copy was read or checked.
-    #[serde(default)]
     pub unchecked_originals: u64,
     /// Number of selected files on in-place storage, which a verification doesn't read.
-    #[serde(default)]
     pub in_place_files: u64,
     /// Number of copies on online nodes and in archives without a known time of verification.
     pub never_verified: u64,

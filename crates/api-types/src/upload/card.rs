@@ -31,39 +31,30 @@ pub struct Card {
     pub size_bytes: u64,
     /// Whether nothing known speaks against erasing the card: all its files are stored, verified and
     /// have the configured copies, and its checksum files list no others.
-    #[serde(default)]
     pub safe_to_erase: bool,
     /// Set if all uploaded files are stored, but the cluster has too few nodes for the configured
     /// copies.
-    #[serde(default)]
     pub shortfall: Option<CopyShortfall>,
     /// Whether all uploaded files are stored, but one has only one copy, on a node or in an archive.
     /// False if `copies` is 1 for its project or the cluster.
-    #[serde(default)]
     pub is_single_copy: bool,
     /// Whether the only reason why it isn't safe to erase is that a checksum file lists missing files
     /// or can't be read.
     #[serde(default)]
     pub is_partial: bool,
     /// Why it is or isn't safe to erase, in full sentences.
-    #[serde(default)]
     pub safety_detail: String,
     /// Its files' copies in archives; `null` if they have none.
-    #[serde(default)]
     pub archive: Option<ArchivalSummary>,
     /// Whether the folder is a camera's card, rather than an ordinary folder.
-    #[serde(default)]
     pub is_camera_card: bool,
     /// Number of files that still have to be verified with a checksum file. It is 0 until all files
     /// are stored, and at most 1 if you can't see all files.
-    #[serde(default)]
     pub verifying_files: u32,
     /// Number of files and shots that don't match a checksum file; at most 1 if you can't see all
     /// files.
-    #[serde(default)]
     pub mismatched_files: u32,
-    /// How far its videos and their edit proxies are; `null` from older nodes.
-    #[serde(default)]
+    /// How far its videos and their edit proxies are.
     pub progress: Option<CardProgress>,
 }
 
@@ -78,13 +69,10 @@ pub struct CardContents {
     pub others: Vec<CardFile>,
     /// Number of files of the uploaded folder that aren't listed, because they weren't uploaded,
     /// were deleted, or are in a project that the client can't see. Each image sequence counts as one.
-    #[serde(default)]
     pub missing_files: u64,
     /// Paths of the folders that were empty in an upload of the card.
-    #[serde(default)]
     pub empty_folders: Vec<String>,
     /// Which checksum files list missing files or can't be read.
-    #[serde(default)]
     pub warnings: Vec<String>,
     /// The image sequences of the uploaded folder. A download of the card includes their frames.
     #[serde(default)]
@@ -145,10 +133,8 @@ pub struct CardFile {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
     /// Whether no node has its content any more. Uploading the file again repairs it.
-    #[serde(default)]
     pub is_lost: bool,
     /// Whether a client has reported other content for this path that hasn't been uploaded yet.
-    #[serde(default)]
     pub is_outdated: bool,
     /// Whether one of the card's `shots` has a later frame at this path. A download leaves the file out.
     #[serde(default)]
@@ -180,7 +166,7 @@ pub struct CardFiling {
     /// BLAKE3 hash of the file in the client's folder. Send it with the stored `video` before you
     /// upload a file that has changed, such as a camera's index. The card is then not reported as
     /// safe to erase until that file is replaced, or its own hash is sent. If the card has an empty
-    /// file at the path, send it without a `video`; from format level 4, that removes the empty file.
+    /// file at the path, send it without a `video`; that removes the empty file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blake3: Option<String>,
 }

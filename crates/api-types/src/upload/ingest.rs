@@ -99,7 +99,7 @@ pub struct IngestPlan {
     pub destination: String,
     /// If false, add the samples and hashes that `files` ask for, and ask again.
     pub is_final: bool,
-    /// False below format level 5, where a node ignores most of an intake.
+    /// Always `true`. The clients of 0.4.0 need it during a rolling upgrade.
     pub uses_intake: bool,
     /// The card that the folder is stored as; `null` if it has none, or samples are missing.
     pub card: Option<PlannedCard>,
@@ -165,7 +165,7 @@ pub struct PlannedFile {
     /// For a frame, the index into `shots`.
     pub shot: Option<usize>,
     pub frame_number: Option<i64>,
-    /// Whether to send it without the plan's card. Below format level 5, a shot's audio is sent so.
+    /// Always `false`. The clients of 0.4.0 need it during a rolling upgrade.
     pub is_off_card: bool,
     /// The existing video, if the file is stored or is sent to give that video a copy.
     pub video: Option<VideoId>,

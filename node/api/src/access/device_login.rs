@@ -9,6 +9,7 @@ use axum::response::{Html, IntoResponse, Response};
 use catalog::Catalog;
 use catalog::access::sign_in_log::Method;
 use protocol::id::BlobHash;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::authenticate::Identity;
@@ -17,7 +18,6 @@ use super::session::sign_in_guard::{self, NewSession, Parent, Proof};
 use super::sign_in_log::ClientAddress;
 use super::{offline_sign_in, session};
 use crate::error::Error;
-use crate::html::escaped;
 use crate::server::outage;
 use crate::state::Api;
 
@@ -69,11 +69,11 @@ pub(crate) async fn ask(
          <input type=\"hidden\" name=\"name\" value=\"{}\" />\n\
          <button>Authorise</button>\n</form>\n\
          <p>If you didn't just run <code>reelmesh login</code>, close this page.</p>",
-        escaped(&terminal.name),
-        escaped(user.shown()),
+        escape(&terminal.name),
+        escape(user.shown()),
         protocol::api_token::device_code(&key),
-        escaped(&terminal.key),
-        escaped(&terminal.name),
+        escape(&terminal.key),
+        escape(&terminal.name),
     );
     page("Authorise the Reelmesh CLI", &body).into_response()
 }
@@ -107,7 +107,7 @@ pub(crate) async fn allow(
         proof: Proof::Session(Method::Device, Box::new(parent)),
     };
     if let Err(error) = sign_in_guard::open(&api, key, new).await {
-        let body = format!("<p>{}</p>", escaped(&outage::text_for_page(&api, &error)));
+        let body = format!("<p>{}</p>", escape(outage::text_for_page(&api, &error)));
         return Ok((error.status(), page("The CLI is not signed in", &body)).into_response());
     }
     let body = "<p>You can close this page and return to your terminal.</p>";

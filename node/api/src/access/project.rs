@@ -218,17 +218,11 @@ pub(crate) async fn change(
         let action = "Restricting a project that has no backup policy of its own";
         require_level(&api, FormatLevel::inherits_backup_policies, action)?;
     }
-    if change.pools.is_some() {
-        require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
-    }
     let sites = SiteRulesChange {
         originals: change.original_sites.map(BTreeSet::from_iter),
         excluded: change.excluded_sites.map(BTreeSet::from_iter),
         renditions: change.rendition_sites.map(BTreeSet::from_iter),
     };
-    if sites != SiteRulesChange::default() {
-        require_level(&api, FormatLevel::has_sites, "Setting site rules")?;
-    }
     let change = UserCommand::ChangeProject(ChangeProject {
         project,
         name: change.name.map(|name| name.trim().to_owned()),
@@ -378,9 +372,6 @@ pub(crate) async fn take_videos(
     let parent = into.unwrap_or_else(|| FolderId::top(to));
     let (create, subfolder) = query.plan(&api, parent).unzip();
     let into = subfolder.or(into);
-    if into.is_some() {
-        require_level(&api, FormatLevel::has_folders, "Moving into a folder")?;
-    }
     check_move(&api, &access, &videos, to)?;
     // Some videos may already have moved along with another version.
     let moving: Vec<Subject> = api.catalog.read(|catalog| {

@@ -11,18 +11,17 @@ use catalog::access::sign_in_log::Method;
 use catalog::access::users::{Invitation as StoredLink, Invite, User, UserCommand};
 use catalog::cluster::node::Role;
 use protocol::api_token::Secret;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UserId};
 use protocol::time::Span;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::session::sign_in_guard::{self, NewSession, Proof};
 use super::sign_in::is_tls;
 use super::sign_in_log::{self, ClientAddress};
 use super::{session, users};
-use crate::cluster::format_level::require_level;
 use crate::error::{Blocked, Error};
-use crate::html::{account_page, escaped};
+use crate::html::account_page;
 use crate::server::extract::{Id, Json};
 use crate::server::local_client::Local;
 use crate::server::outage;
@@ -48,11 +47,6 @@ pub(crate) async fn recover(
     _: Local,
     Id(id): Id<UserId>,
 ) -> Result<Json<Invitation>, Error> {
-    require_level(
-        &api,
-        FormatLevel::has_recovery_links,
-        "Recovering an account",
-    )?;
     let node = api.catalog.node();
     let role = api
         .catalog
@@ -126,8 +120,8 @@ pub(crate) async fn page(State(api): State<Api>, Query(link): Query<Link>) -> Re
          <form method=\"post\" action=\"{PATH}\">\n\
          <input type=\"hidden\" name=\"code\" value=\"{}\" />\n\
          <button>Sign in</button>\n</form>",
-        escaped(&user.name),
-        escaped(&link.code),
+        escape(&user.name),
+        escape(&link.code),
     );
     Html(account_page("Recover your account", &body)).into_response()
 }
@@ -170,7 +164,7 @@ fn gone() -> Response {
 }
 
 fn failed(api: &Api, error: &Error) -> Response {
-    let body = format!("<p>{}</p>", escaped(&outage::text_for_page(api, error)));
+    let body = format!("<p>{}</p>", escape(outage::text_for_page(api, error)));
     let page = account_page("You are not signed in", &body);
     (error.status(), Html(page)).into_response()
 }

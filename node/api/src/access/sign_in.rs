@@ -6,6 +6,7 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Catalog;
 use catalog::access::sign_in_log::Method;
 use protocol::api_token::Secret;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::session::form_state::FormState;
@@ -69,17 +70,14 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let message = if message.is_empty() {
         let notice = offline_sign_in::notice(api).filter(|_| has_users);
         notice.map_or_else(String::new, |text| {
-            format!(
-                "<p class=\"wrong\" role=\"status\">{}</p>",
-                html::escaped(&text)
-            )
+            format!("<p class=\"wrong\" role=\"status\">{}</p>", escape(&text))
         })
     } else {
-        let text = html::escaped(message);
+        let text = escape(message);
         format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
     };
     let alternative = if has_users && api.oidc.is_some() {
-        let address = html::escaped(&sso::address(next));
+        let address = escape(sso::address(next));
         format!("<a class=\"company\" href=\"{address}\">Continue with single sign-on</a>")
     } else if has_users {
         String::new()
@@ -96,7 +94,7 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let page = page
         .replace("{alternative}", &alternative)
         .replace("{message}", &message);
-    Html(page.replace("{next}", &html::escaped(&return_url::path(next))))
+    Html(page.replace("{next}", &escape(return_url::path(next))))
 }
 
 pub(crate) async fn sign_in(

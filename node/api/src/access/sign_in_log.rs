@@ -51,20 +51,14 @@ impl<S: Sync> FromRequestParts<S> for ClientAddress {
     }
 }
 
-/// The details for the audit log; `None` if the cluster's format level can't store them.
-pub(crate) fn details(
-    api: &Api,
-    method: Method,
-    client: ClientAddress,
-) -> Option<Box<SignInDetails>> {
-    api.catalog.level().audits_sign_ins().then(|| {
-        Box::new(SignInDetails {
-            method: method.name().to_owned(),
-            address: client.peer.map(|address| address.to_string()),
-            forwarded_for: client.forwarded.map(|address| address.to_string()),
-            node: api.catalog.node(),
-            offline_at: None,
-        })
+/// The details for the audit log.
+pub(crate) fn details(api: &Api, method: Method, client: ClientAddress) -> Box<SignInDetails> {
+    Box::new(SignInDetails {
+        method: method.name().to_owned(),
+        address: client.peer.map(|address| address.to_string()),
+        forwarded_for: client.forwarded.map(|address| address.to_string()),
+        node: api.catalog.node(),
+        offline_at: None,
     })
 }
 
@@ -100,10 +94,8 @@ pub(super) async fn token_accepted(api: &Api, account: BlobHash, client: ClientA
         .read(|catalog| name_of(catalog, &Principal::Account(account)));
     log_success(&name, Method::Token, client);
 
-    if api.catalog.read(Catalog::has_users)
-        && !api.catalog.is_disconnected()
-        && let Some(details) = details(api, Method::Token, client)
-    {
+    if api.catalog.read(Catalog::has_users) && !api.catalog.is_disconnected() {
+        let details = details(api, Method::Token, client);
         let command = Command::Users(UserCommand::TokenSignIn { account, details });
         if let Err(error) = api.catalog.propose(Caller::Node, command).await {
             warn!(%error, "cannot record a sign-in in the audit log");

@@ -14,6 +14,7 @@ use node_base::runtime::spawn;
 use protocol::api_token::Secret;
 use protocol::id::UserId;
 use protocol::time::Span;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 use tracing::warn;
 
@@ -23,7 +24,6 @@ use super::session::sign_in_guard::{self, NewSession, Proof};
 use super::sign_in_log::{self, ClientAddress};
 use super::{offline_sign_in, return_url, session, sign_in};
 use crate::error::{Blocked, Error, sentence};
-use crate::html;
 use crate::server::cookie::{self, Cookie};
 use crate::server::outage;
 use crate::state::Api;
@@ -136,7 +136,7 @@ pub(crate) async fn join(
 /// Redirects with a meta refresh. The CSP's `form-action` blocks HTTP redirects to another site
 /// after a form submission.
 fn redirect_by_page(address: &str) -> Response {
-    let address = html::escaped(address);
+    let address = escape(address);
     Html(format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
          <meta http-equiv=\"refresh\" content=\"0;url={address}\">\

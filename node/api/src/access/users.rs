@@ -12,7 +12,7 @@ use protocol::id::{GroupId, UserId, VideoId};
 use protocol::name::natural_key;
 use protocol::time::{Span, Timestamp};
 
-use super::authenticate::{API_INVITATION, INVITATION};
+use super::authenticate::INVITATION;
 use super::permissions::Access;
 use super::session::new_secret;
 use crate::error::Error;
@@ -136,12 +136,7 @@ fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error
         hash: secret.hash(),
         valid_until: api.catalog.now() + LINK_VALID_FOR,
     };
-    let path = if api.catalog.level().has_invitation_page() {
-        INVITATION
-    } else {
-        API_INVITATION
-    };
-    Ok((format!("{path}?code={secret}"), invitation))
+    Ok((format!("{INVITATION}?code={secret}"), invitation))
 }
 
 /// Create a new invitation link for a user to choose a password

@@ -11,7 +11,7 @@ use api_types::CHECKSUM_HEADER;
 use api_types::problem::Problem;
 use axum::body::Body;
 use axum::extract::{Query, State};
-use axum::http::{HeaderMap, HeaderName, header};
+use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
@@ -51,7 +51,6 @@ pub(crate) async fn backup(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    request_headers: HeaderMap,
     Query(query): Query<BackupQuery>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
@@ -60,11 +59,9 @@ pub(crate) async fn backup(
         audit_log::record(&api, caller, AuditCommand::Backup).await?;
     }
     let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
-    // The CLIs up to `aa2fe677` send no `User-Agent`.
-    let is_older_cli = !request_headers.contains_key(header::USER_AGENT);
     let written = try_blocking(move || {
         let backup = totp_secrets::Store::new(&api.data_dir).backup(&api.catalog);
-        write(&backup, &api.data_dir, is_older_cli)
+        write(&backup, &api.data_dir)
     });
     let written = written.await.map_err(|error| failed(&error))?;
     let (file, size_bytes, checksum) = written.map_err(|error| failed(&error))?;
@@ -87,15 +84,10 @@ pub(crate) async fn backup(
 }
 
 /// Writes `backup` to a temporary file in `folder`. Returns the file, its size and its checksum.
-fn write(backup: &Backup, folder: &Path, is_older_cli: bool) -> io::Result<(File, u64, String)> {
+fn write(backup: &Backup, folder: &Path) -> io::Result<(File, u64, String)> {
     // An unnamed file disappears even if the process is killed.
     let mut file = tempfile::tempfile_in(folder)?;
     backup.write(&file)?;
-    if is_older_cli && backup.catalog.level().wraps_backups() {
-        let wrapped = tempfile::tempfile_in(folder)?;
-        backup.wrap(&file, &wrapped)?;
-        file = wrapped;
-    }
     file.rewind()?;
     let checksum = BlobHash::of_reader(&mut file)?;
     file.rewind()?;

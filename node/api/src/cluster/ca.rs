@@ -10,9 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
 use node_base::authority::https::apple_profile;
-use protocol::format_level::FormatLevel;
 
-use super::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::server::local_client::Local;
@@ -36,7 +34,6 @@ pub(crate) async fn rotate_ca(
     caller: Caller,
     _: Local,
 ) -> Result<Json<CaStatus>, Error> {
-    require_level(&api, FormatLevel::manages_ca, "Rotating the CA")?;
     let rotate = Command::Cluster(ClusterCommand::Ca(CaCommand::Rotate));
     api.catalog.propose(caller, rotate).await?;
     Ok(Json(describe(&api)))

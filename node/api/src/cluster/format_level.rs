@@ -48,7 +48,7 @@ pub(crate) fn require_level(
     if rule(level) {
         return Ok(());
     }
-    let needed = FormatLevel::first_with(rule);
+    let needed = FormatLevel::NEWEST;
     Err(Error::conflict(
         "format_level_too_low",
         format!(

@@ -13,10 +13,10 @@ use coordinator::raft::error::DISK_FULL;
 use node_cluster::settings;
 use node_telemetry::metrics;
 use protocol::cluster::node_status::ProblemKind;
+use protocol::cluster::readiness::{Readiness, ReasonCode};
 use protocol::format_level::FormatLevel;
-use protocol::gpu::GpuState;
+use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::NodeId;
-use protocol::legacy::readiness::REJECTED;
 use protocol::time::Span;
 use serde::Serialize;
 
@@ -38,19 +38,6 @@ struct Health {
     ok: bool,
 }
 
-#[derive(Debug, Serialize)]
-struct Readiness {
-    ready: bool,
-    /// Why the node is not ready, as whole sentences; empty when ready.
-    reasons: Vec<String>,
-    /// Problems that do not keep the node from serving, as whole sentences.
-    warnings: Vec<String>,
-    /// The address at which users open the web UI. Only clients on loopback get it, and only if it
-    /// is better than their own.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    page_url: Option<String>,
-}
-
 /// Readiness: whether this node should get requests, and if not, why.
 ///
 /// With `?allow=disconnected`, it needs no majority while it can serve uploads and playback.
@@ -67,29 +54,30 @@ pub(crate) async fn readyz(
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     };
-    // Reasons and warnings name nodes, videos, rules and folders.
-    let (reasons, warnings) = if anonymous.is_some() {
-        let hint = "This node is not ready. To see why, sign in or send an API token.";
-        (Vec::from_iter((!ready).then(|| hint.to_owned())), vec![])
-    } else {
-        (reasons, warnings(&api))
-    };
-    let body = Readiness {
+    let mut body = Readiness {
         ready,
-        reasons,
-        warnings,
         page_url: url_for_links(&api, &headers),
+        ..Readiness::default()
     };
+
+    // Reasons and warnings name nodes, videos, rules and folders.
+    if anonymous.is_some() {
+        let hint = "This node is not ready. To see why, sign in or send an API token.";
+        body.reasons.extend((!ready).then(|| hint.to_owned()));
+    } else {
+        body.reasons = reasons;
+        body.code = reason_code(&api).filter(|_| !ready);
+        body.warnings = warnings(&api);
+        body.disabled_gpus = disabled_gpus(&api).map(|gpu| gpu.id).collect();
+    }
     uncached((status, Json(body)))
 }
 
 /// The `/readyz` response until the node has loaded its catalogue.
 pub(crate) fn starting(reason: &str) -> Response {
     let body = Readiness {
-        ready: false,
         reasons: vec![reason.to_owned()],
-        warnings: Vec::new(),
-        page_url: None,
+        ..Readiness::default()
     };
     uncached((StatusCode::SERVICE_UNAVAILABLE, Json(body)))
 }
@@ -102,8 +90,7 @@ pub(super) fn reasons(api: &Api) -> Vec<String> {
 /// Like [`reasons`], but `is_ready_offline` leaves out those that follow from a lost majority.
 fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
     let mut reasons = Vec::new();
-    let exclusion = api.catalog.exclusion().map(|why| why.to_string());
-    let rejection = exclusion.or_else(|| api.trouble.borrow().as_ref().map(ToString::to_string));
+    let rejection = rejection(api);
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
     if api.catalog.is_disk_full() {
@@ -134,7 +121,7 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
         reasons.push(format!("This node cannot store uploads. {SEE_STATUS}"));
     }
     if let Some(why) = rejection {
-        reasons.push(format!("{REJECTED} {why}."));
+        reasons.insert(0, format!("The cluster has rejected this node: {why}."));
     }
     if let Some(why) = &*api.unannounced.borrow() {
         reasons.push(format!(
@@ -145,6 +132,20 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
         reasons.push("This node is shutting down.".to_owned());
     }
     reasons
+}
+
+/// The code of the first of the [`reasons`].
+fn reason_code(api: &Api) -> Option<ReasonCode> {
+    if rejection(api).is_some() {
+        return Some(ReasonCode::Rejected);
+    }
+    api.catalog.is_disk_full().then_some(ReasonCode::DiskFull)
+}
+
+/// Why the cluster rejects this node, if it does.
+fn rejection(api: &Api) -> Option<String> {
+    let exclusion = api.catalog.exclusion().map(|why| why.to_string());
+    exclusion.or_else(|| api.trouble.borrow().as_ref().map(ToString::to_string))
 }
 
 /// Unauthenticated clients can read `/readyz`, so it leaves out the paths of a node's problems.
@@ -166,15 +167,13 @@ fn can_another_node_serve(api: &Api) -> bool {
     let reports = api.live.vitals.borrow().clone();
     let online = online_nodes(api);
     api.catalog.read(|catalog| {
-        // Older versions report no problems, so they would always seem able to.
-        catalog.level().reports_publish_problems()
-            && catalog.permanent_members().any(|node| {
-                let report = reports.get(&node.id);
-                node.id != me
-                    && node.role != Role::Worker
-                    && online.contains(&node.id)
-                    && report.is_some_and(|report| report.publish_problem.is_none())
-            })
+        catalog.permanent_members().any(|node| {
+            let report = reports.get(&node.id);
+            node.id != me
+                && node.role != Role::Worker
+                && online.contains(&node.id)
+                && report.is_some_and(|report| report.publish_problem.is_none())
+        })
     })
 }
 
@@ -242,19 +241,10 @@ fn missing_encoder(api: &Api) -> Option<String> {
         .read(|catalog| lacks_encoder(catalog, me).then(|| warning.to_owned()))
 }
 
-fn disabled_gpus(api: &Api) -> Vec<String> {
+fn disabled_gpus(api: &Api) -> impl Iterator<Item = GpuStatus> {
     let report = api.live.vitals.borrow().get(&api.catalog.node()).cloned();
     let gpus = report.into_iter().flat_map(|report| report.gpus);
     gpus.filter(|gpu| gpu.state == GpuState::Disabled)
-        .map(|gpu| {
-            format!(
-                "GPU {} ({}) is disabled. {}",
-                gpu.id,
-                gpu.name,
-                gpu.problems.join(" ")
-            )
-        })
-        .collect()
 }
 
 /// Warnings about wrong clocks. The catalogue follows the clocks of a majority of voters.
@@ -290,7 +280,10 @@ fn warnings(api: &Api) -> Vec<String> {
         ));
     }
     warnings.extend(missing_encoder(api));
-    warnings.extend(disabled_gpus(api));
+    warnings.extend(disabled_gpus(api).map(|gpu| {
+        let problems = gpu.problems.join(" ");
+        format!("GPU {} ({}) is disabled. {problems}", gpu.id, gpu.name)
+    }));
     let file = api.file.borrow().clone();
     warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));
     let parts = api.warnings.iter();

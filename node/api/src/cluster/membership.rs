@@ -22,13 +22,11 @@ use node_base::config::Outline;
 use node_cluster::settings::Mode;
 use node_cluster::{applied_rules, file_guard, settings};
 use protocol::cluster::join::Token;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 use tracing::debug;
 
-use super::format_level::require_level;
 use crate::access::permissions::Access;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Json, Query};
@@ -137,11 +135,6 @@ pub(crate) async fn revoke_token(
     _: Local,
     Path(id): Path<String>,
 ) -> Result<StatusCode, Error> {
-    require_level(
-        &api,
-        FormatLevel::manages_join_tokens,
-        "Revoking a join token",
-    )?;
     let now = api.catalog.now();
     let hash = api.catalog.read(|catalog| {
         let mut hashes = unused_tokens(catalog, now).map(|token| token.hash);
@@ -268,9 +261,8 @@ async fn process_file(
     // A rule in both records must be deleted only once, even if its names differ in case.
     let removed = applied_rules::removed(&api.catalog, &api.data_dir, &shared).await;
     shared.extend(removed);
-    let level = api.catalog.level();
     // An open cluster keeps its public playback while its upgrade waits for `auth.require_token`.
-    if !level.protects_by_default()
+    if !api.catalog.level().protects_by_default()
         && !api.require_token
         && file.omitted.iter().any(|key| key == "delivery.private")
     {
@@ -279,7 +271,7 @@ async fn process_file(
     let report = settings::apply_with(&api.catalog, caller, &shared, roles, mode)
         .await
         .map_err(|error| {
-            let is_unchanged = mode == Mode::DryRun || error.changed_nothing(level);
+            let is_unchanged = mode == Mode::DryRun || error.changed_nothing();
             Error::from(error).adding(if is_unchanged { UNCHANGED } else { IN_DOUBT })
         })?;
     if mode == Mode::Apply {
@@ -290,7 +282,7 @@ async fn process_file(
         sentences: [report.sentences, about_nodes].concat(),
         warnings: report.warnings,
         compared_settings: true,
-        announces_urls: api.catalog.level().announces_urls(),
+        announces_urls: true,
         started_with: settings::started_with(&api.catalog, &api.live.vitals),
     })
 }
@@ -515,7 +507,6 @@ fn name_voters(api: &Api, name: &str, error: raft::Error) -> Error {
 
 /// Refuses to give up the originals of a node that still responds.
 fn check_lost(api: &Api, node: NodeId, name: &str) -> Result<(), Error> {
-    require_level(api, FormatLevel::manages_copies, "Removing a lost node")?;
     let shown = super::node::matching(api, |_, other| other.id == node);
     let detail = if api.live.online().contains(&node) || shown.iter().any(|it| it.state == "up") {
         format!(

@@ -12,11 +12,9 @@ use catalog::access::caller::Caller;
 use catalog::cluster::pool::{self, PoolCommand};
 use catalog::{Catalog, Command};
 use node_base::runtime::now;
-use protocol::format_level::FormatLevel;
 use protocol::id::ProjectId;
 use protocol::time::{Span, Timestamp};
 
-use super::format_level::require_level;
 use super::{membership, node};
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -86,7 +84,6 @@ pub(crate) async fn change(
     Json(request): Json<ChangePool>,
 ) -> Result<Json<Pool>, Error> {
     find(&api, &name)?;
-    check_level(&api, &request)?;
     let change = api
         .catalog
         .read(|catalog| checked(catalog, &access, &name, request))?;
@@ -123,8 +120,6 @@ pub(crate) async fn create_token(
     Path(name): Path<String>,
     Json(request): Json<CreatePoolToken>,
 ) -> Result<(StatusCode, Json<NewPoolToken>), Error> {
-    require_level(&api, FormatLevel::has_pools, "A worker pool")?;
-    check_level(&api, &request.pool)?;
     let valid_for = request.valid_for_s.map(lifetime).transpose()?;
     // A lagging replica might not know that the pool exists.
     api.catalog.linearize().await?;
@@ -201,17 +196,6 @@ fn find(api: &Api, name: &str) -> Result<pool::Pool, Error> {
 async fn propose(api: &Api, caller: Caller, command: PoolCommand) -> Result<(), Error> {
     let command = Command::Pool(command);
     api.catalog.propose(caller, command).await?;
-    Ok(())
-}
-
-fn check_level(api: &Api, request: &ChangePool) -> Result<(), Error> {
-    if request.speech_demand.is_some() {
-        require_level(
-            api,
-            FormatLevel::has_speech_demand,
-            "Counting speech jobs as demand",
-        )?;
-    }
     Ok(())
 }
 

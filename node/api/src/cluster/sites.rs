@@ -20,8 +20,7 @@ use crate::state::Api;
 
 /// List the sites and the state of their links
 ///
-/// The backlog of an unreachable site is the one in its last status reports. Traffic and backlog
-/// are 0 below format level 3.
+/// The backlog of an unreachable site is the one in its last status reports.
 #[utoipa::path(get, path = "/api/v1/sites", tag = "nodes",
     responses((status = 200, body = Page<Site>)))]
 pub(crate) async fn list_sites(State(api): State<Api>) -> Json<Page<Site>> {

@@ -182,9 +182,9 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedAudio) -> Option<SyncedAudi
         found_by: match pair.found_by {
             pairs::FoundBy::Timecode => FoundBy::Timecode,
             pairs::FoundBy::Waveform => FoundBy::Waveform,
+            pairs::FoundBy::User if pair.is_by_name() => FoundBy::Name,
             pairs::FoundBy::User => FoundBy::User,
         },
-        is_by_name: pair.is_by_name(),
         is_doubtful: pair.state == SyncState::Doubtful,
         is_used: pair.is_used,
         conflict: pair.conflict.map(explain),

@@ -13,12 +13,10 @@ use media::interchange::cdl;
 use media::interchange::read::Place;
 use media::interchange::read::grades::Grades;
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
 use protocol::grade::Cdl;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::library::original;
 use crate::server::extract::{Id, Json, Query};
@@ -155,16 +153,11 @@ fn stem_and_grade(api: &Api, id: VideoId) -> Result<(String, Option<Cdl>), Error
 }
 
 async fn set(api: &Api, caller: Caller, video: VideoId, grade: Cdl) -> Result<Option<Cdl>, Error> {
-    require_grades(api)?;
     stem_and_grade(api, video)?;
     let grade = Some(grade).filter(|grade| *grade != Cdl::IDENTITY);
     let command = SetGrade { video, grade };
     api.catalog.propose(caller, command.into()).await?;
     Ok(grade)
-}
-
-pub(super) fn require_grades(api: &Api) -> Result<(), Error> {
-    require_level(api, FormatLevel::has_grades, "Setting a grade")
 }
 
 pub(super) fn unusable(what: &str, reason: &dyn std::fmt::Display) -> Error {

@@ -6,28 +6,15 @@ use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
 use node_base::runtime::spawn;
 use protocol::codec;
-use protocol::preset::{LUT_SIZE_MAX, Lut};
+use protocol::preset::Lut;
 
 /// Bytes reserved in a Raft log entry for the data around the LUT.
 const OVERHEAD: usize = 1 << 10;
 
-/// Points per axis of the largest LUT that fits in one command.
-const WHOLE_SIZE_MAX: u8 = 19;
-
-/// Points per axis of the largest LUT that the cluster can store at its current format level.
-pub(crate) fn size_max(catalog: &Handle) -> u8 {
-    if catalog.level().has_large_luts() {
-        LUT_SIZE_MAX
-    } else {
-        WHOLE_SIZE_MAX
-    }
-}
-
 /// Saves `lut` with one command if it fits, otherwise in parts.
 ///
 /// # Errors
-/// The cluster's format level doesn't support parts, there are too many LUTs, or there is no
-/// leader.
+/// There are too many LUTs, or there is no leader.
 pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(), raft::Error> {
     let fits = |bytes: Vec<u8>| bytes.len() + OVERHEAD <= raft::ENTRY_MAX;
     if codec::encode(&lut).is_ok_and(fits) {

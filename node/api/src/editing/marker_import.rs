@@ -144,7 +144,7 @@ pub(crate) async fn import(
     Ok(Json(MarkerList {
         new_markers,
         start: placed.start.map(|start| start.to_string()),
-        warnings: warning.into_iter().collect(),
+        warnings: warning.into_iter().chain(list.encoding_warning).collect(),
         markers: listed,
     }))
 }

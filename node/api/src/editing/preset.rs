@@ -1,6 +1,6 @@
 //! Serves `/api/v1/presets` and `/api/v1/luts`: edit proxy presets and their LUTs.
 
-use api_types::editing::proxy::{Lut, LutChange, Preset, PresetChange, Presets, ProxyCodec};
+use api_types::editing::proxy::{Lut, LutChange, Preset, PresetChange, Presets};
 use api_types::problem::Problem;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -12,15 +12,13 @@ use catalog::{Catalog, Command};
 use media::colour_transforms::curves;
 use media::interchange::cube;
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::name::is_same;
-use protocol::preset::{self, EditCodec, Overlays};
+use protocol::preset::{self, LUT_SIZE_MAX, Overlays};
 use protocol::transcript::name::parse_language;
 use serde::Deserialize;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -29,26 +27,11 @@ use crate::state::Api;
 /// reads, is about 60 MB.
 pub(crate) const CUBE_MAX_BYTES: usize = 80 << 20;
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-pub(crate) struct PresetQuery {
-    /// Also list the presets with a master codec, and with `h264`, which older clients can't read.
-    #[serde(default)]
-    all_codecs: bool,
-}
-
 /// List edit proxy presets by name
-#[utoipa::path(get, path = "/api/v1/presets", tag = "presets", params(PresetQuery),
+#[utoipa::path(get, path = "/api/v1/presets", tag = "presets",
     responses((status = 200, body = Presets)))]
-pub(crate) async fn list(
-    State(api): State<Api>,
-    Query(query): Query<PresetQuery>,
-) -> Json<Presets> {
-    let mut items = all(&api).items;
-    let is_edit_proxy = |it: &Preset| it.codec != ProxyCodec::H264 && it.master_codec.is_none();
-    items.retain(|preset| query.all_codecs || is_edit_proxy(preset));
-    let total = items.len() as u64;
-    Json(Presets { items, total })
+pub(crate) async fn list(State(api): State<Api>) -> Json<Presets> {
+    Json(all(&api))
 }
 
 pub(crate) fn all(api: &Api) -> Presets {
@@ -69,7 +52,7 @@ pub(crate) fn all(api: &Api) -> Presets {
     params(("name" = String, Path)), request_body = PresetChange,
     responses(
         (status = 200, body = Preset),
-        (status = 409, body = Problem, description = "The preset is built in, or needs a higher format level"),
+        (status = 409, body = Problem, description = "The preset is built in"),
         (status = 422, body = Problem)))]
 pub(crate) async fn save(
     State(api): State<Api>,
@@ -98,23 +81,11 @@ pub(crate) async fn save(
         logo.image = Some(BlobHash::of(png));
     }
     let overlays = (overlays != Overlays::default()).then(|| Box::new(overlays));
-    let codec = codec_of(&api, &name, change.codec, change.master_codec.as_deref())?;
-    if overlays.is_some() || codec.is_review() {
-        require_level(
-            &api,
-            FormatLevel::has_review_files,
-            "A preset with the h264 codec or with overlays",
-        )?;
-    }
-    if overlays.as_ref().is_some_and(|it| it.subtitles.is_some()) {
-        let action = "A preset with subtitles";
-        require_level(&api, FormatLevel::has_transcripts, action)?;
-    }
     let preset = preset::Preset {
         name: name.clone(),
         version: 0,
-        codec,
-        lines: change.lines.unwrap_or_else(|| codec.default_lines()),
+        codec: change.codec,
+        lines: change.lines.unwrap_or_else(|| change.codec.default_lines()),
         lut,
         burn_in: change.burn_in,
         colour_transform: change.colour_transform,
@@ -133,30 +104,6 @@ pub(crate) async fn save(
     });
     let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
     Ok(Json(saved))
-}
-
-/// The codec that a change asks for. A released client knows nothing of `master_codec`, and must not
-/// remove it when it saves another setting of the preset `name`.
-fn codec_of(
-    api: &Api,
-    name: &str,
-    codec: ProxyCodec,
-    master_codec: Option<&str>,
-) -> Result<EditCodec, Error> {
-    let saved = api.catalog.read(|catalog| {
-        let saved = catalog
-            .preset(name)
-            .filter(|_| catalog.is_preset_saved(name));
-        saved.map(|saved| saved.codec)
-    });
-    let kept = saved.filter(|saved| master_codec.is_none() && ProxyCodec::split(*saved).0 == codec);
-
-    let chosen = kept.or_else(|| codec.join(master_codec.filter(|name| !name.is_empty())));
-    let chosen = chosen.ok_or_else(|| unusable("`master_codec` is not a known master codec"))?;
-    if chosen.is_master() {
-        require_level(api, FormatLevel::has_master_codecs, "A master codec")?;
-    }
-    Ok(chosen)
 }
 
 fn logo_file(base64: &str) -> Result<Vec<u8>, Error> {
@@ -218,7 +165,7 @@ pub(crate) async fn luts(State(api): State<Api>) -> Json<Vec<Lut>> {
 /// Upload a LUT
 ///
 /// The body is a `.cube` file in the Adobe, Iridas or Resolve format, containing a 3D LUT, a 1D
-/// LUT, or both. It needs the editor role in any project, or below format level 4 an administrator.
+/// LUT, or both. It needs the editor role in any project.
 /// Only an administrator can reuse the name of another LUT or of a built-in colour transform.
 #[utoipa::path(post, path = "/api/v1/luts", tag = "presets", params(LutUploadQuery),
     request_body(content = String, content_type = "application/octet-stream"),
@@ -230,17 +177,10 @@ pub(crate) async fn add_lut(
     Query(named): Query<LutUploadQuery>,
     body: axum::body::Bytes,
 ) -> Result<(StatusCode, Json<Lut>), Error> {
-    if !access.0.is_admin {
-        let action = "Uploading a LUT without an administrator's account";
-        require_level(&api, FormatLevel::lets_editors_upload_luts, action)?;
-    }
-    let size_max = super::lut::size_max(&api.catalog);
     let level = api.catalog.level();
-    let parsed = blocking(move || cube::parse_with_range(&body, "", size_max, level)).await;
+    let parsed = blocking(move || cube::parse_with_range(&body, "", LUT_SIZE_MAX, level)).await;
     let (mut lut, is_linear) = parsed.map_err(|error| {
-        let why = error.to_string();
-        let why = catalog::legacy::wording::reword(&why);
-        let detail = format!("This .cube file cannot be used: {why}.");
+        let detail = format!("This .cube file cannot be used: {error}.");
         Error::bad_request("bad_lut", detail)
     })?;
     if let Some(name) = named.name.as_deref().and_then(cube::clean_name) {
@@ -304,11 +244,6 @@ pub(crate) async fn rename_lut(
     Id(hash): Id<String>,
     Json(change): Json<LutChange>,
 ) -> Result<Json<Lut>, Error> {
-    require_level(
-        &api,
-        FormatLevel::lets_editors_upload_luts,
-        "Renaming a LUT",
-    )?;
     let (lut, name) = (lut_hash(&hash)?, change.name.trim().to_owned());
     let command = Command::Proxy(ProxyCommand::RenameLut { lut, name });
     api.catalog.propose(caller, command).await?;
@@ -350,13 +285,11 @@ fn known(catalog: &Catalog, hash: BlobHash) -> Option<Lut> {
 
 fn shown(catalog: &Catalog, preset: &preset::Preset) -> Preset {
     let logo = preset.logo_image().and_then(|hash| catalog.logo(hash));
-    let (codec, master_codec) = ProxyCodec::split(preset.codec);
     Preset {
         name: preset.name.clone(),
         version: preset.version,
         built_in: !catalog.is_preset_saved(&preset.name),
-        codec,
-        master_codec,
+        codec: preset.codec,
         lines: preset.lines,
         lut: preset.lut.map(|lut| lut.to_string()),
         burn_in: preset.burn_in,

@@ -9,7 +9,6 @@ use catalog::editing::subclip::{Status, Subclip};
 use catalog::library::video::Video;
 use catalog::rejection::Reason;
 use catalog::{Catalog, Command, Rejection};
-use protocol::format_level::FormatLevel;
 use protocol::id::{SubclipId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::format::Format;
@@ -20,7 +19,6 @@ use worker::subclip::method;
 
 use super::source::Source;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -45,23 +43,19 @@ impl Choice {
     /// Reads the fields of a request; `None` if it has no choice. Original quality and a preset
     /// replace the mode.
     pub(crate) fn parse(
-        api: &Api,
         mode: Option<Mode>,
         original_quality: bool,
         preset: Option<&str>,
     ) -> Result<Option<Self>, Error> {
-        let choice = match (original_quality, preset) {
-            (false, None) => return Ok(mode.map(Self::Mode)),
-            (true, None) => Self::Original,
-            (false, Some(name)) => Self::Preset(name.to_owned()),
+        match (original_quality, preset) {
+            (false, None) => Ok(mode.map(Self::Mode)),
+            (true, None) => Ok(Some(Self::Original)),
+            (false, Some(name)) => Ok(Some(Self::Preset(name.to_owned()))),
             (true, Some(_)) => {
                 let detail = "Specify either `original_quality` or `preset`, not both.";
-                return Err(Error::bad_subclip("mode_not_offered", detail));
+                Err(Error::bad_subclip("mode_not_offered", detail))
             }
-        };
-        let action = "A subclip at original quality or with a preset";
-        require_level(api, FormatLevel::has_pulls, action)?;
-        Ok(Some(choice))
+        }
     }
 
     /// The format of a file for which the caller chose none. Also returns a warning if the caller's
@@ -81,7 +75,7 @@ impl Choice {
         let has_original = catalog
             .video(video)
             .is_some_and(|it| it.shown_from.is_none());
-        if has_original && catalog.level().has_pulls() {
+        if has_original {
             (Self::Original, None)
         } else {
             (Self::Mode(Mode::Smart), None)
@@ -233,8 +227,6 @@ pub(crate) async fn list_formats(
     Id(id): Id<VideoId>,
     Query(query): Query<RangeQuery>,
 ) -> Result<Json<OutputChoices>, Error> {
-    let level = require_level(&api, FormatLevel::has_pulls, "Original quality").err();
-
     api.catalog.read(|catalog| {
         let source = Source::in_catalog(catalog, id)?;
         let video = catalog
@@ -251,16 +243,14 @@ pub(crate) async fn list_formats(
         presets.sort_by(|one, other| protocol::natural_cmp(&one.name, &other.name));
         let for_ranges = presets
             .iter()
-            .filter(|preset| preset.is_for_ranges() && level.is_none() && !probe.is_audio());
+            .filter(|preset| preset.is_for_ranges() && !probe.is_audio());
         let choices = [Choice::Original]
             .into_iter()
             .chain(Mode::ALL.map(Choice::Mode))
             .chain(for_ranges.map(|preset| Choice::Preset(preset.name.clone())));
         let subclips = choices.map(|choice| {
-            let too_early = level.as_ref().filter(|_| choice == Choice::Original);
             let refusal = choice.check(catalog, &access, id).err();
-            let refusal = too_early.or(refusal.as_ref());
-            subclip_choice(catalog, video, frames, &choice, refusal)
+            subclip_choice(catalog, video, frames, &choice, refusal.as_ref())
         });
 
         Ok(Json(OutputChoices {

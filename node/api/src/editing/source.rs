@@ -6,15 +6,12 @@
     clippy::iter_over_hash_type
 )]
 
-use std::fmt::Display;
-
 use catalog::{Catalog, limits};
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::sequence::{FrameNumber, NumberRange};
-use protocol::subclip::{Clock, Mode, is_newly_copied};
+use protocol::subclip::{Clock, Mode};
 use worker::subclip::pipeline::offered;
 
 use super::error::EditError;
@@ -28,7 +25,6 @@ pub(crate) struct Source {
     numbers: Option<NumberRange>,
     clock: Option<Clock>,
     probe: Box<Probe>,
-    level: FormatLevel,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -60,7 +56,6 @@ impl Source {
             frames: probe.video.frames,
             numbers: record.frame_numbers(),
             clock: Clock::of(probe),
-            level: catalog.level(),
         })
     }
 
@@ -83,20 +78,12 @@ impl Source {
 
     /// Checks that subclips of this video can be rendered in `mode`.
     pub(crate) fn check_mode(&self, mode: Mode) -> Result<(), EditError> {
-        let refusal = |reason: &dyn Display| {
+        offered(mode, &self.probe).map_err(|reason| {
             EditError::invalid(
                 "mode_not_offered",
                 format!("This video's subclips cannot be rendered in `{mode}` mode: {reason}."),
             )
-        };
-
-        offered(mode, &self.probe).map_err(|error| refusal(&error))?;
-        if mode == Mode::Instant && is_newly_copied(&self.probe) && !self.level.has_pulls() {
-            return Err(refusal(
-                &"its frames can be copied only after the cluster's upgrade is finalised",
-            ));
-        }
-        Ok(())
+        })
     }
 
     /// Resolves an in or out point that was given as a frame index, a frame number or a timecode, or

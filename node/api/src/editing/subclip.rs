@@ -51,7 +51,7 @@ pub(crate) async fn mark(
     Id(video): Id<VideoId>,
     Json(new): Json<NewSubclip>,
 ) -> Result<(StatusCode, Json<Subclip>), Error> {
-    let chosen = Choice::parse(&api, new.mode, new.original_quality, new.preset.as_deref())?;
+    let chosen = Choice::parse(new.mode, new.original_quality, new.preset.as_deref())?;
     let source = Source::of(&api, video)?;
     let start = source.point(
         Point::In,
@@ -180,7 +180,7 @@ pub(crate) async fn change(
     };
 
     let preset = change.preset.as_deref();
-    let choice = Choice::parse(&api, change.mode, change.original_quality, preset)?;
+    let choice = Choice::parse(change.mode, change.original_quality, preset)?;
     api.catalog.read(|catalog| {
         let subclip = catalog
             .subclip(id)
@@ -326,11 +326,12 @@ pub(crate) async fn send(
     let key = key_of(&generation, &file.name);
     let (_, ending) = file.name.rsplit_once('.').unwrap_or_default();
     let name = format!("{}.{ending}", subclip.name);
-    let private = match recipient {
-        Recipient::User => Vec::new(),
-        Recipient::Guest => manifest.private,
-    };
-    immutable::redacted_file(api, headers, &key, &file, &name, private).await
+    match recipient {
+        Recipient::User => immutable::file(api, headers, &key, &file, &name).await,
+        Recipient::Guest => {
+            immutable::redacted_file(api, headers, &key, &file, &name, manifest.private).await
+        }
+    }
 }
 
 /// Who downloads a subclip's file.

@@ -7,7 +7,6 @@ use catalog::Catalog;
 use catalog::library::fields::ChangeFields;
 use catalog::library::video::Video;
 use protocol::fields::{self, Changes, Fields, label};
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 
 use crate::access::permissions::{Access, check_synced};
@@ -41,11 +40,10 @@ impl Plan {
         groups.extend(request.groups);
         check_size(&groups)?;
 
-        let level = catalog.level();
         let mut plan = Self::default();
         for group in groups {
             // Invalid changes are refused even if all videos are skipped.
-            command(level, &Video::default(), &group.fields, &group.labels)?;
+            command(&Video::default(), &group.fields, &group.labels)?;
             super::fields::check(&Fields::new(), &group.expected)?;
 
             for id in group.videos {
@@ -56,7 +54,7 @@ impl Plan {
                 check_synced(catalog, id)?;
                 plan.commands.push(ChangeFields {
                     expected: group.expected.clone(),
-                    ..command(level, video, &group.fields, &group.labels)?
+                    ..command(video, &group.fields, &group.labels)?
                 });
             }
         }
@@ -105,19 +103,16 @@ impl Plan {
 
 /// The checked command for one video. `values` are by name or label, and `labels` by name.
 pub(super) fn command(
-    level: FormatLevel,
     video: &Video,
     values: &Changes,
     labels: &Changes,
 ) -> Result<ChangeFields, Error> {
     let invalid = |error: fields::Error| Error::bad_request("bad_field", sentence(&error));
 
-    let mut command = ChangeFields::new(video.id, values.clone());
-    if level.has_field_labels() {
-        (command.changes, command.labels) =
-            label::resolve(&video.field_labels, values).map_err(invalid)?;
-        command.labels.extend(labels.clone());
-    }
+    let mut command = ChangeFields::new(video.id, Changes::new());
+    (command.changes, command.labels) =
+        label::resolve(&video.field_labels, values).map_err(invalid)?;
+    command.labels.extend(labels.clone());
 
     let result = fields::changed(&video.fields, &command.changes).map_err(invalid)?;
     label::changed(&video.field_labels, &command.labels, &result).map_err(invalid)?;

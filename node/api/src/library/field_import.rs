@@ -12,13 +12,11 @@ use catalog::{Catalog, Command};
 use media::interchange::read::fields::{self, Options, Plan};
 use node_base::runtime::blocking;
 use protocol::fields::Changes;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::mentions::Mentions;
 use serde::Deserialize;
 
 use crate::access::permissions::{Access, check_synced};
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
@@ -80,7 +78,6 @@ pub(crate) async fn import_fields(
     let options = Options {
         columns: columns.map(str::to_owned).collect(),
         all_matches: query.all_matches,
-        has_labels: api.catalog.level().has_field_labels(),
     };
     let plan = blocking(move || fields::plan(&body, &select, &options));
     let Plan {
@@ -94,7 +91,6 @@ pub(crate) async fn import_fields(
     if query.dry_run {
         return Ok(Json(report));
     }
-    require_level(&api, FormatLevel::has_transactions, "Importing fields")?;
     if api.catalog.is_retry() {
         report_no_changes(&mut report);
     }

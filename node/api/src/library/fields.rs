@@ -12,7 +12,6 @@ use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
 use node_base::runtime::blocking;
 use protocol::fields::{self, Changes, FIELDS_PER_VIDEO_MAX, Fields, label};
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::name::natural_key;
 use serde::Deserialize;
@@ -21,7 +20,6 @@ use serde::de::DeserializeOwned;
 use super::field_changes::{self, Plan};
 use super::video::shown;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -34,7 +32,7 @@ pub(crate) const BODY_MAX_BYTES: usize = 6 << 20;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangeFieldsQuery {
-    /// Return a request that reverts the change. Ignored below format level 5, and in a retry.
+    /// Return a request that reverts the change. Ignored in a retry.
     #[serde(default)]
     undo: bool,
 }
@@ -75,20 +73,7 @@ pub(crate) async fn change_fields(
     Query(query): Query<ChangeFieldsQuery>,
     Json(request): Json<FieldChanges>,
 ) -> Result<Response, Error> {
-    require_level(&api, FormatLevel::has_video_fields, "Changing fields")?;
-    if request.videos.len() > 1 {
-        let action = "Changing the fields of several videos";
-        require_level(&api, FormatLevel::has_transactions, action)?;
-    }
-    if !request.labels.is_empty() || !request.groups.is_empty() {
-        require_level(
-            &api,
-            FormatLevel::has_field_labels,
-            "Changing field labels or groups",
-        )?;
-    }
-
-    let has_undo = query.undo && api.catalog.level().has_field_labels() && !api.catalog.is_retry();
+    let has_undo = query.undo && !api.catalog.is_retry();
     let catalog = Box::new(api.catalog.read(Catalog::clone));
     let (plan, undo) = blocking(move || {
         let plan = Plan::new(&catalog, &access, request)?;
@@ -124,12 +109,7 @@ pub(crate) async fn change(
 ) -> Result<Json<Video>, Error> {
     let current = api.catalog.read(|catalog| catalog.video(video).cloned());
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
-    require_level(
-        &api,
-        FormatLevel::has_video_fields,
-        "Changing the fields of a video",
-    )?;
-    let command = field_changes::command(api.catalog.level(), &current, &changes, &Changes::new())?;
+    let command = field_changes::command(&current, &changes, &Changes::new())?;
     api.catalog.propose(caller, command.into()).await?;
     shown(&api, video).map(Json)
 }

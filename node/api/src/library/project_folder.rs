@@ -10,13 +10,11 @@ use catalog::access::caller::Caller;
 use catalog::access::users::{LIBRARY_NAME, Permission};
 use catalog::library::folder::{Folder, FolderCommand};
 use catalog::{Catalog, Command};
-use protocol::format_level::FormatLevel;
 use protocol::id::{FolderId, ProjectId};
 use protocol::name::natural_key;
 use serde::Deserialize;
 
 use crate::access::permissions::{Access, check_synced};
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -65,8 +63,6 @@ pub(crate) async fn list_folders(
     Id(project): Id<ProjectId>,
     Query(query): Query<TreeQuery>,
 ) -> Result<Json<ProjectFolders>, Error> {
-    require_level(&api, FormatLevel::has_folders, "Listing folders")?;
-
     api.catalog.read(|catalog| {
         let top = FolderId::top(project);
         if !access.0.sees(project) || catalog.project_of_folder(top) != Some(project) {
@@ -197,7 +193,6 @@ fn check_editable(
     project: ProjectId,
     folder: FolderId,
 ) -> Result<(), Error> {
-    require_level(api, FormatLevel::has_folders, "Changing folders")?;
     access.project(&api.catalog, Some(project))?;
 
     api.catalog

@@ -9,11 +9,9 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::expectation::Subject;
 use catalog::library::annotation::Annotate;
-use protocol::format_level::FormatLevel;
 
 use super::bins_and_tags::skip_hidden;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::expected_values::Expected;
 use crate::server::extract::{Json, Query};
@@ -29,7 +27,6 @@ pub(crate) async fn rate_videos(
     Query(expected): Query<Expected>,
     Json(request): Json<Rating>,
 ) -> Result<Response, Error> {
-    require_level(&api, FormatLevel::has_video_fields, "Rating a video")?;
     let Rating { mut videos, rating } = request;
     let response = skip_hidden(&api, &access, &mut videos)?;
     let ratings: Vec<_> = videos.iter().copied().map(Subject::Rating).collect();

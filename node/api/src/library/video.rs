@@ -26,7 +26,6 @@ use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
 use node_base::runtime::{blocking, spawn};
 use node_transcripts::Search;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, BlobHash, CardId, FolderId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::name::TAGS_PER_VIDEO_MAX;
@@ -39,7 +38,6 @@ use serde::Deserialize;
 use super::cursor;
 use super::fields::FieldQuery;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
@@ -441,21 +439,12 @@ pub(crate) async fn change(
     // Check that the video exists first, because a missing video has its own error code.
     let is_sequence = shown(&api, id)?.sequence.is_some();
     let first_frame_number = change.first_frame_number;
-    if first_frame_number.is_some() {
-        let action = "Setting a first frame number";
-        require_level(&api, FormatLevel::has_frame_numbers, action)?;
-        if is_sequence {
-            let detail = "An image sequence has the frame numbers of its files. To change them, rename the files and upload them as a new version.";
-            return Err(Error::conflict("numbered_by_files", detail));
-        }
+    if first_frame_number.is_some() && is_sequence {
+        let detail = "An image sequence has the frame numbers of its files. To change them, rename the files and upload them as a new version.";
+        return Err(Error::conflict("numbered_by_files", detail));
     }
     let mut commands = Vec::new();
     if change.rating.is_some() || change.description.is_some() || first_frame_number.is_some() {
-        require_level(
-            &api,
-            FormatLevel::has_video_fields,
-            "Rating or describing a video",
-        )?;
         if api
             .catalog
             .read(|catalog| catalog.listed_file(id).is_none())
@@ -485,7 +474,7 @@ pub(crate) async fn change(
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct RemoveQuery {
-    /// Skips the trash, from format level 4. If that isn't permitted, nothing changes.
+    /// Skips the trash. If that isn't permitted, nothing changes.
     #[serde(default)]
     permanently: bool,
 }
@@ -510,7 +499,7 @@ pub(crate) async fn remove(
         let put = catalog.deletion(id);
         // An unfinished upload skips the trash anyway.
         let is_stored = catalog.video(id).is_some_and(|video| video.blob.is_some());
-        if !query.permanently || !is_stored || !catalog.level().has_transactions() {
+        if !query.permanently || !is_stored {
             return Ok(vec![put]);
         }
         if !catalog.permits(&access.0, Permission::Manage, project) {

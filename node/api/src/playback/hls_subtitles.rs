@@ -98,13 +98,12 @@ pub(super) async fn of_video(
     client: Client,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    // `None` during an upload's preview, and while older nodes may get the player's next request.
+    // `None` during an upload's preview.
     let rate = api.catalog.read(|catalog| {
         let generation = catalog.generation(generation);
         let generation = generation.filter(|it| it.speech.is_none() && it.stringout.is_none());
         let generation = generation.filter(|it| it.video == video)?;
-        let rate = catalog.probe_of(generation)?.video.frame_rate;
-        catalog.level().has_transcripts().then_some(rate)
+        Some(catalog.probe_of(generation)?.video.frame_rate)
     });
     let unconditional = HeaderMap::new();
     let Some(request) = FileRequest::parse(name) else {

@@ -82,17 +82,13 @@ pub(crate) async fn again(
     };
     let mut done = RenderedAgain::default();
     let mut commands = Vec::new();
-    let upgrades_probes = !request.missing
-        && api
-            .catalog
-            .read(|catalog| catalog.level().upgrades_probes());
     for generation in chosen {
-        commands.push(Command::Delivery(if upgrades_probes {
-            DeliveryCommand::Rerender {
+        commands.push(Command::Delivery(if request.missing {
+            DeliveryCommand::LoseGeneration {
                 generation: generation.id,
             }
         } else {
-            DeliveryCommand::LoseGeneration {
+            DeliveryCommand::Rerender {
                 generation: generation.id,
             }
         }));

@@ -12,14 +12,12 @@ use catalog::Catalog;
 use catalog::access::caller::{AuthorId, Caller};
 use catalog::review::comment::Comment;
 use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
-use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, ReplyId};
 use protocol::subclip::Clock;
 use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::library::{cursor, video};
 use crate::server::extract::{Json, Query};
@@ -36,7 +34,7 @@ pub(crate) struct InboxQuery {
     /// Only items that mention you.
     #[serde(default)]
     mentions: bool,
-    /// Also list approvals and change requests, from format level 4.
+    /// Also list approvals and change requests.
     #[serde(default)]
     approvals: bool,
     /// In a cluster without users: the name under which you comment. Each name has its own inbox.
@@ -99,7 +97,6 @@ pub(crate) async fn mark_inbox(
     access: Access,
     Json(change): Json<InboxChange>,
 ) -> Result<StatusCode, Error> {
-    require_level(&api, FormatLevel::stores_read_state, "Marking inbox items")?;
     let read = change.read.iter().map(|id| (*id, true));
     let marks = read.chain(change.unread.iter().map(|id| (*id, false)));
     let posts = api.catalog.read(|catalog| {

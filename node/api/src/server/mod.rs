@@ -20,6 +20,7 @@ pub(crate) mod outage;
 pub(crate) mod range;
 pub mod thin_worker;
 pub(crate) mod tls_buffer;
+mod version;
 pub(crate) mod wait;
 pub(crate) mod whole_body;
 
@@ -316,6 +317,7 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         from_fn_with_state(names.clone(), middleware::guard),
         from_fn_with_state(names, cors::allow),
         from_fn_with_state(pages, middleware::secure),
+        from_fn(version::check),
         from_fn(middleware::strip_range_unless_get),
         middleware::compression(),
     ));

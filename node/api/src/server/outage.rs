@@ -24,11 +24,6 @@ pub(crate) struct MissingVideo(pub(crate) VideoId);
 /// such a node also refuses tokens that are newer than its removal.
 pub(crate) async fn mark_removed(State(api): State<Api>, request: Request, next: Next) -> Response {
     let is_removed = request.uri().path().starts_with("/api/") && connection::is_excluded(&api);
-    // Version 0.1.0 of the CLI sends no user agent, and ignores the header below. It would look up a
-    // name here, and then delete that video on another node even if it has been renamed.
-    if is_removed && !request.headers().contains_key(header::USER_AGENT) {
-        return removed("its data is outdated").into_response();
-    }
     let mut response = next.run(request).await;
     if is_removed {
         let value = HeaderValue::from_static("true");

@@ -9,12 +9,10 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::archive::ArchiveCommand;
 use node_storage::archive::accept::Recorded;
-use protocol::format_level::FormatLevel;
 use tracing::warn;
 
 use super::import::{not_mounted, unreadable};
 use super::{selection, take_over};
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -32,8 +30,6 @@ pub(crate) async fn accept_archive(
     caller: Caller,
     Json(request): Json<AcceptArchive>,
 ) -> Result<Json<ArchiveAcceptance>, Error> {
-    require_level(&api, FormatLevel::has_checkpoints, "Accepting an archive")?;
-
     let name = request.archive.clone();
     let recorded = selection::blocking(&api, move |api| {
         Ok(api.catalog.read(|all| Recorded::of(all, &name))?)

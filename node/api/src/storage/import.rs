@@ -288,8 +288,7 @@ impl<'a> Import<'a> {
         let api = self.api;
         let catalog = &api.catalog;
         let dry_run = self.request.dry_run;
-        let folder = self.folder_id(part).ok().flatten();
-        let Some(folder) = folder.filter(|_| catalog.level().reconciles_archives()) else {
+        let Ok(Some(folder)) = self.folder_id(part) else {
             return Ok(());
         };
 
@@ -354,14 +353,7 @@ impl<'a> Import<'a> {
     }
 
     pub(crate) async fn files(&mut self, mut part: ImportFiles) -> Result<(), Error> {
-        let reconciles = self.api.catalog.level().reconciles_archives();
-        let has_folders = self.api.catalog.level().has_folders();
         for file in &mut part.files {
-            file.is_replaced &= reconciles;
-            file.is_held &= self.api.catalog.level().backs_up_held_uploads();
-            if !has_folders {
-                file.library_folder = None;
-            }
             if file.xxh64.is_empty() {
                 UNKNOWN_XXH64.clone_into(&mut file.xxh64);
             }
@@ -483,7 +475,7 @@ impl<'a> Import<'a> {
 
     async fn propose(&self, mut part: ImportFiles) -> Result<(), Error> {
         let importer = self.prepare_importer(&part).await?;
-        if importer != self.caller && self.api.catalog.level().reconciles_archives() {
+        if importer != self.caller {
             part.requested_by = self.caller.by().map(|by| by.who);
         }
 

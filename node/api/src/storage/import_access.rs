@@ -232,7 +232,7 @@ impl Import<'_> {
             let restrict = UserCommand::ChangeProject(ChangeProject {
                 project,
                 is_restricted: Some(true),
-                is_imported: catalog.level().reconciles_archives(),
+                is_imported: true,
                 ..Default::default()
             });
             catalog

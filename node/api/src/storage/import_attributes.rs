@@ -29,7 +29,6 @@ impl Import<'_> {
             return;
         };
         if self.request.dry_run
-            || !catalog.level().reconciles_archives()
             || catalog.read(|all| entries_without_time(all, id, card.id).is_empty())
         {
             return;

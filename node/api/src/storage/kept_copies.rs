@@ -51,7 +51,7 @@ impl Candidates {
                 let archive = catalog.archive(&copy.archive);
                 if archive.is_some_and(|archive| archive.details.is_retained) {
                     kept.retained_archives.insert(copy.archive.clone());
-                } else if catalog.level().records_deletions() {
+                } else {
                     kept.archives.insert(copy.archive.clone());
                 }
             }

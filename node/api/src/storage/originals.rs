@@ -8,21 +8,19 @@ use api_types::storage::originals::{
     SkippedOriginal,
 };
 use axum::extract::State;
+use bytesize::ByteSize;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::archive::{
     Archive, ArchiveCommand, ArchiveFiles, FILES_AT_ONCE, Refusal, Selection, Tier, Wait,
 };
-use catalog::legacy::wording;
 use catalog::library::video::Video;
 use catalog::{Catalog, Command};
-use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::usage::ArchiveTraffic;
 
 use super::{selection, status};
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -48,7 +46,6 @@ pub(crate) async fn archive(
     access: Access,
     Json(request): Json<ArchiveOriginals>,
 ) -> Result<Json<OriginalsChange>, Error> {
-    require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let (name, frees) = (request.archive.clone(), !request.keep_local);
     let is_dry_run = request.dry_run;
     let plan = selection::blocking(&api, move |api| plan_archiving(api, &access, &request)).await?;
@@ -78,7 +75,6 @@ pub(crate) async fn restore(
     access: Access,
     Json(request): Json<RestoreOriginals>,
 ) -> Result<Json<OriginalsChange>, Error> {
-    require_level(&api, FormatLevel::manages_storage, "Restoring originals")?;
     let is_dry_run = request.dry_run;
     let plan = selection::blocking(&api, move |api| plan_restore(api, &access, &request)).await?;
     let (commands, change) = plan.into_commands(|files| ArchiveCommand::Restore(ids(files)));
@@ -101,7 +97,6 @@ pub(crate) async fn cancel(
     access: Access,
     Json(request): Json<CancelOriginals>,
 ) -> Result<Json<OriginalsChange>, Error> {
-    require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let plan = selection::blocking(&api, move |api| {
         let scope = selection::resolve(api, &access, &request.selection)?;
         let files = selection::files(api, &access, &scope, |video| !can_cancel(video));
@@ -124,7 +119,7 @@ async fn commit(
 ) -> Result<Json<OriginalsChange>, Error> {
     // A retry changes nothing. Its files count as remaining, so that a client that lost the
     // response to one batch still requests the next.
-    if api.catalog.level().has_transactions() && api.catalog.is_retry() {
+    if api.catalog.is_retry() {
         let planned = std::mem::take(&mut change.changed);
         change.remaining.files += planned.files;
         change.remaining.bytes = change.remaining.bytes.saturating_add(planned.bytes);
@@ -330,7 +325,7 @@ fn plan_restore(api: &Api, access: &Access, request: &RestoreOriginals) -> Resul
     };
     let mut plan = Plan::of(api, access, &files, request.dry_run, act, decide)?;
     if !request.dry_run && cold_bytes > request.max_cold_bytes {
-        let size = wording::size(cold_bytes);
+        let size = ByteSize(cold_bytes).display().si();
         let detail = format!(
             "This restores {size} from cold storage, which can take hours and cost money. To confirm, set `max_cold_bytes` to {cold_bytes}."
         );

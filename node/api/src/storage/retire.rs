@@ -10,12 +10,10 @@ use catalog::access::caller::Caller;
 use catalog::archive::{ArchiveCommand, Drain, FILES_AT_ONCE, Removal};
 use catalog::library::video::Video;
 use catalog::{Catalog, Command};
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 
 use super::{archives, selection};
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -40,11 +38,6 @@ pub(crate) async fn drain_archive(
     access: Access,
     Json(request): Json<DrainArchive>,
 ) -> Result<Json<ArchiveDrain>, Error> {
-    require_level(
-        &api,
-        FormatLevel::survives_lost_archives,
-        "Draining an archive",
-    )?;
     if request.archive == request.to {
         let detail = "An archive can't be drained into itself. Name another one.";
         return Err(Error::bad_request("bad_selection", detail));
@@ -69,12 +62,6 @@ pub(crate) async fn remove_archive(
     access: Access,
     Json(request): Json<RemoveArchive>,
 ) -> Result<Json<ArchiveRemoval>, Error> {
-    require_level(
-        &api,
-        FormatLevel::survives_lost_archives,
-        "Removing an archive",
-    )?;
-
     let name = request.archive.clone();
     let assessed = selection::blocking(&api, move |api| assess_removal(api, &access, &name));
     let removal = assessed.await?;

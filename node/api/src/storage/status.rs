@@ -12,12 +12,10 @@ use catalog::Catalog;
 use catalog::archive::Wait;
 use catalog::library::video::Video;
 use catalog::placement::Holding;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 
 use super::{archives, selection};
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::{Api, LiveStats};
@@ -43,7 +41,6 @@ pub(crate) async fn status(
         let detail = "This node is still catching up with the cluster. Try again in a moment.";
         return Err(Error::unavailable("starting", detail));
     }
-    require_level(&api, FormatLevel::manages_storage, "Archiving")?;
     let found = selection::blocking(&api, move |api| find(api, &access, &request));
     found.await.map(Json)
 }

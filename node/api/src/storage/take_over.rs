@@ -71,10 +71,9 @@ pub(crate) async fn take_over_archive(
 
     if let Some(previous) = &takeover.other_owner {
         // The entry comes first, so that the owner never changes without one.
-        if api.catalog.level().reconciles_archives() {
-            let command = Command::Archive(ArchiveCommand::TakeOver(name.to_owned()));
-            api.catalog.propose(caller, command).await?;
-        }
+
+        let command = Command::Archive(ArchiveCommand::TakeOver(name.to_owned()));
+        api.catalog.propose(caller, command).await?;
 
         marker::take_over(store, name, &id, cluster)
             .await

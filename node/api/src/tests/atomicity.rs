@@ -100,19 +100,18 @@ async fn an_edit_of_an_outdated_revision_is_refused() {
 }
 
 #[tokio::test]
-async fn expected_values_are_checked_with_and_without_transactions() {
-    for node in [Node::new().await, Node::at_second_level().await] {
-        let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
-        let range = r#"{"in_frame":5,"out_frame":10}"#;
-        let path = format!("/api/v1/videos/{video}/clips");
-        let subclip: Value = node.json(Method::POST, &path, range).await.json();
-        let id = subclip["id"].as_str().unwrap();
-        let path = format!("/api/v1/clips/{id}?expected=5-10");
-        let trimmed = node.json(Method::PATCH, &path, r#"{"in_frame":7}"#).await;
-        assert_eq!(trimmed.status, StatusCode::OK);
-        let undone = node.json(Method::PATCH, &path, r#"{"in_frame":0}"#).await;
-        undone.check_problem(409, "changed_meanwhile");
-    }
+async fn expected_values_are_checked() {
+    let node = Node::new().await;
+    let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let range = r#"{"in_frame":5,"out_frame":10}"#;
+    let path = format!("/api/v1/videos/{video}/clips");
+    let subclip: Value = node.json(Method::POST, &path, range).await.json();
+    let id = subclip["id"].as_str().unwrap();
+    let path = format!("/api/v1/clips/{id}?expected=5-10");
+    let trimmed = node.json(Method::PATCH, &path, r#"{"in_frame":7}"#).await;
+    assert_eq!(trimmed.status, StatusCode::OK);
+    let undone = node.json(Method::PATCH, &path, r#"{"in_frame":0}"#).await;
+    undone.check_problem(409, "changed_meanwhile");
 }
 
 #[tokio::test]

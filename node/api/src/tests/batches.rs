@@ -1,9 +1,6 @@
 //! Tests of batches of small files over HTTP, and of intakes.
 
 use api_types::upload::ingest::IngestBatchResult;
-use catalog::access::caller::Caller;
-use node_ingest::upload::Begin;
-use protocol::upload::Intake;
 use serde_json::json;
 
 use super::*;
@@ -44,36 +41,3 @@ async fn a_batch_stores_its_files_once_and_only_if_they_are_intact() {
     assert_eq!(send("a\nbbc").await.json::<IngestBatchResult>(), result);
 }
 
-#[tokio::test]
-async fn format_level_4_records_only_the_source_folder_of_an_intake() {
-    let node = Node::at_second_level().await.with_spool();
-    let mut member = node
-        .catalog
-        .read(|all| (**all.node(node.catalog.node()).unwrap()).clone());
-    "0.2.0 (levels 1-4)".clone_into(&mut member.version);
-    let announce = catalog::Command::AnnounceNode {
-        node: Box::new(member),
-    };
-    node.catalog.propose(Caller::Node, announce).await.unwrap();
-    node.catalog.raise_level(FormatLevel::THIRD).await.unwrap();
-    node.catalog.raise_level(FormatLevel::FOURTH).await.unwrap();
-
-    let intake = Intake {
-        source_folder: "/show/ep01".to_owned(),
-        ..Default::default()
-    };
-    let begin = Begin {
-        filename: "sh010.wav",
-        size_bytes: 4,
-        intake: Some(Box::new(intake)),
-        ..Default::default()
-    };
-    let uploads = node.api.uploads.as_ref().unwrap();
-    let opened = uploads.begin(Caller::Node, begin).await.unwrap();
-
-    node.catalog.read(|all| {
-        let video = all.video(opened.live.video()).unwrap();
-        assert_eq!(*video.source_folders, ["/show/ep01"]);
-        assert_eq!(video.detect, None);
-    });
-}

@@ -102,16 +102,30 @@ impl Node {
         Self::with(tempfile::tempdir().unwrap(), fixture::library().await)
     }
 
-    /// A node of a cluster at format level 2.
-    async fn at_second_level() -> Self {
+    /// A node of a cluster whose upgrade from the last release isn't finalised.
+    async fn at_previous_level() -> Self {
+        use catalog::access::caller::Caller;
+        use coordinator::raft;
+        use protocol::id::{ClusterId, NodeId};
+        use protocol::time::Timestamp;
+
         let data = tempfile::tempdir().unwrap();
-        let catalog = fixture::cluster(&data.path().join("raft")).await;
-        let mut node = catalog.read(|c| Box::new((**c.node(catalog.node()).unwrap()).clone()));
-        "0.1.0 (levels 1-2)".clone_into(&mut node.version);
-        let announce = catalog::Command::AnnounceNode { node };
-        let caller = catalog::access::caller::Caller::Node;
-        catalog.propose(caller, announce).await.unwrap();
-        catalog.raise_level(FormatLevel::new(2)).await.unwrap();
+        let clock = Arc::new(Timestamp::default);
+        let options = raft::Options {
+            cluster: Some(ClusterId::from_uuid(uuid::Uuid::from_u128(7 << 76))),
+            first_level: FormatLevel::PREVIOUS,
+            ..raft::Options::new(data.path().join("raft"), NodeId(1), clock)
+        };
+        let (catalog, _service) = raft::open(options, raft::NoPeers).await.unwrap();
+
+        let node = catalog::cluster::node::Node {
+            version: format!("test (levels 1-{})", FormatLevel::NEWEST),
+            slots: 2,
+            cpu_cores: 2,
+            ..testkit::cluster::render_node(NodeId(1))
+        };
+        let announce = testkit::commands::announce(node);
+        catalog.propose(Caller::Node, announce).await.unwrap();
         Self::with(data, catalog)
     }
 

@@ -234,3 +234,26 @@ async fn http_1_and_2_are_served_until_shutdown() {
     shutdown.cancel();
     running.await.unwrap().unwrap();
 }
+
+#[tokio::test]
+async fn only_clients_before_the_last_release_are_refused() {
+    let node = Node::new().await;
+    for (agent, is_refused) in [
+        ("reelmesh/0.3.0", true),
+        ("reelmesh/0.4.0", false),
+        ("reelmesh/0.10.0 python", false),
+        ("reelmesh/1.0.0", false),
+        ("reelmesh/dev", false),
+        ("other/0.1.0", false),
+    ] {
+        let answer = node
+            .get_with("/api/v1/videos", &[("user-agent", agent)])
+            .await;
+        assert_eq!(answer.header("reelmesh-version"), env!("CARGO_PKG_VERSION"));
+        if is_refused {
+            answer.check_problem(422, "client_too_old");
+        } else {
+            assert_eq!(answer.status, StatusCode::OK, "{agent}");
+        }
+    }
+}

@@ -8,27 +8,6 @@ use super::*;
 use crate::route::Idempotency;
 use crate::routes;
 
-/// Prefixes of the keyed routes whose keys a released node ignores. A client can't know which
-/// version received a request that got no response, so it doesn't retry these either.
-const IGNORED_BY_OLDER_NODES: [&str; 14] = [
-    // Up to format level 2.
-    "/api-tokens",
-    "/groups",
-    "/me/sessions",
-    "/people",
-    "/webhooks",
-    // Up to format level 4.
-    "/clips/import",
-    "/fields/import",
-    "/grades/import",
-    "/imports/clips",
-    "/originals/archive",
-    "/originals/cancel",
-    "/originals/restore",
-    "/videos/*/markers/import",
-    "/videos/*/transcripts/import",
-];
-
 const HEADING: &str =
     "Generated from the route declarations by `REELMESH_BLESS=1 make test ONLY=node-api`.";
 
@@ -42,10 +21,7 @@ fn once_only() -> Vec<String> {
         };
 
         let is_once_only = match route.idempotency {
-            Idempotency::Safe | Idempotency::Repeatable(_) => false,
-            Idempotency::Keyed => IGNORED_BY_OLDER_NODES
-                .iter()
-                .any(|prefix| path.starts_with(prefix)),
+            Idempotency::Safe | Idempotency::Repeatable(_) | Idempotency::Keyed => false,
             Idempotency::Ignored(_) | Idempotency::Steps(_) => true,
         };
         if is_once_only && route.operation.is_some() {
@@ -184,11 +160,7 @@ async fn a_retried_import_does_not_bring_back_a_deleted_subclip() {
 }
 
 #[tokio::test]
-async fn a_retried_timeline_or_marker_file_does_not_bring_back_a_deleted_comment() {
-    const EDL: &str = "TITLE: cut\n\
-        001  AX V C 01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\n\
-        * FROM CLIP NAME: Reel é\n\
-        * LOC: 00:00:00;05 GREEN   good\n";
+async fn a_retried_timeline_or_marker_import_does_not_bring_back_a_deleted_comment() {
     const AVID_MARKERS: &str = "Ana\t01:00:00;20\tV1\tred\tdark\t1\n";
 
     let node = Node::new().await;
@@ -198,8 +170,14 @@ async fn a_retried_timeline_or_marker_file_does_not_bring_back_a_deleted_comment
             .read(|all| all.comments().map(|comment| comment.id).collect())
     };
 
+    let marker = json!({ "in_frame": 15, "out_frame": 16, "colour": "green", "text": "good" });
+    let cut = json!({ "video_id": video, "in_frame": 10, "out_frame": 40, "markers": [marker] });
+    let cuts = json!({ "cuts": [cut] }).to_string();
     let import = format!("/videos/{video}/markers/import");
-    for (path, file) in [("/clips/import", EDL), (import.as_str(), AVID_MARKERS)] {
+    for (path, file) in [
+        ("/imports/clips", cuts.as_str()),
+        (import.as_str(), AVID_MARKERS),
+    ] {
         // The second import finds nothing to add.
         for key in ["first", "second"] {
             let answer = post(&node, path, key, file).await;

@@ -94,7 +94,7 @@ async fn the_page_includes_its_initial_data() {
         ("jobs", format!("/api/v1/jobs?video={id}&limit=100")),
         ("markers", format!("/api/v1/videos/{id}/markers")),
         ("proxies", format!("/api/v1/videos/{id}/proxies")),
-        ("presets", "/api/v1/presets?all_codecs=true".to_owned()),
+        ("presets", "/api/v1/presets".to_owned()),
     ] {
         let response: serde_json::Value = node.get(&path).await.json();
         assert_eq!(data[name], response, "{name}");

@@ -79,17 +79,10 @@ pub(crate) async fn import_transcript(
         Some((video.project, video.stem()))
     });
     let (project, stem) = found.ok_or_else(|| Error::video_not_found(video))?;
-    if !api
-        .catalog
-        .read(|catalog| catalog.level().has_transcripts())
-    {
-        let detail = "Subtitle files need format level 4. Upgrade all nodes, then run `reelmesh cluster finalise`.";
-        return Err(Error::conflict("wrong_state", detail));
-    }
     let given = query.filename.unwrap_or(stem);
     let filename = stored_name(given.clone())?;
     let language = query.language.as_deref().map(parse_language).transpose()?;
-    let hash = check(&given, language.clone(), bytes.clone()).await?;
+    let hash = check(&given, bytes.clone()).await?;
     let caller = caller.in_project(api.catalog.node(), project);
 
     let known = api.catalog.read(|it| attached(it, video, hash));
@@ -240,10 +233,8 @@ fn is_provisional(api: &Api, file: VideoId) -> bool {
 }
 
 /// Parses the file, and returns its hash.
-async fn check(filename: &str, language: Option<String>, bytes: Bytes) -> Result<BlobHash, Error> {
-    let parse = move || {
-        media::transcript::check_file(&bytes, language.as_deref()).map(|()| BlobHash::of(&bytes))
-    };
+async fn check(filename: &str, bytes: Bytes) -> Result<BlobHash, Error> {
+    let parse = move || media::transcript::check_file(&bytes).map(|()| BlobHash::of(&bytes));
     blocking(parse).await.map_err(|error| {
         let detail = format!("{filename:?} is not a valid SRT or WebVTT file: {error}.");
         Error::bad_request("subtitle_file_invalid", detail)

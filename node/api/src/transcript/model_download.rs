@@ -25,7 +25,6 @@ use node_base::runtime::{blocking, spawn, try_blocking};
 use node_base::speech::hub;
 use node_ingest::upload::{self, generated::GeneratedFile};
 use parking_lot::{Mutex, MutexGuard};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, VideoId};
 use tokio_util::io::ReaderStream;
 use tokio_util::sync::CancellationToken;
@@ -33,7 +32,6 @@ use tracing::{info, warn};
 
 use super::recognition::has_gpu;
 use crate::access::authenticate::Owner;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -145,7 +143,6 @@ pub(crate) async fn start_speech_download(
 ) -> Result<(StatusCode, Json<SpeechDownload>), Error> {
     let choice = choose(&api, &new.model)?;
     api.catalog.linearize().await?;
-    require_level(&api, FormatLevel::has_transcripts, "Speech recognition")?;
     let uploads = api.uploads.clone();
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
 

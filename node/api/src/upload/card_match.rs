@@ -65,8 +65,7 @@ pub(crate) async fn destination(
             }
             // The client reports that an empty file now has content.
             let empty = all.card(requested).map(|card| &card.empty);
-            all.level().forgets_filled_files()
-                && empty.is_some_and(|empty| empty.contains(&location.path))
+            empty.is_some_and(|empty| empty.contains(&location.path))
         });
         applies.then_some(location)
     };

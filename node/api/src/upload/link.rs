@@ -18,6 +18,7 @@ use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use protocol::id::{BlobHash, UploadLinkId, VideoId};
 use protocol::time::Timestamp;
+use quick_xml::escape::escape;
 use serde_json::json;
 use subtle::ConstantTimeEq as _;
 use uuid::Uuid;
@@ -26,7 +27,6 @@ use crate::access::branding;
 use crate::access::permissions::Access;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
-use crate::html::escaped;
 use crate::review::{comment, review_link};
 use crate::server::client_clock::ClientClock;
 use crate::server::extract::{Id, Json};
@@ -146,7 +146,7 @@ pub(crate) async fn page(
         }))
     });
     let head = link.as_ref().map_or_else(String::new, |link| {
-        let title = escaped(&link.title);
+        let title = escape(&link.title);
         format!("<meta property=\"og:title\" content=\"{title}\">")
     });
     let data = json!({ "upload": upload });

@@ -9,12 +9,10 @@ use catalog::access::users::Permission;
 use catalog::upload::manifest::ManifestEntry;
 use node_ingest::upload::card_identity::{file_at, stored_id};
 use node_ingest::upload::offline::add_to_manifest;
-use protocol::format_level::FormatLevel;
 use protocol::time::Timestamp;
 
 use super::card::{card_of_key, from_upload_error};
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -23,7 +21,7 @@ use crate::state::Api;
 ///
 /// Send the listing of a folder before its files. The card is not safe to erase until it has every
 /// listed file. Entries replace those with the same path, and all others stay. Stored files that
-/// you can't edit are ignored. This needs format level 5.
+/// you can't edit are ignored.
 #[utoipa::path(post, path = "/api/v1/cards/manifest", tag = "cards", request_body = ExpectedFiles,
     responses((status = 204), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn extend_manifest(
@@ -33,7 +31,6 @@ pub(crate) async fn extend_manifest(
     Json(request): Json<ExpectedFiles>,
 ) -> Result<StatusCode, Error> {
     let project = access.upload_project(&api.catalog, request.project)?;
-    require_level(&api, FormatLevel::has_card_manifests, "A card manifest")?;
     let card = card_of_key(&request.key)?;
     let card = api.catalog.read(|all| stored_id(all, card, project));
 

@@ -5,14 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use api_types as body;
 use catalog::Catalog;
-use catalog::legacy::wording::reword;
 use catalog::library::video::{Status, Video};
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
 use coordinator::raft::scheduling::date;
 use node_storage::bandwidth::limit_at;
-use protocol::failure::Failure;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::time::{Span, Timestamp};
@@ -50,7 +48,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         waiting_because: busy_cpus(catalog, figures, job).collect(),
         cancellation: cancellation(catalog, job),
         placed_because: scheduler::placed_because(job, |node| node_name(catalog, node)),
-        failure: job.failure.as_ref().map(reworded),
+        failure: job.failure.clone(),
         priority: job.priority,
         on_demand: job.is_on_demand(),
         estimate: None,
@@ -144,15 +142,6 @@ fn cancellation(catalog: &Catalog, job: &Job) -> Option<String> {
         return None;
     };
     Some(text)
-}
-
-/// A stored failure with the texts that users see.
-pub(super) fn reworded(failure: &Failure) -> Failure {
-    Failure {
-        message: reword(&failure.message).into_owned(),
-        detail: reword(&failure.detail).into_owned(),
-        ..failure.clone()
-    }
 }
 
 /// The node that holds a finished job's files until they are published to the origin.
@@ -283,7 +272,7 @@ impl RecognitionProgress {
         else {
             let failure = recognition.and_then(|it| it.failure.as_deref());
             return Self {
-                error: failure.map(|failure| reworded(failure).message),
+                error: failure.map(|failure| failure.message.clone()),
                 ..Self::default()
             };
         };

@@ -1,7 +1,7 @@
 //! Converts edit proxies into response bodies.
 
 use api_types as body;
-use api_types::editing::proxy::{ProxyCodec, ProxyStatus};
+use api_types::editing::proxy::ProxyStatus;
 use catalog::Catalog;
 use catalog::editing::proxy::{self, Proxy};
 use catalog::render::generation::Generation;
@@ -34,15 +34,13 @@ pub(crate) fn proxy(
     warnings.extend(subtitle_warning(catalog, proxy));
     let format = video.and_then(|video| super::format::of_preset(video, preset));
     warnings.extend(format.as_ref().and_then(|format| format.warning.clone()));
-    let (codec, master_codec) = ProxyCodec::split(preset.codec);
 
     body::editing::proxy::Proxy {
         id: proxy.id,
         video_id: proxy.video,
         preset: preset.name.clone(),
         preset_version: preset.version,
-        codec,
-        master_codec,
+        codec: preset.codec,
         needs_original_permission: preset.counts_as_original(),
         format,
         resolution: probe.and_then(|probe| preset.size(&probe.video).ok()),

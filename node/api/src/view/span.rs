@@ -64,19 +64,6 @@ pub(super) fn safety(
     Some(worst)
 }
 
-/// Replaces the probe's notice about joined files, because the worker can't tell that they are a
-/// take.
-pub(super) fn reword_for_take(video: &Video, notices: &mut [String]) {
-    for notice in notices {
-        if video.is_joined_take() && notice.starts_with("This video was recorded in ") {
-            let files = video.span().parts.len() + 1;
-            *notice = format!(
-                "This recording has one file per track. Its {files} files are played as one."
-            );
-        }
-    }
-}
-
 /// Says that a video is waiting for its other files. A joined probe has a remark of its own.
 pub(super) fn notice(video: &Video) -> Option<String> {
     let span = video.span();

@@ -96,7 +96,7 @@ pub(crate) fn video(
         .or(video.building)
         .and_then(|id| catalog.generation(id))
         .or_else(|| early.map(|early| &early.generation));
-    // Released clients poll an uploaded file until it is ready or has failed.
+    // Clients poll an uploaded file until it is ready or has failed.
     let whole = span::owner(catalog, video).unwrap_or(video);
     // A card's sidecar file can still name a folder that was deleted, or that is in another project.
     let folder = whole
@@ -192,7 +192,7 @@ pub(crate) fn video(
         approvals: approvals(catalog, video.id),
         review: catalog.review_state(video.id),
         waits_for: awaited(catalog, video.id),
-        folder_id: catalog.level().has_folders().then_some(folder),
+        folder_id: Some(folder),
         folder_path: catalog.folder_path(folder),
         cards: cards(catalog, video),
         in_place: storage_location(catalog, video),
@@ -206,8 +206,7 @@ fn sorted_tags(video: &Video) -> Vec<String> {
 }
 
 fn encoded_because(generation: &Generation) -> Option<String> {
-    let reason = catalog::legacy::wording::reword(&generation.encoded_because);
-    (!reason.is_empty()).then(|| reason.into_owned())
+    Some(generation.encoded_because.clone()).filter(|reason| !reason.is_empty())
 }
 
 fn circled(probe: &Probe) -> Option<bool> {
@@ -286,7 +285,9 @@ fn is_played_from_cdn(catalog: &Catalog) -> bool {
 fn notices(video: &Video) -> Vec<String> {
     let probe = video.probe.as_deref();
     let mut notices = probe.map_or_else(Vec::new, |probe| probe.notices.clone());
-    span::reword_for_take(video, &mut notices);
+    if video.is_joined_take() {
+        notices.push("This recording has one file per track.".to_owned());
+    }
     if video.shown_from.is_some() {
         let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
         notices.insert(0, text.to_owned());
@@ -397,11 +398,10 @@ fn copies(
 }
 
 pub(crate) fn error(failure: &Failure) -> body::library::video::VideoError {
-    let failure = super::job::reworded(failure);
     body::library::video::VideoError {
         code: failure.code.to_string(),
-        message: failure.message,
-        detail: failure.detail,
+        message: failure.message.clone(),
+        detail: failure.detail.clone(),
         retryable: failure.class.is_retryable(),
     }
 }

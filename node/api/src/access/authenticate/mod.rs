@@ -47,8 +47,8 @@ const SESSION: &str = "/api/v1/session";
 /// Path at which invited users choose a password.
 pub(crate) const INVITATION: &str = "/account/invitation";
 
-/// The only invitation path that nodes below format level 3 serve.
-pub(crate) const API_INVITATION: &str = "/api/v1/invitation";
+/// Path of the invitation page that needs no scripts.
+const API_INVITATION: &str = "/api/v1/invitation";
 
 /// Path at which the first administrator is created.
 pub(crate) const SETUP: &str = "/account/setup";

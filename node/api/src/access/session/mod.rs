@@ -25,6 +25,7 @@ use node_base::authority;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, UserId};
 use protocol::time::Span;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use self::form_state::FormState;
@@ -37,7 +38,7 @@ use super::sign_in_log::{self, ClientAddress};
 use super::users::shown;
 use super::{offline_sign_in, sso};
 use crate::error::{Blocked, Error};
-use crate::html::{account_page, escaped};
+use crate::html::account_page;
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
 use crate::server::outage;
@@ -290,21 +291,15 @@ pub(crate) async fn change_me(
         });
         commands.push(Command::Users(change));
     }
-    let mut mail = change.mail.map(|choice| {
+    if let Some(choice) = change.mail {
         let choose = NotifyCommand::ChooseMail { user: id, choice };
-        Command::Notify(choose)
-    });
-    if api.catalog.level().lets_users_choose_mail() {
-        commands.extend(mail.take());
+        commands.push(Command::Notify(choose));
     }
     let ends_sessions = change.password.is_some();
     if let Some(password) = change.password {
         commands.push(password_command(&api, id, password, None).await?);
     }
-    api.catalog.propose_all(as_user(&api, id), commands).await?;
-    if let Some(mail) = mail {
-        side_step(api.catalog.propose(Caller::Node, mail)).await?;
-    }
+    api.catalog.propose_all(as_user(id), commands).await?;
     let mut cookie = None;
     if ends_sessions {
         let proof = match parent {
@@ -324,10 +319,7 @@ pub(crate) async fn change_me(
 }
 
 /// Returns the caller for a change that a user makes to their own account.
-fn as_user(api: &Api, user: UserId) -> Caller {
-    if !api.catalog.level().lets_users_change_account() {
-        return Caller::Node;
-    }
+fn as_user(user: UserId) -> Caller {
     Caller::Client(Actor {
         who: Principal::Account(catalog::access::users::account_of(user)),
         project: protocol::id::ProjectId::LIBRARY,
@@ -440,8 +432,8 @@ fn invitation(api: &Api, user: &User, code: &str, message: &str) -> Html<String>
     let page = page
         .replace("{message}", message)
         .replace("{company}", sso_hidden)
-        .replace("{name}", &escaped(&user.name))
-        .replace("{code}", &escaped(code));
+        .replace("{name}", &escape(&user.name))
+        .replace("{code}", &escape(code));
     Html(account_page("Welcome to Reelmesh", &page))
 }
 
@@ -453,7 +445,7 @@ fn gone() -> Response {
 
 /// The paragraph that shows an error above a form.
 fn alert(api: &Api, error: &Error) -> String {
-    let text = escaped(&outage::text_for_page(api, error));
+    let text = escape(outage::text_for_page(api, error));
     format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
 }
 
@@ -504,7 +496,7 @@ async fn choose(
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
     let set = password_command(api, user.id, chosen.password.clone(), invitation).await?;
-    api.catalog.propose(as_user(api, user.id), set).await?;
+    api.catalog.propose(as_user(user.id), set).await?;
 
     let state = FormState {
         name: user.name.clone(),

@@ -77,9 +77,7 @@ pub(super) fn check_enrolled(api: &Api, user: &User) -> Result<(), Error> {
 
 /// Refuses if a second factor can't be added or changed through this node now.
 pub(super) fn check_changeable(api: &Api) -> Result<(), Error> {
-    let detail = if !api.catalog.level().has_totp() {
-        "Two-factor authentication can't be set up until the cluster's upgrade is finished. Ask an administrator to upgrade all nodes, and to run `reelmesh cluster finalise`."
-    } else if api.catalog.is_disconnected() {
+    let detail = if api.catalog.is_disconnected() {
         "Two-factor authentication can't be set up or changed while this node is disconnected. Try again when the connection is back."
     } else if !api
         .catalog
@@ -135,7 +133,7 @@ async fn enrol(api: &Api, user: UserId, secret: &str, code: &str) -> Result<Pass
         TotpCommand::Enrol { user, totp }
     };
 
-    side_step(propose(api, as_user(api, user), command)).await?;
+    side_step(propose(api, as_user(user), command)).await?;
     Ok(Passed {
         totp: id,
         method: Method::Totp,

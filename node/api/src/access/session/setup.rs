@@ -11,13 +11,14 @@ use catalog::{Catalog, Command};
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::time::Span;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::{InvitationQuery, PasswordForm, alert, choose_password, invitation_page, new_secret};
 use crate::access::authenticate::SETUP;
 use crate::access::sign_in_log::ClientAddress;
 use crate::error::Error;
-use crate::html::{self, escaped};
+use crate::html;
 use crate::state::Api;
 
 /// The secret of this process's link. It is never stored, so a restart revokes the link.
@@ -106,9 +107,9 @@ fn form(code: &str, name: &str, full_name: &str, message: &str) -> Html<String> 
     let body = format!(
         include_str!("setup.html"),
         message = message,
-        code = escaped(code),
-        name = escaped(name),
-        full_name = escaped(full_name),
+        code = escape(code),
+        name = escape(name),
+        full_name = escape(full_name),
     );
     Html(html::account_page("Create the first administrator", &body))
 }

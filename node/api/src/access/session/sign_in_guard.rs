@@ -8,7 +8,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::sign_in_log::Method;
 use catalog::access::users::{Credential, SignIn, User, UserCommand};
-use node_base::config::shared;
 use protocol::api_token::Secret;
 use protocol::cluster::settings::SignInPolicy;
 use protocol::id::{BlobHash, UserId};
@@ -102,17 +101,8 @@ impl Parent {
     }
 }
 
-/// The cluster's sign-in policy. During an upgrade, this node's file applies until it is stored.
 pub(crate) fn policy(api: &Api) -> SignInPolicy {
-    // Read this first, because it is cleared after the catalogue has changed.
-    let is_deferred = *api.is_policy_deferred.borrow();
-    let stored = api.catalog.read(|catalog| catalog.settings().sign_in);
-    if !is_deferred && api.catalog.level().has_totp() {
-        return stored;
-    }
-
-    let file = api.file.borrow().as_ref().map(shared::sign_in_policy);
-    stored.stricter(file.unwrap_or_default())
+    api.catalog.read(|catalog| catalog.settings().sign_in)
 }
 
 pub(crate) fn check_passwords(api: &Api) -> Result<(), Error> {
@@ -161,7 +151,7 @@ pub(crate) async fn open(
         }
         Proof::Sso(id) => {
             session.is_sso = true;
-            session.sso_session = id.filter(|_| api.catalog.level().stores_sso_sessions());
+            session.sso_session = id;
             Method::Sso
         }
         Proof::RecoveryLink(link) => {
@@ -182,7 +172,7 @@ pub(crate) async fn open(
         }
     };
 
-    session.details = sign_in_log::details(api, method, new.client);
+    session.details = Some(sign_in_log::details(api, method, new.client));
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
     } else {

@@ -77,7 +77,7 @@ pub(crate) async fn replace_recovery_codes(
 
     let (recovery_codes, hashes) = second_factor::new_recovery_codes(user)?;
     let command = TotpCommand::ReplaceRecoveryCodes { user, hashes };
-    second_factor::propose(&api, as_user(&api, user), command).await?;
+    second_factor::propose(&api, as_user(user), command).await?;
     Ok(Json(RecoveryCodes { recovery_codes }))
 }
 
@@ -93,7 +93,7 @@ pub(crate) async fn remove_totp(
     Json(request): Json<Reauthentication>,
 ) -> Result<StatusCode, Error> {
     let user = reauthenticate(&api, &access, client, request).await?;
-    second_factor::propose(&api, as_user(&api, user), TotpCommand::Remove { user }).await?;
+    second_factor::propose(&api, as_user(user), TotpCommand::Remove { user }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -6,6 +6,7 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::access::sign_in_log::Method;
 use node_auth::totp::parse_secret;
 use protocol::id::UserId;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::form_state::{FormState, key_cookie};
@@ -15,7 +16,7 @@ use crate::access::return_url;
 use crate::access::sign_in::{self, is_tls};
 use crate::access::sign_in_log::ClientAddress;
 use crate::error::Error;
-use crate::html::{account_page, escaped};
+use crate::html::account_page;
 use crate::server::outage;
 use crate::state::Api;
 
@@ -157,7 +158,7 @@ fn recovery_codes(codes: &[String], next: &str) -> Response {
          <a class=\"company\" href=\"{}\">Continue</a>",
         codes.join("</code></li><li><code>"),
         codes.join("%0A"),
-        escaped(next)
+        escape(next)
     );
     uncached_page(StatusCode::OK, "Save your recovery codes", &body)
 }

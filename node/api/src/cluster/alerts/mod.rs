@@ -74,7 +74,7 @@ pub async fn run(api: Api, own: watch::Sender<Vec<Condition>>, shutdown: Cancell
         loop {
             let outcome = check(&api);
             own.send_replace(outcome.own);
-            if api.catalog.is_leader() && api.catalog.level().manages_storage() {
+            if api.catalog.is_leader() {
                 record(&api, outcome.changes).await;
             }
             tokio::time::sleep(CHECK_EVERY).await;

@@ -26,14 +26,12 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::pull::{PullCommand, RequestPull};
 use catalog::render::scheduler::publishing_failure;
-use protocol::format_level::FormatLevel;
 use protocol::id::GenerationId;
 
 use self::events::{Cause, Cut};
 use self::plan::{Content, Plan};
 use self::progress::Progress;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::render::estimate::Estimator;
 use crate::render::stalled;
@@ -67,7 +65,6 @@ pub(crate) async fn create(
     access: Access,
     Json(request): Json<NewPull>,
 ) -> Result<Held<Pull>, Error> {
-    require_level(&api, FormatLevel::has_pulls, "A pull")?;
     let cut = Cut::of(&api, &access, &request).await?;
     let mut snapshot = Snapshot::take(&api, &access, &request, &cut).await?;
     if request.dry_run {

@@ -11,10 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use api_types::editing::pull::{
     MissingEvent, NewPull, Pull, PullFile, PullFileKind, PullFileStatus, PulledEvent,
 };
+use bytesize::ByteSize;
 use catalog::Catalog;
-use catalog::legacy::wording;
 use catalog::library::video::Video;
-use media::interchange::csv::quoted;
+use catalog::upload::card::Card;
+use media::interchange::csv;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
@@ -80,13 +81,11 @@ pub(super) fn of(
     for (file, progress) in plan.files.iter().zip(progress) {
         let body = file_body(catalog, file, progress, plan.preset.as_ref());
         report.warn_about(catalog, file, &body);
-        let card = file.video.slots.first();
-        let card = card.and_then(|slot| catalog.card(slot.card));
         let source = Source {
             file,
             progress,
             body: &body,
-            card: card.map_or("", |card| &card.name),
+            card: card_of(catalog, &file.video).map_or("", |card| &card.name),
         };
         for &position in &file.events {
             report.add_event(position, &cut.events[position], request.handles, source);
@@ -231,13 +230,22 @@ impl Report {
         let mut rows: Vec<_> = self.rows.values().cloned().chain(missing).collect();
         rows.sort_by(|one, other| protocol::natural_cmp(&one[0], &other[0]));
 
-        let mut text = format!("\u{feff}{}\r\n", LIST_HEAD.join(","));
-        for row in rows {
-            text.push_str(&row.map(|cell| quoted(&cell)).join(","));
-            text.push_str("\r\n");
-        }
-        text
+        rows.insert(0, LIST_HEAD.map(str::to_owned));
+        format!("\u{feff}{}", csv::to_text(&rows))
     }
+}
+
+/// An image sequence has no slot, because only its card's manifest lists it.
+fn card_of<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a Card> {
+    if video.sequence().is_none() {
+        return catalog.card(video.slots.first()?.card);
+    }
+    let has_shot = |card: &&Card| {
+        catalog
+            .sequences_from_card(card.id)
+            .any(|shot| shot.id == video.id)
+    };
+    catalog.cards().map(AsRef::as_ref).find(has_shot)
 }
 
 fn file_body(
@@ -263,7 +271,7 @@ fn file_body(
         Content::Original(reason) if progress.status != PullFileStatus::Failed => Some(format!(
             "The pull has the whole original of {:?} ({}), because {reason}.",
             video.filename,
-            wording::size(progress.size_bytes)
+            ByteSize(progress.size_bytes).display().si()
         )),
         _ => None,
     };

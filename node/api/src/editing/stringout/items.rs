@@ -250,7 +250,7 @@ fn frames(
     let source = Source::in_catalog(catalog, id)?;
     let Some((kind, probe)) = catalog.video(id).and_then(|video| catalog.as_item(video)) else {
         return Err(invalid(format!(
-            "{:?} can't be added. A string-out can contain videos, and from format level 4 also stills and audio files.",
+            "{:?} can't be added. A string-out can contain videos, stills and audio files.",
             source.filename()
         )));
     };

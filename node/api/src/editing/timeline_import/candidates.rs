@@ -30,13 +30,12 @@ pub(crate) struct CandidateVideos {
 }
 
 impl CandidateVideos {
-    /// Collects the videos that match a file name or reel in `cuts` and for which the account has
-    /// the permission `act`. If `chosen` is set, it is the only candidate, and the caller must
+    /// Collects the videos that match a file name or reel in `cuts` and that the caller can watch.
+    /// If `chosen` is set, it is the only candidate, and the caller must
     /// have checked the permission on it.
     pub(super) fn of(
         catalog: &Catalog,
         permissions: &Permissions,
-        act: Permission,
         chosen: Option<VideoId>,
         cuts: &[Cut],
     ) -> Result<Self, EditError> {
@@ -54,7 +53,8 @@ impl CandidateVideos {
         let videos = catalog
             .mentioned_videos(&NameFilter::of(cuts).mentions())
             .into_iter();
-        let videos = videos.filter(|video| catalog.permits(permissions, act, video.project));
+        let videos =
+            videos.filter(|video| catalog.permits(permissions, Permission::Watch, video.project));
         Ok(Self::among(catalog, videos, cuts))
     }
 

@@ -37,7 +37,7 @@ pub(crate) async fn subclips(
     Json(request): Json<ImportCuts>,
 ) -> Result<Json<ImportedSubclips>, Error> {
     let preset = request.preset.as_deref();
-    let choice = Choice::parse(&api, request.mode, request.original_quality, preset)?;
+    let choice = Choice::parse(request.mode, request.original_quality, preset)?;
     let request = Arc::new(request);
     let (report, commands) = prepare(
         &api,

@@ -20,7 +20,7 @@ use serde::Deserialize;
 
 use super::candidates::CandidateVideos;
 use crate::access::permissions::Access;
-use crate::editing::grade::{place, require_grades, unusable};
+use crate::editing::grade::{place, unusable};
 use crate::error::{Error, sentence};
 use crate::route::ALREADY_IMPORTED;
 use crate::server::extract::{Json, Query};
@@ -62,7 +62,6 @@ pub(crate) async fn import_grades(
     Query(query): Query<GradeImportQuery>,
     body: Bytes,
 ) -> Result<Json<GradeImport>, Error> {
-    require_grades(&api)?;
     let (project, filename, all_matches) = (query.project, query.filename, query.all_matches);
     if project.is_some() {
         access.project(&api.catalog, project)?;

@@ -6,11 +6,10 @@
     clippy::iter_over_hash_type
 )]
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use api_types::editing::timeline_import::{
-    Import, ImportCandidate, ImportCut, ImportLine, ImportMarker, ImportMatch,
+    Import, ImportCandidate, ImportLine, ImportMarker, ImportMatch,
 };
 use catalog::Catalog;
 use catalog::editing::stringout::timeline::DEFAULT_FORMAT;
@@ -23,7 +22,6 @@ use protocol::subclip::Clock;
 
 use super::candidates::CandidateVideos;
 use super::plan;
-use crate::editing::source::checked_name;
 use crate::error::sentence;
 use crate::view::frame_number;
 
@@ -37,22 +35,13 @@ pub(super) struct MatchedTimeline {
 }
 
 impl MatchedTimeline {
-    /// Matches a timeline that was parsed once for each possible text encoding. Returns the first
-    /// result with the most unambiguous matches.
-    pub(super) fn best(encodings: Vec<(List, CandidateVideos)>) -> Option<Self> {
-        let timelines = encodings.into_iter().map(|(list, videos)| {
-            let matches = videos.library.find(&list.cuts);
-            Self {
-                list,
-                matches,
-                videos,
-                warnings: Vec::new(),
-            }
-        });
-        timelines.min_by_key(|timeline| {
-            let matches = timeline.matches.iter();
-            Reverse(matches.filter(|found| found.reason.is_none()).count())
-        })
+    pub(super) fn new(list: List, videos: CandidateVideos) -> Self {
+        Self {
+            matches: videos.library.find(&list.cuts),
+            list,
+            videos,
+            warnings: Vec::new(),
+        }
     }
 
     /// A held still can't become a subclip.
@@ -151,23 +140,6 @@ impl MatchedTimeline {
             unreadable_events: list.left_out.unreadable as u64,
         }
     }
-
-    /// Confirms an event as a user would after the preview; `None` unless its match is unambiguous.
-    /// An invalid name is dropped, so that the event can still be imported.
-    pub(super) fn confirm(&self, cut: &Cut, found: &Match) -> Option<ImportCut> {
-        let offer = found.offers.first().filter(|_| found.reason.is_none())?;
-        let video = self.videos.library.candidate(offer.index);
-        let (video_id, _) = self.videos.ids[offer.index];
-        Some(ImportCut {
-            video_id,
-            in_frame: offer.shown.start,
-            out_frame: offer.shown.end,
-            name: given_name(cut, Some(video)).and_then(|name| checked_name(name).ok()),
-            markers: markers(cut, video, offer.frames).collect(),
-            markers_only: cut.is_marker,
-            hold_ms: None,
-        })
-    }
 }
 
 /// The timecode of an EDL doesn't tell 24 fps from 23.976, so the rates of its `videos` decide.
@@ -213,10 +185,12 @@ fn line(
         .offers
         .iter()
         .map(|offer| candidate(catalog, videos, cut, offer, rate));
-    let [start, end] = cut.range.describe();
+    let clock = first.map(|offer| videos.library.candidate(offer.index).clock);
+    let [start, end] = cut.describe(clock.is_some_and(|it| it.start().counting().is_drop_frame()));
     ImportLine {
         line,
         event: event_number(cut, line),
+        repeated_by: cut.repeated_by.clone(),
         media: cut.media().to_owned(),
         start,
         end,
@@ -264,6 +238,7 @@ fn candidate(
         transition_in_frames,
         transition_out_frames,
         missing_frames: offer.missing_frames,
+        held_frames: offer.held_frames,
         in_frame_number: frame_number(video, offer.shown.start),
         out_frame_number: frame_number(video, offer.shown.end),
         hold_ms: candidate

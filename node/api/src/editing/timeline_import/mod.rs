@@ -5,7 +5,6 @@ pub(crate) mod create;
 pub(crate) mod grades;
 pub(crate) mod list;
 mod matching;
-pub(crate) mod one_step;
 mod plan;
 mod sequence;
 mod trashed;
@@ -26,6 +25,9 @@ use crate::cluster::connection::{outage, unreachable_sites};
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
+
+/// Maximum size of a timeline file.
+pub(crate) const LIST_MAX_BYTES: usize = 32 << 20;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -75,17 +77,12 @@ pub(crate) async fn read(
     } else {
         Purpose::Subclips
     };
-    let stills_and_audio = how.stills_and_audio
-        && api
-            .catalog
-            .read(|catalog| catalog.level().has_still_and_audio_items());
     let timeline = find(
         &api,
         &access,
-        Permission::Watch,
         how.video,
         purpose,
-        stills_and_audio,
+        how.stills_and_audio,
         body,
     )
     .await?;
@@ -99,73 +96,53 @@ pub(crate) async fn events_to_pull(
     access: &Access,
     body: axum::body::Bytes,
 ) -> Result<Import, Error> {
-    let timeline = find(
-        api,
-        access,
-        Permission::Watch,
-        None,
-        Purpose::Pull,
-        true,
-        body,
-    )
-    .await?;
+    let timeline = find(api, access, None, Purpose::Pull, true, body).await?;
     Ok(api.catalog.read(|catalog| timeline.preview(catalog)))
 }
 
-/// Parses a timeline and matches it against the videos for which the account has the permission
-/// `act`.
+/// Parses a timeline and matches it against the videos that the caller can watch.
 async fn find(
     api: &Api,
     access: &Access,
-    act: Permission,
     chosen: Option<VideoId>,
     purpose: Purpose,
     stills_and_audio: bool,
     body: axum::body::Bytes,
 ) -> Result<MatchedTimeline, Error> {
-    let lists = blocking(move || read::parse_each(&body, purpose)).await;
-    let lists = lists.map_err(|error| {
-        let detail = format!("The timeline could not be imported: {error}.");
-        Error::bad_request("bad_cut_list", detail)
-    })?;
-    let mut encodings = Vec::with_capacity(lists.len());
-    for mut list in lists {
-        list.allow_stills_and_audio(stills_and_audio);
-        let handle = api.catalog.clone();
-        let access = access.clone();
-        let with_videos = blocking(move || {
-            handle.read(|catalog| {
-                if let Some(id) = chosen {
-                    access.check(catalog, act, id)?;
-                }
-                let videos = CandidateVideos::of(catalog, &access.0, act, chosen, &list.cuts)?;
-                Ok::<_, Error>((list, videos))
-            })
-        });
-        encodings.push(with_videos.await?);
-    }
-    let best = blocking(move || MatchedTimeline::best(encodings)).await;
-    let mut best = best.expect("there is at least one encoding");
-    match purpose {
-        Purpose::Subclips => best.keep_only_markers_of_stills(),
-        Purpose::Stringout => best.skip_unusable_audio(),
-        Purpose::Pull => best.accept_short_videos(),
-    }
-    if chosen.is_some() {
-        return Ok(best);
-    }
-
     let (handle, access) = (api.catalog.clone(), access.clone());
-    let mut best = blocking(move || {
-        best.warnings = handle.read(|catalog| trashed::warnings(catalog, &access.0, &best));
-        best
+    let mut timeline = blocking(move || {
+        let mut list = read::parse_for(&body, purpose).map_err(|error| {
+            let detail = format!("The timeline could not be imported: {error}.");
+            Error::bad_request("bad_cut_list", detail)
+        })?;
+        list.allow_stills_and_audio(stills_and_audio);
+
+        let videos = handle.read(|catalog| {
+            if let Some(id) = chosen {
+                access.check(catalog, Permission::Watch, id)?;
+            }
+            Ok::<_, Error>(CandidateVideos::of(catalog, &access.0, chosen, &list.cuts)?)
+        })?;
+        let mut timeline = MatchedTimeline::new(list, videos);
+        match purpose {
+            Purpose::Subclips => timeline.keep_only_markers_of_stills(),
+            Purpose::Stringout => timeline.skip_unusable_audio(),
+            Purpose::Pull => timeline.accept_short_videos(),
+        }
+
+        if chosen.is_none() {
+            timeline.warnings =
+                handle.read(|catalog| trashed::warnings(catalog, &access.0, &timeline));
+        }
+        Ok::<_, Error>(timeline)
     })
-    .await;
-    if !unreachable_sites(api).is_empty() {
-        best.warnings.push(format!(
+    .await?;
+
+    if chosen.is_none() && !unreachable_sites(api).is_empty() {
+        timeline.warnings.push(format!(
             "{}, so the newest uploads there can't be matched.",
             outage(api, true)
         ));
     }
-    Ok(best)
+    Ok(timeline)
 }

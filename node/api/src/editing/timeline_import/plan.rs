@@ -9,10 +9,10 @@
 use std::collections::BTreeMap;
 
 use api_types::editing::timeline_import::{ImportCut, ImportMarker, ImportOutcome};
+use catalog::Catalog;
 use catalog::command::CreateSubclip;
 use catalog::editing::bulk_add::Addition;
 use catalog::review::comment::CreateComment;
-use catalog::{Catalog, Command};
 use media::interchange::Marker;
 use media::interchange::read::markers::KnownComments;
 use protocol::id::{CommentId, SubclipId, VideoId};
@@ -82,12 +82,6 @@ impl Plan {
             outcome,
             new_markers,
         })
-    }
-
-    /// The command that creates everything atomically. If the catalogue rejects any item, nothing
-    /// is created.
-    pub(super) fn into_command(self) -> Command {
-        Command::Add(self.into_additions())
     }
 
     pub(super) fn into_additions(self) -> Vec<Addition> {
@@ -175,22 +169,6 @@ impl Plan {
         }
         Ok(count)
     }
-}
-
-/// Whether an event is how an export represents a video that has comments but no subclips: it is
-/// unnamed, covers the whole video, and has only markers that the video already has.
-pub(super) fn only_carries_comments(catalog: &Catalog, cut: &ImportCut) -> bool {
-    let video = catalog.video(cut.video_id);
-    let frames = video.and_then(|video| Some(video.probe.as_deref()?.video.frames));
-    let is_whole = cut.in_frame == 0 && Some(cut.out_frame) == frames;
-    let has_subclips = catalog.subclips_of_video(cut.video_id).next().is_some();
-    if !is_whole || has_subclips || cut.name.is_some() || cut.markers.is_empty() {
-        return false;
-    }
-    let known = model::known(catalog, cut.video_id);
-    cut.markers
-        .iter()
-        .all(|marker| known.has(marker.in_frame, &comment::text(&marker.text)))
 }
 
 /// The frames of an event, without handles.

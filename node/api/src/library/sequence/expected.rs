@@ -1,18 +1,14 @@
 //! Reads the frames that a request expects an image sequence to have.
 
 use api_types::library::sequence::OpenSequence;
-use protocol::format_level::FormatLevel;
 use protocol::sequence::NumberRange;
 use protocol::sequence::name::Selection;
 use protocol::sequence::set::{FrameSet, RANGES_MAX};
 
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
-use crate::state::Api;
 
 /// The expected range, and its frames if it has steps or gaps.
 pub(super) fn frames(
-    api: &Api,
     request: &OpenSequence,
     selection: &Selection,
 ) -> Result<(Option<NumberRange>, Option<FrameSet>), Error> {
@@ -28,8 +24,6 @@ pub(super) fn frames(
     if frames.is_range() {
         return Ok((Some(frames.range()), None));
     }
-    let action = "Expecting frames with steps or gaps";
-    require_level(api, FormatLevel::has_frame_numbers, action)?;
     if frames.runs().len() > RANGES_MAX {
         let detail = format!("The expected frames can have at most {RANGES_MAX} ranges.");
         return Err(invalid(detail));

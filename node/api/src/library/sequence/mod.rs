@@ -18,14 +18,12 @@ use catalog::sequence::source::SourceFolder;
 use catalog::sequence::{Origin, Sequence, SequenceCommand, command};
 use catalog::{Command, Reply};
 use protocol::fields::{Changes, Fields};
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::sequence::Settings;
 use protocol::sequence::name::Selection;
 use protocol::upload::Intake;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency_header::new_id;
@@ -51,11 +49,6 @@ pub(crate) async fn open(
     access: Access,
     Json(request): Json<OpenSequence>,
 ) -> Result<(StatusCode, Json<OpenedSequence>), Error> {
-    require_level(
-        &api,
-        FormatLevel::has_image_sequences,
-        "Uploading an image sequence",
-    )?;
     let project = access.upload_project(&api.catalog, request.project)?;
     if api.catalog.is_disconnected() {
         let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
@@ -64,7 +57,7 @@ pub(crate) async fn open(
     let selection = request.pattern.parse::<Selection>();
     let selection =
         selection.map_err(|error| Error::bad_request("bad_pattern", sentence(&error)))?;
-    let (expected, expected_frames) = expected::frames(&api, &request, &selection)?;
+    let (expected, expected_frames) = expected::frames(&request, &selection)?;
     let changes: Changes = request
         .fields
         .into_iter()
@@ -85,13 +78,6 @@ pub(crate) async fn open(
     let source = request
         .source
         .map(|it| SourceFolder::new(it.folder, it.frames));
-    if source.is_some() {
-        require_level(
-            &api,
-            FormatLevel::matches_by_folder,
-            "Recording a source folder",
-        )?;
-    }
     let frames = source.iter().flat_map(|it| it.frames.iter().copied());
     let frames = frames.chain(expected);
     let first = frames.map(|range| range.first).min();
@@ -111,7 +97,6 @@ pub(crate) async fn open(
     if let Some(Err(error)) = request.intake.as_ref().map(Intake::check) {
         return Err(Error::bad_request("bad_body", sentence(&error)));
     }
-    let intake = request.intake.filter(|_| api.catalog.level().has_intake());
     let open = SequenceCommand::Open(Box::new(command::OpenSequence {
         video: id,
         pattern,
@@ -120,7 +105,7 @@ pub(crate) async fn open(
         expected,
         expected_frames,
         settings: request.settings,
-        intake: intake.map(Box::new),
+        intake: request.intake.map(Box::new),
         compared: None,
     }));
     let mut commands = vec![Command::from(open)];
@@ -188,11 +173,6 @@ pub(crate) async fn set_defaults(
     Json(settings): Json<NewSettings>,
 ) -> Result<Json<Settings>, Error> {
     let settings = settings.replacing(&defaults_of(&api, &access, project)?);
-    require_level(
-        &api,
-        FormatLevel::has_image_sequences,
-        "Changing the settings of image sequences",
-    )?;
     let set = SequenceCommand::SetDefaults { project, settings };
     api.catalog.propose(caller, set.into()).await?;
     defaults_of(&api, &access, project).map(Json)

@@ -6,10 +6,8 @@ use api_types::problem::Problem;
 use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::sequence::SequenceCommand;
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::library::video::shown;
 use crate::server::extract::{Id, Json};
@@ -46,11 +44,6 @@ pub(crate) async fn add(
     Id(video): Id<VideoId>,
     Json(request): Json<AddSourceFolder>,
 ) -> Result<Json<Video>, Error> {
-    require_level(
-        &api,
-        FormatLevel::matches_by_folder,
-        "Recording a source folder",
-    )?;
     let folder = request.folder;
     let command = SequenceCommand::AddFolder { video, folder };
     api.catalog.propose(caller, command.into()).await?;

@@ -8,10 +8,10 @@ use catalog::notify::NotifyCommand;
 use node_notify::unsubscribe;
 use protocol::id::UserId;
 use protocol::role::MailChoice;
+use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use crate::error::Error;
-use crate::html::escaped;
 use crate::state::Api;
 
 /// Query of the unsubscribe link: a signed code that identifies the user.
@@ -28,7 +28,7 @@ pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<UnsubscribeQu
     };
     let text = format!(
         "<p><strong>{}</strong> receives email notifications about comments and approvals.</p>\n  <form method=\"post\"><button>Unsubscribe</button></form>",
-        escaped(&name)
+        escape(&name)
     );
     page("Unsubscribe from email notifications?", &text).into_response()
 }

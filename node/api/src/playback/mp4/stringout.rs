@@ -77,7 +77,7 @@ pub(crate) async fn save_stringout_as_video(
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
     let damaged = api.catalog.read(|catalog| {
         let spans = damage::damaged_items(catalog, &timeline, &rendered.pieces);
-        (catalog.level().inherits_damage() && !spans.is_empty()).then_some(spans)
+        (!spans.is_empty()).then_some(spans)
     });
 
     // The task continues if the client disconnects.

@@ -7,7 +7,6 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::caller::Caller;
-use catalog::legacy::wording;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
@@ -377,7 +376,7 @@ fn span(timeline: &Timeline, number: u32) -> Result<&Span, Error> {
 }
 
 fn failed(failure: &Failure) -> Error {
-    let reason = wording::reword(&failure.message);
+    let reason = &failure.message;
     let detail = format!("This part of the video could not be rendered. {reason}");
     Error::unavailable("segment_failed", detail)
 }

@@ -4,12 +4,12 @@ use api_types::review::review_link::Review;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use quick_xml::escape::escape;
 use serde_json::json;
 
 use super::link::Guest;
 use super::view;
 use crate::error::Error;
-use crate::html::escaped;
 use crate::state::Api;
 use crate::ui;
 
@@ -58,7 +58,7 @@ pub(super) async fn page(
 /// Builds the `<head>` tags: the title for link previews, and preloads such as the first video's
 /// poster.
 fn head(api: &Api, review: &Review) -> String {
-    let title = escaped(&review.title);
+    let title = escape(&review.title);
     let mut head = format!("<meta property=\"og:title\" content=\"{title}\">");
     if let Some(video) = review.videos.first() {
         head.push_str(&ui::preload_poster(api, &video.thumbnails));

@@ -236,29 +236,6 @@ async fn a_closed_project_can_be_reopened_and_hides_no_rule_for_all_projects() {
 }
 
 #[tokio::test]
-async fn an_import_over_the_limit_creates_nothing() {
-    let (node, video) = Node::studio().await;
-    let at = |frame: u32| format!("01:00:{:02};{:02}", frame / 30, frame % 30);
-    let cuts = (1..=40).flat_map(|end| (0..end).map(move |start| (start, end)));
-    let events = cuts.zip(1..=501).map(|((start, end), number)| {
-        let (start, end) = (at(start), at(end));
-        format!("{number:03}  AX V C {start} {end} {start} {end}\n* FROM CLIP NAME: Reel é.mov\n")
-    });
-    let list: String = std::iter::once("TITLE: cut\n".to_owned())
-        .chain(events)
-        .collect();
-    let answer = node
-        .by("editor", "POST", "/api/v1/clips/import", &list)
-        .await;
-    answer.check_problem(422, "limit_exceeded");
-    assert_eq!(
-        node.catalog
-            .read(|catalog| catalog.subclips_of_video(video).count()),
-        0
-    );
-}
-
-#[tokio::test]
 async fn a_deleted_comment_is_restored_and_a_reply_is_shared_afterwards() {
     let (node, video) = Node::studio().await;
     let new = json!({ "in_frame": 0, "text": "Too dark" });

@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{Invitation, Invite, SetPassword, SignIn, UserCommand};
 use node_auth::totp;
-use node_base::config::shared::{REQUIRE_TOTP, Shared};
 use node_base::runtime::Reading;
 use protocol::api_token::Secret;
 use protocol::cluster::settings::{RequireTotp, SignInPolicy};
@@ -35,10 +34,7 @@ struct Enrolled {
 
 impl Studio {
     async fn new() -> Self {
-        Self::on(Node::new().await, None).await
-    }
-
-    async fn on(mut node: Node, file: Option<Shared>) -> Self {
+        let mut node = Node::new().await;
         for name in ["admin", "editor"] {
             node.users(commands::create_user(user(name), name, name == "admin"))
                 .await;
@@ -60,7 +56,6 @@ impl Studio {
         node.api.catalog = node.catalog.with_local_view();
         node.api.offline_sign_in = Duration::from_hours(1);
         node.api.out_of_contact = Reading::new(|| Duration::ZERO);
-        node.api.file = watch::channel(file).1;
         node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
         Self(node)
     }
@@ -479,28 +474,4 @@ async fn a_code_that_was_used_offline_stays_used_after_the_sync() {
     }
 }
 
-#[tokio::test]
-async fn the_file_applies_after_an_upgrade_until_the_cluster_has_its_policy() {
-    let file = Shared::from([(REQUIRE_TOTP.to_owned(), json!("all"))]);
-    let (deferred, receiver) = watch::channel(true);
-    let mut node = Node::new().await;
-    node.api.is_policy_deferred = receiver;
-    let studio = Studio::on(node, Some(file)).await;
-    studio
-        .sign_in(None, None)
-        .await
-        .check_problem(403, "totp_enrolment_required");
 
-    deferred.send_replace(false);
-    assert_eq!(studio.sign_in(None, None).await.status, StatusCode::OK);
-}
-
-#[tokio::test]
-async fn an_older_format_level_refuses_users_who_must_enrol() {
-    let file = Shared::from([(REQUIRE_TOTP.to_owned(), json!("all"))]);
-    let studio = Studio::on(Node::at_second_level().await, Some(file)).await;
-    studio
-        .sign_in(None, None)
-        .await
-        .check_problem(503, "totp_unavailable");
-}

@@ -2,7 +2,7 @@
 
 use api_types::Page;
 use api_types::editing::marker_import::{MarkerList, MarkerOutcome};
-use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport};
+use api_types::editing::timeline_import::ImportMatch;
 use axum::http::{Method, StatusCode};
 use protocol::id::ProjectId;
 use protocol::media::probe::{Probe, VideoTrack};
@@ -544,58 +544,13 @@ async fn an_export_identifies_a_video_whose_name_is_not_unique() {
         assert!(list.contains("001  AX  "), "{list}");
         let comment = format!("* COMMENT: VIDEO ID {video}\r\n");
         assert_eq!(list.contains(&comment), has_id, "{list}");
-        let answer = node
-            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
-            .await;
-        let import: SubclipImport = answer.json();
+        let line = node.import("", &list).await.lines.remove(0);
         assert_eq!(
-            (import.cuts[0].video_id, import.new_subclips),
-            (Some(video), 0)
+            (line.matched, line.candidates[0].video_id),
+            (ImportMatch::Sure, video)
         );
+        assert!(line.candidates[0].subclip_id.is_some());
     }
-}
-
-#[tokio::test]
-async fn a_timeline_import_is_idempotent() {
-    let node = Node::new().await;
-    let (video, _) = node.ready().await;
-    let list = "TITLE: cut\r\n\
-        001  AX       V     C        01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\r\n\
-        * FROM CLIP NAME: Reel e\u{301}.MXF\r\n\
-        * LOC: 00:00:00;05 GREEN   good\r\n\
-        002  AX       V     C        02:00:00;10 02:00:01;10 00:00:01;00 00:00:02;00\r\n\
-        * FROM CLIP NAME: Reel é\r\n";
-    let import = async |query: &str| -> SubclipImport {
-        let path = format!("/api/v1/clips/import{query}");
-        let answer = node.call(Method::POST, &path, &[], list).await;
-        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
-        answer.json()
-    };
-    for (query, outcome, new) in [
-        ("?dry_run=true", CutOutcome::New, 1),
-        ("", CutOutcome::New, 1),
-        ("", CutOutcome::Known, 0),
-    ] {
-        let result = import(query).await;
-        assert_eq!((result.new_subclips, result.new_markers), (new, new));
-        assert_eq!(result.cuts[0].outcome, outcome);
-        assert_eq!(result.cuts[0].in_frame, Some(10));
-        assert_eq!(result.cuts[1].outcome, CutOutcome::Missed);
-        let reason = result.cuts[1].reason.as_deref().unwrap();
-        assert!(reason.contains("the timecodes are outside"), "{reason}");
-    }
-    let markers: Page<api_types::review::Comment> = node
-        .get(&format!("/api/v1/videos/{video}/markers"))
-        .await
-        .json();
-    assert_eq!((markers.total, markers.items[0].in_frame), (1, 15));
-    let shown: api_types::library::video::Video =
-        node.get(&format!("/api/v1/videos/{video}")).await.json();
-    let subclip: &Subclip = &shown.subclips[0];
-    assert_eq!((subclip.in_frame, subclip.out_frame), (10, 40));
-    node.call(Method::POST, "/api/v1/clips/import", &[], "nonsense")
-        .await
-        .check_problem(422, "bad_cut_list");
 }
 
 #[tokio::test]

@@ -67,8 +67,6 @@ async fn an_edit_proxy_is_made_downloaded_reported_on_and_removed() {
 async fn presets_and_luts_are_saved_checked_and_removed() {
     let node = Node::new().await;
     let presets: Presets = node.get("/api/v1/presets").await.json();
-    assert_eq!(presets.total, 4, "released clients know only four codecs");
-    let presets: Presets = node.get("/api/v1/presets?all_codecs=true").await.json();
     assert_eq!(presets.total, 12);
     assert!(presets.items.iter().all(|preset| preset.built_in));
     let save = async |name: &str, body: &str| {
@@ -119,22 +117,14 @@ async fn presets_and_luts_are_saved_checked_and_removed() {
 }
 
 #[tokio::test]
-async fn overlays_need_format_level_3_and_survive_an_old_client() {
-    let node = Node::at_second_level().await;
+async fn overlays_are_checked_and_kept_if_left_out() {
+    let node = Node::new().await;
     let save = async |body: &str| node.json(Method::PUT, "/api/v1/presets/own", body).await;
     let png = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABAAAAAElFTkQ=";
     let overlays =
         r#"{"text":{"top_left":"{shot}"},"logo":{"position":"top_right","opacity_percent":80}}"#;
     let body = format!(r#"{{"codec":"h264","overlays":{overlays},"logo_png":"{png}"}}"#);
-    save(&body).await.check_problem(409, "format_level_too_low");
 
-    let catalog = &node.catalog;
-    let mut own = catalog.read(|c| Box::new((**c.node(catalog.node()).unwrap()).clone()));
-    "0.1.0 (levels 1-3)".clone_into(&mut own.version);
-    let announce = catalog::Command::AnnounceNode { node: own };
-    let caller = catalog::access::caller::Caller::Node;
-    catalog.propose(caller, announce).await.unwrap();
-    catalog.raise_level(FormatLevel::new(3)).await.unwrap();
     for bad in [
         body.replace("{shot}", "{shot"),
         body.replace(png, "PHN2Zy8+"),

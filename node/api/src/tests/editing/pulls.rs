@@ -974,25 +974,17 @@ async fn an_import_in_another_mode_never_returns_the_earlier_file() {
 }
 
 #[tokio::test]
-async fn a_released_client_can_list_and_save_presets_with_master_codecs() {
+async fn a_master_preset_has_its_own_codec_and_the_full_size() {
     let node = Node::new().await;
     let path = "/api/v1/presets/grade";
-    let save = async |body: &str| -> Value { node.json(Method::PUT, path, body).await.json() };
-
-    let saved = save(r#"{"codec":"prores_lt","master_codec":"prores_hq"}"#).await;
+    let saved: Value = node
+        .json(Method::PUT, path, r#"{"codec":"prores_4444"}"#)
+        .await
+        .json();
     assert_eq!(
         (&saved["codec"], &saved["lines"]),
-        (&json!("prores_lt"), &json!(4320))
+        (&json!("prores_4444"), &json!(4320))
     );
-    let kept = save(r#"{"codec":"prores_lt","lines":1080}"#).await;
-    assert_eq!(kept["master_codec"], "prores_hq");
-    let removed = save(r#"{"codec":"prores_lt","master_codec":""}"#).await;
-    assert_eq!(removed["master_codec"], Value::Null);
-
-    let unknown = r#"{"codec":"prores_lt","master_codec":"prores_lt"}"#;
-    node.json(Method::PUT, path, unknown)
-        .await
-        .check_problem(422, "bad_preset");
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Tests of timeline imports that a user previews and confirms.
 
 use api_types::Page;
-use api_types::editing::subclip::{CutOutcome, Subclip, SubclipImport, SubclipStatus};
+use api_types::editing::subclip::{Subclip, SubclipStatus};
 use api_types::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedSubclips};
 use api_types::library::video::Video;
 use api_types::review::Comment;
@@ -23,7 +23,7 @@ const LIST: &str = "TITLE: Cut 2\r\n\
     * FROM CLIP NAME: other.mov\r\n";
 
 impl Node {
-    async fn import(&self, query: &str, list: &str) -> Import {
+    pub(super) async fn import(&self, query: &str, list: &str) -> Import {
         let path = format!("/api/v1/imports{query}");
         let answer = self.call(Method::POST, &path, &[], list).await;
         assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
@@ -132,20 +132,38 @@ async fn events_have_their_numbers_and_transitions() {
     }
 }
 
-/// A file in a legacy code page is decoded with the encoding whose names match the library.
 #[tokio::test]
-async fn names_are_read_in_the_encoding_in_which_they_are_known() {
+async fn names_are_read_in_a_code_page_that_a_warning_names() {
     let node = Node::new().await;
-    fixture::probed(&node.catalog, 1, "漢字.mov", ORIGINAL).await;
+    fixture::probed(&node.catalog, 1, "漢字のテスト.mov", ORIGINAL).await;
     let mut list = b"File,In,Out\n".to_vec();
-    // Shift_JIS
-    list.extend(b"\x8a\xbf\x8e\x9a.mov,0:00.5,0:01\n");
+    list.extend(b"\x8a\xbf\x8e\x9a\x82\xcc\x83\x65\x83\x58\x83\x67.mov,0:00.5,0:01\n");
     let request = Request::post("/api/v1/imports")
         .header(header::HOST, "localhost:8080")
         .body(Body::from(list));
     let import: Import = node.send(request.unwrap()).await.json();
-    assert_eq!(import.lines[0].media, "漢字.mov");
+    assert_eq!(import.lines[0].media, "漢字のテスト.mov");
     assert_eq!(import.lines[0].matched, ImportMatch::Sure);
+    assert!(import.warnings[0].contains("Shift_JIS"));
+}
+
+#[tokio::test]
+async fn a_converted_timeline_keeps_a_held_last_frame() {
+    let node = Node::new().await;
+    let probe = ProbeBuilder::new(1280, 720, 500).frame_rate(25, 1).build();
+    let (video, _) = fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, probe).await;
+    let cut = json!({ "video_id": video, "in_frame": 490, "out_frame": 500, "held_frames": 30 });
+    let body = json!({ "cuts": [cut], "handles": 5 }).to_string();
+
+    for format in ["fcp7xml", "fcpxml", "fcpxml-resolve", "otio"] {
+        let path = format!("/api/v1/imports/list?format={format}");
+        let file = node.json(Method::POST, &path, &body).await;
+        let text = std::str::from_utf8(&file.body).unwrap();
+        let import = node.import("?repeats=true", text).await;
+        let found = &import.lines[0].candidates[0];
+        let frames = (found.in_frame, found.out_frame, found.held_frames);
+        assert_eq!(frames, (485, 500, 30), "{text}");
+    }
 }
 
 #[tokio::test]
@@ -346,30 +364,6 @@ async fn imports_respect_permissions() {
 }
 
 #[tokio::test]
-async fn importing_an_export_of_comments_creates_no_subclip() {
-    let node = Node::new().await;
-    let (video, _) = node.ready().await;
-    let at = format!("/api/v1/videos/{video}");
-    let body = r#"{"in_frame":20,"text":"too dark"}"#;
-    node.json(Method::POST, &format!("{at}/markers"), body)
-        .await;
-    for format in ["fcpxml", "fcp7xml", "otio"] {
-        let list = node.get(&format!("{at}/export?format={format}")).await.body;
-        let list = String::from_utf8(list.to_vec()).unwrap();
-        let answer = node
-            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
-            .await;
-        let import: SubclipImport = answer.json();
-        assert_eq!(import.cuts[0].outcome, CutOutcome::Marker, "{format}");
-        assert_eq!(
-            (import.new_subclips, import.new_markers),
-            (0, 0),
-            "{format}"
-        );
-    }
-}
-
-#[tokio::test]
 async fn importing_an_export_creates_nothing() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
@@ -388,11 +382,15 @@ async fn importing_an_export_creates_nothing() {
     for format in ["edl", "fcpxml", "fcpxml-resolve", "fcp7xml", "otio", "csv"] {
         let list = node.get(&format!("{at}/export?format={format}")).await.body;
         let list = String::from_utf8(list.to_vec()).unwrap();
-        let answer = node
-            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
-            .await;
-        let import: SubclipImport = answer.json();
-        assert_eq!(import.cuts[0].outcome, CutOutcome::Known, "{format}");
+        let line = node.import("", &list).await.lines.remove(0);
+        let found = &line.candidates[0];
+        let cut = json!({
+            "video_id": found.video_id, "in_frame": found.in_frame, "out_frame": found.out_frame,
+            "name": line.name, "markers": line.markers,
+        });
+
+        let import = node.make(&json!({ "cuts": [cut] })).await;
+        assert_eq!(import.subclips[0].outcome, Known, "{format}");
         assert_eq!(
             (import.new_subclips, import.new_markers),
             (0, 0),

@@ -124,15 +124,6 @@ async fn undo_restores_each_video_unless_the_field_has_changed_again() {
 }
 
 #[tokio::test]
-async fn fields_need_format_level_3() {
-    let node = Node::at_second_level().await;
-    let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
-    let path = format!("/api/v1/videos/{id}/fields");
-    let refused = node.json(Method::PATCH, &path, r#"{"shot":"a"}"#).await;
-    refused.check_problem(409, "format_level_too_low");
-}
-
-#[tokio::test]
 async fn fields_are_imported_completely_or_not_at_all() {
     let (node, video) = Node::studio().await;
     let import = async |role: &str, query: &str, table: &str| {

@@ -99,17 +99,6 @@ async fn editors_rate_and_describe_videos() {
 }
 
 #[tokio::test]
-async fn ratings_need_format_level_3_but_renaming_does_not() {
-    let node = Node::at_second_level().await;
-    let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
-    let path = format!("/api/v1/videos/{id}");
-    let refused = node.json(Method::PATCH, &path, r#"{"rating":1}"#).await;
-    refused.check_problem(409, "format_level_too_low");
-    let renamed = node.json(Method::PATCH, &path, r#"{"filename":"b"}"#).await;
-    assert_eq!(renamed.status, StatusCode::OK);
-}
-
-#[tokio::test]
 async fn subclips_are_listed_and_searches_return_the_best_match() {
     let (node, video) = Node::studio().await;
     for (name, start) in [("Red door", 3), ("apple", 5), ("Zoë", 1)] {

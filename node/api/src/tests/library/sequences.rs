@@ -273,12 +273,12 @@ async fn audio_with_the_name_of_the_shot_is_reported_as_found_by_name() {
     let (audio, _) = fixture::probed_as(&node.catalog, 2, "sh010.wav", b"pcm", probe).await;
     node.play(audio).await;
     let pairs: Value = node.get("/api/v1/synced-sound").await.json();
-    assert_eq!(pairs["items"][0]["is_by_name"], true);
+    assert_eq!(pairs["items"][0]["found_by"], "name");
 
     let path = format!("/api/v1/videos/{video}/synced-sound/{audio}");
     let offset = r#"{"start_ns":-500000000}"#;
     let moved: Value = node.json(Method::PUT, &path, offset).await.json();
-    assert_eq!(moved["is_by_name"], false);
+    assert_eq!(moved["found_by"], "person");
 }
 
 #[tokio::test]

@@ -2,7 +2,6 @@
 
 use api_types::library::video::{Video, VideoStatus};
 use catalog::Command;
-use catalog::render::generation::UnitState;
 use node_render::preview::rendering;
 use node_storage::blob::fixture::propose;
 use node_storage::playlists::is_published;
@@ -12,92 +11,10 @@ use crate::Pages;
 use crate::tests::*;
 
 #[tokio::test]
-async fn playlists_grow_below_format_level_3() {
-    let node = Node::at_second_level().await;
-    let probe = fixture::long_probe();
-    let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
-    let video = format!("/api/v1/videos/{id}");
-    let published = |unit| {
-        move |c: &Catalog| {
-            let units = &c.generation(generation).unwrap().units;
-            matches!(units[&unit], UnitState::Published { .. })
-        }
-    };
-    let playlist = format!("/hls/{id}/{generation}/720p/media.m3u8");
-    let texts = async || {
-        let body = node.get(&video).await.json::<Video>();
-        let playlist = node.get(&playlist).await;
-        let text = String::from_utf8_lossy(&playlist.body).into_owned();
-        (body.status, body.hls_url.is_some(), playlist.status, text)
-    };
-
-    // The third piece and the audio are missing, so nothing is playable yet.
-    let outbox = node.outbox();
-    let some = |unit| !matches!(unit, Unit::Piece(2) | Unit::Audio(_));
-    fixture::render_some(&node.catalog, id, &outbox, some).await;
-    node.publish_until(published(Unit::Piece(3))).await;
-    let (status, plays, found, _) = texts().await;
-    assert_eq!(
-        (status, plays, found),
-        (VideoStatus::Rendering, false, StatusCode::NOT_FOUND)
-    );
-
-    let audio = |unit| unit == Unit::Audio(0);
-    fixture::render_some(&node.catalog, id, &outbox, audio).await;
-    node.publish_until(published(Unit::Audio(0))).await;
-    let (status, plays, found, text) = texts().await;
-    assert_eq!(
-        (status, plays, found),
-        (VideoStatus::Rendering, true, StatusCode::OK)
-    );
-    // The piece after the gap is not listed, and the playlist has no end tag.
-    assert_eq!(text.matches("#EXTINF").count(), 2, "{text}");
-    assert!(
-        text.contains("EVENT") && !text.contains("ENDLIST"),
-        "{text}"
-    );
-    let header = node.get(&playlist).await.header("cache-control").to_owned();
-    assert_eq!(header, "public, max-age=1");
-    let master = node
-        .get(&format!("/hls/{id}/{generation}/master.m3u8"))
-        .await;
-    assert!(String::from_utf8_lossy(&master.body).contains("720p/media.m3u8"));
-    assert!(!node.get(&video).await.json::<Video>().seekable);
-    for name in ["full.m3u8", "init.mp4", "part-000000.m4s"] {
-        let answer = node.get(&playlist.replace("media.m3u8", name)).await;
-        answer.check_problem(404, "object_not_found");
-    }
-
-    // Rendering the next piece doesn't extend the playlist, because its audio is missing.
-    fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(2)).await;
-    node.publish_until(published(Unit::Piece(2))).await;
-    assert_eq!(texts().await.3, text);
-    assert_eq!(node.get(&video).await.json::<Video>().peaks_url, None);
-
-    fixture::render(&node.catalog, id, &outbox).await;
-    node.publish_until(|c| c.video(id).unwrap().published.is_some())
-        .await;
-    let (status, _, _, whole) = texts().await;
-    assert_eq!(status, VideoStatus::Ready);
-    assert_eq!(whole.matches("#EXTINF").count(), 5, "{whole}");
-    assert!(whole.contains("ENDLIST"), "{whole}");
-    // Segments that were listed once stay in the playlist.
-    let segments = |text: &str| {
-        text.lines()
-            .filter(|line| !line.starts_with("#EXT-X"))
-            .map(str::to_owned)
-            .collect::<Vec<_>>()
-    };
-    assert!(
-        segments(&whole).starts_with(&segments(&text)),
-        "{text}{whole}"
-    );
-}
-
-#[tokio::test]
 async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
-    let node = Node::at_second_level().await;
-    let probe = fixture::long_probe();
+    let node = Node::new().await;
+    let mut probe = fixture::long_probe();
+    probe.video.random_access = false;
     let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
     let published = |unit| move |c: &Catalog| is_published(c.generation(generation).unwrap(), unit);
     let outbox = node.outbox();
@@ -129,8 +46,9 @@ async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
 
 #[tokio::test]
 async fn a_playlist_that_has_not_begun_gets_503_at_the_end_of_the_hold() {
-    let node = Node::at_second_level().await;
-    let probe = fixture::long_probe();
+    let node = Node::new().await;
+    let mut probe = fixture::long_probe();
+    probe.video.random_access = false;
     let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
     let folders = rendering::Folders {
         scratch: node.data.path().join("scratch"),

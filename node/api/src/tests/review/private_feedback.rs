@@ -150,7 +150,7 @@ async fn the_guests_of_a_source_see_no_trace_of_a_stringouts_review() {
 
 #[tokio::test]
 async fn a_guests_feedback_stays_with_their_link_until_the_team_shares_it() {
-    for node in [Node::at_second_level().await, Node::new().await] {
+    for node in [Node::at_previous_level().await, Node::new().await] {
         let (video, _) = node.ready().await;
         let new = json!({ "items": [{ "video": video }] });
         let own: ReviewLink = post(&node, "/shares", new.clone()).await;

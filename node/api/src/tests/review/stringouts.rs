@@ -303,7 +303,7 @@ async fn an_item_plays_its_own_audio_track() {
 
 #[tokio::test]
 async fn an_earlier_link_to_a_subclip_is_restricted_before_and_after_an_upgrade() {
-    let node = Node::at_second_level().await;
+    let node = Node::at_previous_level().await;
     let (video, _) = node.ready().await;
     let send = async |method: Method, path: &str, body: Value| {
         let path = format!("/api/v1{path}");
@@ -324,15 +324,10 @@ async fn an_earlier_link_to_a_subclip_is_restricted_before_and_after_an_upgrade(
     refused.check_problem(409, "format_level_too_low");
 
     let guest = Browser::new(&node, &link);
-    loop {
-        assert_ne!(guest.review().await.videos[0].id, video);
-        let level = node.catalog.level();
-        if level == FormatLevel::NEWEST {
-            break;
-        }
-        let raise = testkit::commands::raise_level(level.next());
-        node.catalog.propose(Caller::Node, raise).await.unwrap();
-    }
+    assert_ne!(guest.review().await.videos[0].id, video);
+    let raise = testkit::commands::raise_level(FormatLevel::NEWEST);
+    node.catalog.propose(Caller::Node, raise).await.unwrap();
+    assert_ne!(guest.review().await.videos[0].id, video);
 
     assert_eq!(send(Method::PATCH, &path, whole).await.status, 200);
     assert_eq!(guest.review().await.videos[0].id, video);

@@ -13,7 +13,6 @@ use catalog::access::users::{ChangeProject, SignIn, UserCommand};
 use catalog::deletion::{DeletionCommand, Doubt};
 use coordinator::raft;
 use protocol::cluster::alert::Alert;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde_json::{Value, json};
@@ -144,12 +143,8 @@ async fn deletions_cannot_be_resumed_while_the_clock_has_jumped() {
         ..raft::Options::new(dir.path().join("raft"), NodeId(1), Arc::new(clock))
     };
     let (catalog, _service) = raft::open(options, raft::NoPeers).await.unwrap();
-    let member = commands::announce(catalog::cluster::node::Node {
-        version: "0.1.0 (levels 1-2)".to_owned(),
-        ..render_node(NodeId(1))
-    });
+    let member = commands::announce(render_node(NodeId(1)));
     catalog.propose(Caller::Node, member).await.unwrap();
-    catalog.raise_level(FormatLevel::SECOND).await.unwrap();
     let node = with_admin(catalog).await;
     assert!(!list(&node).await.has_clock_jumped);
 

@@ -9,10 +9,8 @@ use catalog::access::users::Permission;
 use node_ingest::sequence::stored_sequence;
 use node_ingest::upload::card_identity::stored_id;
 use node_ingest::upload::offline::add_to_manifest;
-use protocol::format_level::FormatLevel;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -21,7 +19,7 @@ use crate::upload::card::{card_of_key, from_upload_error};
 /// Confirm that a shot of an uploaded folder is stored
 ///
 /// Compares the frames with the sequence. The folder's card is not safe to erase until this has
-/// succeeded for each shot that `needs_confirmation`. This needs format level 5.
+/// succeeded for each shot that `needs_confirmation`.
 #[utoipa::path(post, path = "/api/v1/ingest/confirm", tag = "uploads", request_body = ConfirmShot,
     responses(
         (status = 204),
@@ -35,7 +33,6 @@ pub(crate) async fn confirm_shot(
     Json(request): Json<ConfirmShot>,
 ) -> Result<StatusCode, Error> {
     let project = access.project(&api.catalog, Some(request.project))?;
-    require_level(&api, FormatLevel::lists_shots_on_cards, "Confirming a shot")?;
     let card = card_of_key(&request.card)?;
     let ConfirmShot {
         path,

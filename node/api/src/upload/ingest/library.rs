@@ -18,7 +18,6 @@ use ingest_plan::{
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use node_ingest::sequence::stored_sequence;
 use node_ingest::upload::card_identity::{CardHistory, has_footage, offline_nodes};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, FolderId, NodeId, ProjectId, VideoId};
 use protocol::upload::{Detect, Intake};
 use tokio::time::Instant;
@@ -41,7 +40,7 @@ pub(super) struct ProjectLibrary {
     /// The card with its name, once it is identified.
     card: Option<(StoredCard, String)>,
     /// The paths of the card's intact recordings whose samples match.
-    pub(super) sampled_paths: BTreeSet<String>,
+    sampled_paths: BTreeSet<String>,
     /// The candidates of each shot.
     sequences: Vec<Vec<StoredSequence>>,
     /// The indexes of the shots that have left `project` for a restricted one.
@@ -136,7 +135,7 @@ impl ProjectLibrary {
         let compares_shots = options.detect.has(Detect::DUPLICATES) && !options.ignores_source;
         let has_footage = has_footage(manifest);
         // A script that uploads a card from another mount must not send its footage again.
-        if !self.level().lists_shots_on_cards() || (has_footage && !compares_shots) {
+        if has_footage && !compares_shots {
             return Some(history);
         }
 
@@ -284,10 +283,6 @@ impl ProjectLibrary {
 }
 
 impl Library for ProjectLibrary {
-    fn level(&self) -> FormatLevel {
-        self.api.catalog.level()
-    }
-
     fn destination(&self) -> (ProjectId, String) {
         self.api.catalog.read(|all| {
             let name = all

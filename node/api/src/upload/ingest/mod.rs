@@ -13,15 +13,13 @@ use axum::extract::State;
 use catalog::access::caller::Caller;
 use ingest_plan::{Draft, Mode};
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
-use protocol::id::{FolderId, ProjectId};
+use protocol::id::ProjectId;
 use protocol::upload::IntakeError;
 use tracing::debug;
 
 use self::library::ProjectLibrary;
 use crate::access::permissions::Access;
 use crate::cluster::connection;
-use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::Json;
 use crate::state::Api;
@@ -66,11 +64,10 @@ pub(crate) async fn prepare_ingest(
     Ok(Json(planned.draft.plan))
 }
 
-/// A completed plan, with the listing and the library that it compares.
+/// A completed plan, with its listing.
 struct Planned {
     listing: IngestListing,
     draft: Draft,
-    library: ProjectLibrary,
 }
 
 async fn plan(
@@ -82,18 +79,14 @@ async fn plan(
     catch_up(api).await?;
     let project = target_project(api, access, &request)?;
 
-    let obstacle = sequence_obstacle(api).filter(|_| request.options.pattern.is_none());
-    let Some(obstacle) = obstacle else {
+    // A disconnected site can't take image sequences.
+    if !api.catalog.is_disconnected() || request.options.pattern.is_some() {
         return Box::pin(compare(api, caller, access, project, request, None)).await;
-    };
+    }
 
     let mut first = Box::pin(compare(api, caller, access, project, request.clone(), None)).await?;
     if !first.draft.plan.is_final {
         // These shots may be sent as files after all, so they must stay out of the card's manifest.
-        // At older format levels they are part of its file count, which can't be lowered again.
-        if !first.draft.shots.is_empty() && !api.catalog.level().lists_shots_on_cards() {
-            first.draft.plan.card = None;
-        }
         first.draft.shots.clear();
         first.draft.plan.shots.clear();
         for file in &mut first.draft.plan.files {
@@ -110,7 +103,7 @@ async fn plan(
             stored.insert(planned.path.clone());
         } else if warning.is_none() {
             warning = Some(format!(
-                "The frames of {} are uploaded as separate files and won't play as one video. {obstacle}",
+                "The frames of {} are uploaded as separate files and won't play as one video. Image sequences can't be uploaded while this site is disconnected.",
                 planned.path
             ));
         }
@@ -144,9 +137,6 @@ async fn compare(
     })
     .await;
     let mut draft = draft.map_err(|error| from_plan_error(&error))?;
-    if !api.catalog.level().lists_shots_on_cards() {
-        draft.take_shot_audio_off_card();
-    }
 
     let caller = caller.in_project(api.catalog.node(), project);
     let mut library = ProjectLibrary::new(api, project, request.options.into);
@@ -158,11 +148,7 @@ async fn compare(
         for &shot in &library.restricted_shots {
             draft.withhold_files_beside(&listing, shot);
         }
-        Planned {
-            listing,
-            draft,
-            library,
-        }
+        Planned { listing, draft }
     });
     Ok(planned.await)
 }
@@ -196,25 +182,7 @@ fn target_project(api: &Api, access: &Access, request: &IngestRequest) -> Result
             .ok_or_else(|| Error::folder_not_found(&folder.to_string()))?;
         requested = Some(owner);
     }
-    let project = access.upload_project(&api.catalog, requested)?;
-
-    let is_top = options
-        .into
-        .is_none_or(|folder| folder == FolderId::top(project))
-        && options.into_path.trim_matches('/').is_empty();
-    if !is_top {
-        require_level(api, FormatLevel::has_folders, "Uploading into a folder")?;
-    }
-    Ok(project)
-}
-
-/// Why the cluster can't take image sequences.
-fn sequence_obstacle(api: &Api) -> Option<&'static str> {
-    if api.catalog.is_disconnected() {
-        return Some("Image sequences can't be uploaded while this site is disconnected.");
-    }
-    (!api.catalog.level().has_image_sequences())
-        .then_some("Image sequences require format level 3.")
+    access.upload_project(&api.catalog, requested)
 }
 
 fn from_plan_error(error: &ingest_plan::Error) -> Error {

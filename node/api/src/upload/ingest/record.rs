@@ -6,7 +6,6 @@ use api_types::upload::ingest::{IngestAction, IngestFile, PlannedCard};
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::video::Video;
-use catalog::sequence::SequenceCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::manifest::ManifestEntry;
 use catalog::upload::resume::IngestCommand;
@@ -44,15 +43,12 @@ impl Planned {
 
         // New files are listed before the plan is final, because hashing the others can take long.
         if let Some(card) = self.draft.plan.card.clone() {
-            if api.catalog.level().has_card_manifests() {
-                let entries = api.catalog.read(|all| self.manifest(all, access, card.id));
-                let added = add_to_manifest(&api.catalog, caller, card.id, entries).await;
-                added.map_err(from_upload_error)?;
-            }
-            if api.catalog.level().checks_card_contents() {
-                let reports = api.catalog.read(|all| self.reports(all, access, &card));
-                self.add_files(api, caller, reports).await?;
-            }
+            let entries = api.catalog.read(|all| self.manifest(all, access, card.id));
+            let added = add_to_manifest(&api.catalog, caller, card.id, entries).await;
+            added.map_err(from_upload_error)?;
+
+            let reports = api.catalog.read(|all| self.reports(all, access, &card));
+            self.add_files(api, caller, reports).await?;
             if is_final {
                 let empty = api.catalog.read(|all| self.empty_files(all, access, &card));
                 self.add_files(api, caller, empty).await?;
@@ -111,10 +107,7 @@ impl Planned {
             });
         }
 
-        let source = catalog
-            .level()
-            .lists_shots_on_cards()
-            .then(|| source_of(&self.listing));
+        let source = Some(source_of(&self.listing));
         for (shot, planned) in self.draft.shots.iter().zip(&self.draft.plan.shots) {
             entries.push(ManifestEntry {
                 path: planned.path.clone(),
@@ -161,18 +154,13 @@ impl Planned {
         } else {
             file.blake3?
         };
-        let level = catalog.level();
 
         let stored = file_at(catalog, card.id, path);
         let is_needed = match &stored {
-            None => {
-                file.size_bytes > 0 && known.empty.contains(path) && level.forgets_filled_files()
-            }
+            None => file.size_bytes > 0 && known.empty.contains(path),
             Some(stored) if stored.blob? == hash => known.is_outdated(path, stored),
             // A recording that couldn't be sampled goes to a second card instead.
-            Some(_) if is_recording(path) => {
-                !level.has_card_manifests() && self.library.sampled_paths.contains(path)
-            }
+            Some(_) if is_recording(path) => false,
             Some(_) => true,
         };
         is_needed.then(|| AddFile {
@@ -278,15 +266,12 @@ impl Planned {
 
         let mut commands = Vec::new();
         let mut is_on_card = false;
-        if let Some(card) = plan.card.as_ref().filter(|_| !file.is_off_card) {
+        if let Some(card) = plan.card.as_ref() {
             match file_at(catalog, card.id, path) {
                 Some(stored) if stored.id == video.id => is_on_card = true,
                 Some(_) => return None,
                 None => {
-                    let mut location = location(card, path, None);
-                    location.files = location
-                        .files
-                        .filter(|_| catalog.level().checks_card_contents());
+                    let location = location(card, path, None);
                     let video = Some(video.id);
                     commands.push(Command::Card(CardCommand::File(AddFile {
                         video,
@@ -297,7 +282,7 @@ impl Planned {
         }
         if video.project == plan.project && can_edit(catalog, access, video) {
             // This goes first, or the card path would choose the folder instead of the destination.
-            let source = add_source(catalog, video, &plan.intakes[file.intake?]);
+            let source = add_source(video, &plan.intakes[file.intake?]);
             commands = source.into_iter().chain(commands).collect();
         }
 
@@ -322,7 +307,7 @@ impl Planned {
                 let video = all
                     .video(shot.video?)
                     .filter(|video| shot.is_duplicate && video.project == plan.project)?;
-                add_source(all, video, &plan.intakes[shot.intake])
+                add_source(video, &plan.intakes[shot.intake])
             });
             if let Some(command) = command
                 && let Err(error) = api.catalog.propose(caller, command).await
@@ -342,17 +327,11 @@ struct Filing {
 }
 
 /// The command that gives an existing item what it lacks of `intake`.
-fn add_source(catalog: &Catalog, item: &Video, intake: &Intake) -> Option<Command> {
+fn add_source(item: &Video, intake: &Intake) -> Option<Command> {
     let video = item.id;
     let folder = &intake.source_folder;
     let is_file = item.sequence().is_none();
     let lacks_source = is_file && !folder.is_empty() && !item.source_folders.contains(folder);
-
-    if !catalog.level().has_intake() {
-        let is_needed = lacks_source && item.is_media() && catalog.level().matches_by_folder();
-        let folder = folder.clone();
-        return is_needed.then(|| Command::from(SequenceCommand::AddFolder { video, folder }));
-    }
 
     let lacks_folder =
         item.is_listed() && item.folder.is_none() && intake.destination != Destination::default();

@@ -81,9 +81,8 @@ fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
         return vec![*owner];
     }
     let keys = state.signing_keys().iter();
-    let keyed = keys.map(|key| BlobHash::from(blake3::keyed_hash(&key.secret.0, owner.as_bytes())));
-    let legacy = (!state.level().signs_upload_tickets()).then_some(*owner);
-    keyed.chain(legacy).collect()
+    keys.map(|key| BlobHash::from(blake3::keyed_hash(&key.secret.0, owner.as_bytes())))
+        .collect()
 }
 
 fn sign(secret: &BlobHash, upload: UploadId, now: Timestamp) -> String {
@@ -126,37 +125,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_users_ticket_needs_a_signing_key_from_format_level_3() {
+    fn a_users_ticket_needs_a_signing_key() {
         let at = Timestamp::from_millis(1_800_000_000_000);
         let (user, upload) = (UserId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
         let account = account_of(user);
-        for (level, accepts_legacy) in [(FormatLevel::new(2), true), (FormatLevel::THIRD, false)] {
-            let mut state = Catalog::at_level(level);
-            let apply = |state: &mut Catalog, index, command| {
-                let stamp = Stamp::new(index, at);
-                state.apply(stamp, command).reply.unwrap();
-            };
-            let add_key = |after, byte| {
-                let secret = Secret([byte; 32]);
-                Command::Delivery(DeliveryCommand::AddKey(AddKey { after, secret }))
-            };
-            let user = UserCommand::CreateUser(CreateUser {
-                user,
-                name: "ana".to_owned(),
-                is_admin: true,
-                ..Default::default()
-            });
-            apply(&mut state, 1, Command::Users(user));
-            apply(&mut state, 2, add_key(0, 1));
-            let issued = issue(&state, &account, upload, at).unwrap();
-            apply(&mut state, 3, add_key(1, 2));
-            let secrets = secrets(&state, &account);
-            let accepts = |ticket: &str| secrets.iter().any(|it| is_valid(ticket, it, upload, at));
-            assert!(accepts(&issued), "a ticket outlives a key rotation");
-            let legacy = sign(&account, upload, at);
-            assert_eq!(accepts(&legacy), accepts_legacy);
-            assert_eq!(issued == legacy, accepts_legacy);
-        }
+        let mut state = Catalog::at_level(FormatLevel::NEWEST);
+        let apply = |state: &mut Catalog, index, command| {
+            let stamp = Stamp::new(index, at);
+            state.apply(stamp, command).reply.unwrap();
+        };
+        let add_key = |after, byte| {
+            let secret = Secret([byte; 32]);
+            Command::Delivery(DeliveryCommand::AddKey(AddKey { after, secret }))
+        };
+        let user = UserCommand::CreateUser(CreateUser {
+            user,
+            name: "ana".to_owned(),
+            is_admin: true,
+            ..Default::default()
+        });
+        apply(&mut state, 1, Command::Users(user));
+        apply(&mut state, 2, add_key(0, 1));
+        let issued = issue(&state, &account, upload, at).unwrap();
+        apply(&mut state, 3, add_key(1, 2));
+        let secrets = secrets(&state, &account);
+        let accepts = |ticket: &str| secrets.iter().any(|it| is_valid(ticket, it, upload, at));
+        assert!(accepts(&issued), "a ticket outlives a key rotation");
+        assert!(!accepts(&sign(&account, upload, at)));
     }
 
     #[test]

@@ -139,7 +139,6 @@ pub(super) const NOT_SENT: &[(&str, &[&str])] = &[
         &[
             "POST /videos/ID/grant",
             "POST /luts",
-            "POST /clips/import",
             "POST /imports/clips",
             "POST /pulls",
             "POST /searches",
