@@ -35,7 +35,8 @@ type Files = BTreeMap<String, MhlEntry>;
 /// What reading the checksum files of a folder has shown, in full sentences.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Findings {
-    /// Checksum files that can't be used or that list missing files, so the folder may be incomplete.
+    /// Checksum files that can't be used or that list missing files, so the folder may be incomplete
+    /// or damaged.
     pub gaps: Vec<String>,
     pub warnings: Vec<String>,
 }
@@ -126,25 +127,62 @@ impl ChecksumFiles {
                 }
             };
             self.ignore.insert(path.clone(), ignore);
-            lists.push((path, stamp, files));
+            self.read.insert(path.clone(), (*stamp, files));
+            lists.push(path);
         }
         // A later generation can ignore the files of an earlier one, so all are read first.
-        for (path, stamp, files) in lists {
-            findings.warnings.extend(uncompared(path, &files));
-            findings
-                .gaps
-                .extend(self.missing_from(path, &files, &presence));
-            self.read.insert(path.clone(), (*stamp, files));
+        for path in lists {
+            let (_, files) = &self.read[path];
+            findings.warnings.extend(unhashed(path, files));
+            findings.gaps.extend(self.gaps_of(path, files, &presence));
         }
         findings
     }
 
-    /// Returns a sentence for each checksum file that lists missing files.
-    pub fn missing(&self, presence: &dyn Fn(&str) -> Presence) -> Vec<String> {
+    /// Describes the listed files that are missing or have only unsupported hashes, in sentences.
+    pub fn gaps(&self, presence: &dyn Fn(&str) -> Presence) -> Vec<String> {
         self.read
             .iter()
-            .filter_map(|(list, (_, files))| self.missing_from(list, files, presence))
+            .flat_map(|(list, (_, files))| self.gaps_of(list, files, presence))
             .collect()
+    }
+
+    fn gaps_of(
+        &self,
+        list: &Path,
+        files: &Files,
+        presence: &dyn Fn(&str) -> Presence,
+    ) -> Vec<String> {
+        let missing = self.missing_from(list, files, presence);
+        missing
+            .into_iter()
+            .chain(self.unsupported_in(list, files))
+            .collect()
+    }
+
+    /// Names the files whose hashes in `list` can't be verified, unless another list has one that can.
+    fn unsupported_in(&self, list: &Path, files: &Files) -> Option<String> {
+        let base = base(list)?;
+        let lacks_hash = |file: &str| {
+            self.checksum(&base.join(file))
+                .is_some_and(|entry| entry.hash.is_none())
+        };
+        let names: Vec<&str> = files
+            .iter()
+            .filter(|(file, entry)| {
+                has_unsupported_hash(entry) && !is_ignored(file) && lacks_hash(file)
+            })
+            .map(|(file, _)| file.as_str())
+            .collect();
+
+        (!names.is_empty()).then(|| {
+            format!(
+                "The checksum file {} lists files whose hashes are unsupported or malformed ({}): {}.",
+                list.display(),
+                names.len(),
+                first(&names)
+            )
+        })
     }
 
     fn missing_from(
@@ -251,31 +289,27 @@ fn can_be_empty(entry: &MhlEntry) -> bool {
             .is_none_or(|(algorithm, hash)| Hasher::new(*algorithm).text() == *hash)
 }
 
-/// Returns a warning about the entries of a checksum file that have no supported hash, if any.
-fn uncompared(list: &Path, files: &Files) -> Option<String> {
-    let without: Vec<&MhlEntry> = files
+/// MHL version 1 has `null` for a file that was copied without a hash.
+fn has_unsupported_hash(entry: &MhlEntry) -> bool {
+    entry.unsupported.iter().any(|name| name != "null")
+}
+
+/// Returns a warning about the entries of a checksum file that have no hash at all, if any.
+fn unhashed(list: &Path, files: &Files) -> Option<String> {
+    let names: Vec<&str> = files
         .values()
-        .filter(|file| file.best().is_none())
+        .filter(|file| file.hashes.is_empty() && !has_unsupported_hash(file))
+        .map(|file| file.path.as_str())
         .collect();
-    if without.is_empty() {
-        return None;
-    }
-    let kinds: BTreeSet<&str> = without
-        .iter()
-        .flat_map(|file| file.unsupported.iter().map(String::as_str))
-        .collect();
-    let kinds = if kinds.is_empty() {
-        "no checksums".to_owned()
-    } else {
-        format!("only {}", kinds.into_iter().collect::<Vec<_>>().join(", "))
-    };
-    let names: Vec<&str> = without.iter().map(|file| file.path.as_str()).collect();
-    Some(format!(
-        "The checksum file {} has no supported checksum for {} of its files (it has {kinds}), so at most their size is verified: {}.",
-        list.display(),
-        without.len(),
-        first(&names)
-    ))
+
+    (!names.is_empty()).then(|| {
+        format!(
+            "The checksum file {} has no hash for {} of its files, so at most their size is verified: {}.",
+            list.display(),
+            names.len(),
+            first(&names)
+        )
+    })
 }
 
 /// Joins the first few names, with an ellipsis if there are more.
@@ -490,7 +524,8 @@ mod tests {
         assert_eq!(
             sentences,
             [
-                "The checksum file A001.mhl has no supported checksum for 2 of its files (it has only crc64, null), so at most their size is verified: a.mov, b.mov."
+                "The checksum file A001.mhl lists files whose hashes are unsupported or malformed (1): b.mov.",
+                "The checksum file A001.mhl has no hash for 1 of its files, so at most their size is verified: a.mov."
             ]
         );
         let compared = expected

@@ -405,6 +405,10 @@ async fn a_card_is_unsafe_unless_it_has_all_that_its_checksum_file_lists() {
         (list("a.mov"), None),
         (list("b.mov"), Some("are missing (1): b.mov")),
         (list("empty"), Some("are missing (1): empty")),
+        (
+            list("a.mov").replace("<size>", "<crc64>12</crc64><size>"),
+            Some("unsupported or malformed (1): a.mov"),
+        ),
         ("<hashlist><hash><fi".to_owned(), Some("cannot be used")),
     ] {
         let node = single_copy_node().await;
@@ -471,17 +475,6 @@ async fn invalid_options_are_refused_before_any_upload() {
 }
 
 #[tokio::test]
-async fn frames_are_files_below_format_level_3() {
-    let node = Node::at_second_level().await;
-    let plan: IngestPlan = post(&node, "prepare", &request(&[("a.1.exr", "x")]))
-        .await
-        .json();
-
-    assert!(plan.is_final && !plan.uses_intake && plan.shots.is_empty());
-    assert!(plan.warnings[0].contains("require format level 3"));
-}
-
-#[tokio::test]
 async fn a_disconnected_node_records_the_manifest_and_asks_for_duplicates_and_frames_as_files() {
     let mut node = single_copy_node().await;
     store(&node, 2, "a.mov").await;
@@ -542,6 +535,22 @@ async fn the_videos_of_a_card_include_its_shots() {
         let rule: Value = node.json(Method::POST, "/api/v1/rules", &rule).await.json();
         assert_eq!(rule["videos"], videos, "{rule}");
     }
+}
+
+#[tokio::test]
+async fn a_pull_list_names_the_card_of_a_shot() {
+    let (node, plan) = node_with_shot().await;
+    let card = plan.card.unwrap();
+    let first_shot = |all: &Catalog| all.shots_of_card(card.id).next().unwrap().id;
+    let shot = node.catalog.read(first_shot);
+    node.play_shot(shot, |_| {}).await;
+
+    let event = json!({"event": "001", "video_id": shot, "in_frame": 0, "out_frame": 1});
+    let body = json!({ "events": [event] }).to_string();
+    let pull: Value = node.json(Method::POST, "/api/v1/pulls", &body).await.json();
+
+    let row = pull["list_csv"].as_str().unwrap().lines().nth(1).unwrap();
+    assert_eq!(row.split(',').nth(3), Some(card.name.as_str()));
 }
 
 #[tokio::test]

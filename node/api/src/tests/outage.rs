@@ -14,8 +14,10 @@ use node_base::config::Oidc;
 use node_base::runtime::{Reading, now};
 use protocol::api_token::Secret;
 use protocol::cluster::node_status::{Link, SiteTraffic, StatusReport};
-use protocol::id::{BlobHash, GroupId, NodeId};
+use protocol::id::{BlobHash, CardId, GroupId, NodeId};
 use protocol::time::{Span, Timestamp};
+use protocol::upload::card::CardLocation;
+use protocol::upload::{Detect, FileKey, Intake};
 use serde_json::{Value, json};
 use testkit::commands;
 use testkit::world::offline_file;
@@ -30,7 +32,6 @@ use crate::events;
 const BERLIN: NodeId = NodeId(2);
 const PASSWORD: &str = "correct-horse-battery";
 const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
-const AGENT: (&str, &str) = ("user-agent", "reelmesh/0.2.0");
 const WEEK: Duration = Duration::from_hours(7 * 24);
 
 /// The test studio with a second site, berlin. The manager has a password.
@@ -532,10 +533,63 @@ async fn sites_show_their_link_and_backlog() {
 }
 
 #[tokio::test]
+async fn an_offline_card_is_unsafe_unless_its_client_has_verified_it() {
+    let list = "<hashlist><hash><file>a.mov</file><xxh32>00000000</xxh32></hash></hashlist>";
+    for (sidecar, has_key, is_safe) in [
+        ("day.mhl", false, false),
+        ("day.mhl", true, true),
+        ("day.xml", false, true),
+    ] {
+        let studio = Studio::new(WEEK).await;
+        let node = &studio.node;
+        let mut settings = node.catalog.read(|all| all.settings().clone());
+        settings.copies = 1;
+        let command = catalog::Command::SetSettings { settings };
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+        studio.disconnect(Duration::ZERO);
+
+        for (number, path, content) in [(41_u8, "a.mov", "video"), (42, sidecar, list)] {
+            let blob = BlobHash::of(content.as_bytes());
+            let spool = node.data.path().join("file");
+            std::fs::write(&spool, content).unwrap();
+            drop(node.api.blobs.adopt(&spool, &blob).unwrap());
+
+            let item = Item::File(File {
+                size_bytes: content.len() as u64,
+                blob: Some(blob),
+                key: has_key.then_some(FileKey::from_bytes([number; 32])),
+                location: Some(CardLocation {
+                    card: CardId::of_key("A001"),
+                    name: "A001".to_owned(),
+                    path: path.to_owned(),
+                    files: Some(2),
+                    expected: None,
+                }),
+                node: node.catalog.node(),
+                copies: vec![node.catalog.node()],
+                intake: Some(Box::new(Intake {
+                    detect: Detect::CHECKSUMS,
+                    ..Intake::default()
+                })),
+                ..offline_file(number.into())
+            });
+            let pending = node.catalog.pending();
+            pending.update(item.id(), |_| Some(item)).await.unwrap();
+        }
+
+        let cards: Value = node.by("admin", "GET", "/api/v1/cards", "").await.json();
+        let card = &cards["items"][0];
+        assert_eq!(card["safe_to_erase"], is_safe, "{card}");
+        let detail = card["safety_detail"].to_string();
+        assert_eq!(detail.contains("once the upload has synced"), !is_safe);
+    }
+}
+
+#[tokio::test]
 async fn a_removed_node_marks_its_responses_even_if_it_refuses_the_token() {
     let (node, _) = Node::studio().await;
     let marks = async || {
-        let response = node.get_with("/api/v1/videos", &[AGENT]).await;
+        let response = node.get("/api/v1/videos").await;
         assert_eq!(response.status, StatusCode::UNAUTHORIZED);
         response.headers.contains_key("reelmesh-node-removed")
     };
@@ -543,8 +597,6 @@ async fn a_removed_node_marks_its_responses_even_if_it_refuses_the_token() {
     let removed = coordinator::raft::Exclusion::Removed;
     node.catalog.set_exclusion(Some(removed));
     assert!(marks().await);
-    let for_released_cli = node.get("/api/v1/videos").await;
-    for_released_cli.check_problem(503, "not_leader");
 }
 
 #[tokio::test]
@@ -559,17 +611,17 @@ async fn a_removed_node_starts_no_upload_and_calls_no_card_safe() {
     // With one voter, another CA is the only sign of the removal.
     let suspected = coordinator::raft::Exclusion::OtherCa { voters: 1 };
     node.catalog.set_exclusion(Some(suspected));
-    let listed: Value = node.get_with("/api/v1/cards", &[AGENT]).await.json();
+    let listed: Value = node.get("/api/v1/cards").await.json();
     assert_eq!(listed["items"][0]["safe_to_erase"], false);
 
     let removed = coordinator::raft::Exclusion::Removed;
     node.catalog.set_exclusion(Some(removed));
     let path = format!("/api/v1/cards/{}", card["id"].as_str().unwrap());
-    let shown: Value = node.get_with(&path, &[AGENT]).await.json();
-    let listed: Value = node.get_with("/api/v1/cards", &[AGENT]).await.json();
+    let shown: Value = node.get(&path).await.json();
+    let listed: Value = node.get("/api/v1/cards").await.json();
     assert_eq!(shown["safe_to_erase"], false);
     assert_eq!(listed["items"][0]["safe_to_erase"], false);
-    let quic = node.get_with("/api/v1/quic", &[AGENT]).await;
+    let quic = node.get("/api/v1/quic").await;
     quic.check_problem(503, "not_leader");
     let detail =
         "This node was removed from the cluster, so it accepts no uploads. Use another node.";

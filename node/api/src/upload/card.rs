@@ -135,10 +135,17 @@ async fn statuses(
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
     let (live, exclusion) = (api.live.snapshot(), api.catalog.exclusion());
+    let pending = api.catalog.pending();
     let statuses = ids.into_iter().zip(gaps).filter_map(|(id, gaps)| {
         let card = catalog.card(id)?;
-        let (mut card, warnings) =
-            view::card(catalog, &access.0, card, gaps.as_deref(), &is_online);
+        let (mut card, warnings) = view::card(
+            catalog,
+            pending,
+            &access.0,
+            card,
+            gaps.as_deref(),
+            &is_online,
+        );
         card.progress = Some(card_progress::of(catalog, access, &estimator, id));
         Some((with_node_state(&live, exclusion, catalog, card), warnings))
     });

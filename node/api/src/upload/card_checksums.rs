@@ -63,7 +63,21 @@ pub(super) async fn gaps(
     card: CardId,
     deadline: Instant,
 ) -> Option<Gaps> {
-    let sources = checksum_files(catalog, card);
+    let mut sources = Vec::new();
+    for (path, file) in catalog.files_of_card(card) {
+        let path = Path::new(path);
+        if base(path).is_none() {
+            continue;
+        }
+        if file.is_cold() {
+            let sentence = unusable(path, "it must be restored from a cold archive first");
+            return Some(Gaps::from([sentence]));
+        }
+        sources.extend(
+            file.blob
+                .map(|blob| (path.to_owned(), blob, file.size_bytes)),
+        );
+    }
     if sources.is_empty() {
         return Some(Gaps::default());
     }
@@ -86,15 +100,6 @@ pub(super) async fn gaps(
             None
         }
     }
-}
-
-/// The checksum files that can be read without restoring them.
-fn checksum_files(catalog: &Catalog, card: CardId) -> Vec<Source> {
-    catalog
-        .files_of_card(card)
-        .filter(|(path, file)| base(Path::new(path)).is_some() && !file.is_cold())
-        .filter_map(|(path, file)| Some((PathBuf::from(path), file.blob?, file.size_bytes)))
-        .collect()
 }
 
 /// Identifies everything that a comparison depends on.
@@ -140,8 +145,8 @@ async fn compare(
         sentences.extend(problem);
     }
 
-    let missing = blocking(move || lists.missing(&|path| paths.presence(&composed(path))));
-    sentences.extend(missing.await);
+    let gaps = blocking(move || lists.gaps(&|path| paths.presence(&composed(path))));
+    sentences.extend(gaps.await);
     Ok(sentences)
 }
 

@@ -1,6 +1,7 @@
 //! Decides whether a camera card is safe to erase.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use api_types as body;
@@ -9,8 +10,12 @@ use catalog::access::users::Permissions;
 use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
-use protocol::id::NodeId;
+use catalog::upload::offline::ItemId;
+use coordinator::offline::Pending;
+use node_base::checksum_files::base;
+use protocol::id::{CardId, NodeId};
 use protocol::safety::{CopyShortfall, OriginalSafety, SafetyState};
+use protocol::upload::Detect;
 use protocol::upload::card::camera_root_in;
 
 use super::card::shots;
@@ -20,6 +25,7 @@ use super::card_gaps::{Gaps, has_hidden_files, second_cards};
 /// if its checksum files can't be read at the moment.
 pub(crate) fn card(
     catalog: &Catalog,
+    pending: &Pending,
     permissions: &Permissions,
     card: &Card,
     checksum_gaps: Option<&[String]>,
@@ -29,6 +35,10 @@ pub(crate) fn card(
     let mut tally = Tally::of(catalog, card, &files, is_online);
     tally.hides_counts = has_hidden_files(catalog, permissions, card.id);
     tally.unverified += u32::from(checksum_gaps.is_none());
+    tally.unverified_offline = std::iter::once(card.id)
+        .chain(second_cards(catalog, card.id))
+        .map(|card| count_unverified_offline(catalog, pending, card))
+        .sum();
 
     let mut warnings = checksum_gaps.unwrap_or_default().to_vec();
     if tally.hides_counts && !warnings.is_empty() {
@@ -74,6 +84,26 @@ pub(crate) fn card(
     (shown, warnings)
 }
 
+/// Number of a card's files that nothing has compared with its checksum files, because nodes do that
+/// only after a sync. The CLI and watch folders compare files first, and only they send a file key.
+fn count_unverified_offline(catalog: &Catalog, pending: &Pending, card: CardId) -> u32 {
+    let is_unverified = |file: &Video| {
+        catalog.is_waiting_to_sync(file.id)
+            && pending
+                .get(ItemId::File(file.id))
+                .and_then(|item| item.as_file()?.key)
+                .is_none()
+    };
+    let has_checksum_file = catalog
+        .files_of_card(card)
+        .any(|(path, file)| file.detects(Detect::CHECKSUMS) && base(Path::new(path)).is_some());
+
+    catalog
+        .files_of_card(card)
+        .map(|(_, file)| u32::from(has_checksum_file && is_unverified(file)))
+        .sum()
+}
+
 /// The files of a card by their safety, including those in projects that the client can't see.
 #[derive(Debug, Default)]
 struct Tally {
@@ -91,6 +121,8 @@ struct Tally {
     mismatched: u32,
     /// Files and shots that haven't been compared with their checksum files yet.
     unverified: u32,
+    /// Files that will be compared only after they have synced.
+    unverified_offline: u32,
     /// Files and shots that must be restored before they can be compared.
     unverifiable: u32,
     /// Files whose content has changed in the client's folder.
@@ -287,6 +319,8 @@ impl Tally {
                 "Restore its originals from the archive, so that {} can be verified with a checksum file.",
                 share(self.unverifiable)
             )
+        } else if self.unverified_offline > 0 {
+            "Its files will be verified with a checksum file once the upload has synced. Keep the source until then.".to_owned()
         } else if self.unverified > 0 {
             "Its files are still being verified with a checksum file.".to_owned()
         } else {

@@ -452,14 +452,6 @@ async fn an_empty_selection_is_an_error() {
 }
 
 #[tokio::test]
-async fn archiving_needs_format_level_4() {
-    let node = Node::at_second_level().await;
-    let body = r#"{"selection":{"search":"q=reel"},"archive":"vault"}"#;
-    let refused = node.json(Method::POST, "/api/v1/originals/archive", body);
-    refused.await.check_problem(409, "format_level_too_low");
-}
-
-#[tokio::test]
 async fn only_administrators_import_or_take_over_an_archive() {
     let node = Studio::new(false).await.node;
     for (role, archive, status, code) in [
@@ -531,7 +523,7 @@ async fn a_partly_archived_card_says_how_many_files_have_left_the_nodes() {
 }
 
 #[tokio::test]
-async fn a_checksum_file_is_still_read_from_an_online_archive() {
+async fn an_archived_checksum_file_is_read_or_keeps_its_card_unsafe() {
     for is_cold in [false, true] {
         let studio = Studio::new(is_cold).await;
         let body =
@@ -540,7 +532,8 @@ async fn a_checksum_file_is_still_read_from_an_online_archive() {
         studio.archive_and_free().await;
 
         let detail = studio.get("manager", "/cards").await["items"][0]["safety_detail"].to_string();
-        assert_eq!(detail.contains("cannot be used"), !is_cold, "{detail}");
+        assert_eq!(detail.contains("must be restored"), is_cold, "{detail}");
+        assert!(detail.contains("day.mhl cannot be used"), "{detail}");
     }
 }
 

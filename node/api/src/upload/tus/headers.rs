@@ -7,17 +7,19 @@
 )]
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use api_types::upload::resume::{self, Resume};
 use axum::http::{HeaderMap, HeaderName, Method, header};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use media::checksum::Algorithm;
+use node_base::checksum_files;
 use node_ingest::upload::shape::PARTS_MAX;
 use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::Intake;
 use protocol::upload::card::CardLocation;
+use protocol::upload::{Detect, Intake};
 
 /// The supported protocol version.
 pub const VERSION: &str = "1.0.0";
@@ -403,7 +405,18 @@ impl Metadata {
             .get("intake")
             .filter(|value| value.trim_start().starts_with('{'))
             .map(|value| serde_json::from_str(value).map_err(|_| Error::Intake))
+            .or_else(|| self.checksum_intake().map(Ok))
             .transpose()
+    }
+
+    /// Makes the node verify a card with its checksum file, so that a damaged card isn't safe to erase.
+    fn checksum_intake(&self) -> Option<Box<Intake>> {
+        checksum_files::base(Path::new(&self.location()?.path))?;
+        Some(Box::new(Intake {
+            detect: Detect::CARD.with(Detect::CHECKSUMS),
+            is_sidecar: true,
+            ..Intake::default()
+        }))
     }
 
     /// The key by which the client resumes an earlier upload.
@@ -446,8 +459,8 @@ mod tests {
 
     use super::*;
 
-    fn with(name: HeaderName, value: &'static str) -> HeaderMap {
-        HeaderMap::from_iter([(name, HeaderValue::from_static(value))])
+    fn with(name: HeaderName, value: &str) -> HeaderMap {
+        HeaderMap::from_iter([(name, HeaderValue::try_from(value).unwrap())])
     }
 
     #[test]
@@ -477,6 +490,18 @@ mod tests {
         );
         let headers = with(UPLOAD_METADATA, "filetype dmlkZW8=,name eC5tcDQ=");
         assert_eq!(Metadata::parse(&headers).unwrap().filename(), Some("x.mp4"));
+    }
+
+    #[test]
+    fn the_checksum_file_of_a_card_is_detected_without_a_plan() {
+        for (path, is_detected) in [("ascmhl/1.mhl", Some(true)), ("a.mov", None)] {
+            let text = format!("card QQ==,cardPath {}", BASE64_STANDARD.encode(path));
+            let metadata = Metadata::parse(&with(UPLOAD_METADATA, &text)).unwrap();
+
+            let intake = metadata.intake().unwrap();
+            let found = intake.map(|intake| intake.detect.has(Detect::CHECKSUMS));
+            assert_eq!(found, is_detected, "{path}");
+        }
     }
 
     #[test]
