@@ -10,6 +10,7 @@ use api_types::storage::policies::{
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
+use catalog::access::users::Project;
 use catalog::archive::policy::{Planned, Policy, PolicyCommand};
 use catalog::{Catalog, Command};
 use protocol::id::{PolicyId, ProjectId, VideoId};
@@ -186,11 +187,9 @@ fn notes(catalog: &Catalog, policy: &Policy, now: Timestamp) -> Vec<String> {
             "Use has been recorded only since the first archive was configured at {since}, so no video counts as unused yet."
         ));
     }
-    if policy.project.is_none() && catalog.projects().any(|project| project.is_restricted) {
-        notes.push(
-            "Projects that are already restricted are skipped. Each needs a policy of its own."
-                .to_owned(),
-        );
+    let has_restricted = catalog.projects().any(|project| project.is_restricted);
+    if policy.project.is_none() && !policy.keep_local && has_restricted {
+        notes.push("Restricted projects are skipped. Each needs a policy of its own.".to_owned());
     }
     notes
 }
@@ -201,6 +200,15 @@ fn problem(catalog: &Catalog, policy: &Policy) -> Option<String> {
     if catalog.archive(name).is_none_or(|it| it.nodes.is_empty()) {
         return Some(format!("No node can access the archive {name}."));
     }
+
+    let lacks_backup = |project: &Project| {
+        let is_own = |own: &Policy| own.keep_local && own.project == Some(project.id);
+        project.is_restricted && !catalog.storage_policies().any(is_own)
+    };
+    if policy.keep_local && policy.project.is_none() && catalog.projects().any(lacks_backup) {
+        return Some("It skips restricted projects, and at least one has no backup policy. An administrator who is a member of that project can add one for it.".to_owned());
+    }
+
     let policies = catalog.storage_policies().filter(|it| !it.is_disabled);
     let archives: BTreeSet<&String> = policies.map(|it| &it.archive).chain([name]).collect();
     (!policy.keep_local && archives.len() < required).then(|| {

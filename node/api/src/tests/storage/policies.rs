@@ -93,6 +93,28 @@ async fn a_restricted_project_is_hidden_from_other_administrators() {
 }
 
 #[tokio::test]
+async fn a_backup_of_all_projects_reports_a_restricted_project_without_one() {
+    for was_backed_up in [false, true] {
+        let (node, _) = Node::studio().await;
+        mount(&node).await;
+        if was_backed_up {
+            let earlier = COPY_ALL.replace("Backup", "Earlier");
+            node.by("admin", "POST", POLICIES, &earlier).await;
+        }
+        node.users(UserCommand::ChangeProject(ChangeProject {
+            project: test_project(),
+            is_restricted: Some(true),
+            ..Default::default()
+        }))
+        .await;
+
+        let created: StoragePolicy = node.by("admin", "POST", POLICIES, COPY_ALL).await.json();
+        let is_reported = created.problem.map(|text| text.contains("restricted"));
+        assert_eq!(is_reported, (!was_backed_up).then_some(true));
+    }
+}
+
+#[tokio::test]
 async fn the_backup_policy_of_a_removed_project_with_held_uploads_can_be_disabled() {
     let (node, _) = Node::studio().await;
     mount(&node).await;
