@@ -24,6 +24,7 @@
 mod error;
 
 pub mod recording;
+pub mod redact;
 
 pub mod gps;
 

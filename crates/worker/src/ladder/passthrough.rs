@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use container::mp4::movie::Movie;
 use container::mp4::random_access::{FrameIndex, RankedSample};
+use container::redact::Mdpm;
 use protocol::failure::Failure;
 use protocol::media::manifest::{Track, TrackKind};
 use protocol::media::{FrameRange, Rendition};
@@ -101,6 +102,9 @@ fn samples(
         let mut data = vec![0; coded_frame.size as usize];
         file.read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
+        // Guests play renditions too.
+        Mdpm::default().blank(&mut data);
+
         // The source may have more keyframes than the encoded renditions. Only the common ones are
         // marked, so that players find the same keyframes in all renditions.
         let sync = task.keys.binary_search(&frame).is_ok();

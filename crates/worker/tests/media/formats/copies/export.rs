@@ -38,13 +38,15 @@ impl Export {
         descend(&bytes, &path).map(<[u8]>::to_vec)
     }
 
-    pub(super) fn render(source: &Path, task: Task) -> Result<Self, Failure> {
+    pub(super) fn render(source: &Path, mut task: Task) -> Result<Self, Failure> {
+        if let Task::Subclip(task) = &mut task {
+            task.size_bytes = fs::metadata(source).expect("a file").len();
+        }
         let folder = tempfile::tempdir().expect("a temporary folder");
         let request = samples::request(source, "A001C001.mxf", folder.path(), task);
         worker::render(&request, &mut |_| ())?;
 
-        let manifest = fs::read(folder.path().join(Manifest::FILE_NAME)).expect("a manifest");
-        let manifest: Manifest = serde_json::from_slice(&manifest).expect("valid JSON");
+        let manifest = media::verify::unit(folder.path(), &request.task).expect("the node agrees");
         let path = folder
             .path()
             .join(&manifest.subclip.as_ref().expect("a file").name);

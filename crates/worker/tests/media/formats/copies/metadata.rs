@@ -5,12 +5,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use container::mp4::movie::{Kind, Movie};
+use container::redact::Redactor;
 use protocol::media::isobmff::Boxes;
+use protocol::media::manifest::Manifest;
 use protocol::subclip::Mode;
 use protocol::worker::SubclipOutput;
 
 use super::export::{Decoded, Export, task};
 use super::{range, table};
+use crate::pieces::{self, Plan};
 use crate::probe::probe;
 use crate::{first_or_all, platform};
 
@@ -18,6 +21,8 @@ const CAMERA: &str = "-metadata creation_time=2026-12-20T09:30:00Z -timecode 10:
 const KEYS: &str = "-movflags use_metadata_tags -metadata com.apple.quicktime.make=Example -metadata com.apple.quicktime.model=Cine1 -metadata com.arri.camera.ColorGammaSxS=LOG-C -metadata com.apple.quicktime.location.ISO6709=+48.8577+002.2950/";
 const USER_DATA: &str = "-metadata make=Example -metadata location=+48.8577+002.2950/";
 const H264: &str = "-c:v libx264 -preset ultrafast -g 10";
+/// A top-level box with the camera's XML, as in Sony's files.
+const META: &[u8] = b"\0\0\0\x24meta\0\0\0\0\0\0\0\x18xml \0\0\0\0<Example/>\n\0";
 
 /// Runs ffmpeg in `folder`, and returns its standard output.
 fn ffmpeg(folder: &Path, arguments: &str) -> Vec<u8> {
@@ -34,7 +39,8 @@ fn position(bytes: &[u8], text: &[u8]) -> Option<usize> {
     bytes.windows(text.len()).position(|window| window == text)
 }
 
-/// Two seconds of video, with a `gpmd` track that has the sample `GPS-n` for every ten frames.
+/// Two seconds of video, with [`META`] and a `gpmd` track that has the sample `GPS-n` for every ten
+/// frames.
 fn camera_file(folder: &Path, name: &str, options: &str) -> PathBuf {
     gst::init().expect("GStreamer is installed");
     let time = |n: u32| format!("00:00:0{},{:03}", n * 400 / 1000, n * 400 % 1000);
@@ -51,6 +57,7 @@ fn camera_file(folder: &Path, name: &str, options: &str) -> PathBuf {
         let at = position(&bytes, text).expect("a text track");
         bytes[at..at + 4].copy_from_slice(data);
     }
+    bytes.extend(META);
     fs::write(&path, bytes).expect("writable");
     path
 }
@@ -77,6 +84,13 @@ fn frame_of_second_sample(file: &[u8]) -> u64 {
 
     let sample = track.samples.iter().nth(1).expect("two samples");
     sample.time.unsigned_abs() * 25 / u64::from(track.timescale)
+}
+
+/// Replaces the copy at `path` with the file that a guest gets.
+fn redact(path: &Path, manifest: &Manifest) {
+    let bytes = fs::read(path).expect("a file");
+    let redacted = Redactor::new(manifest.private.clone(), 0).redact(bytes);
+    fs::write(path, redacted).expect("writable");
 }
 
 /// Checks that `path` has no location and no data track.
@@ -118,22 +132,39 @@ fn a_copy_has_the_metadata_and_data_of_its_range_and_guests_get_neither() {
             assert_eq!(manifest.lost_metadata, [""; 0], "{label}");
 
             let frames = Decoded::of(path, 0, false).frames;
-            let mut bytes = fs::read(path).expect("a file");
+            let bytes = fs::read(path).expect("a file");
+            assert!(position(&bytes, META).is_some(), "{label}");
             let start = manifest.frames.expect("a range").start;
             assert_eq!(frame_of_second_sample(&bytes), 20 - start, "{label}");
-            for private in &manifest.private {
-                let filler = b"free".iter().copied().chain(std::iter::repeat(0));
-                for (at, byte) in private.clone().zip(filler) {
-                    bytes[usize::try_from(at).expect("a small file")] = byte;
-                }
-            }
-            fs::write(path, bytes).expect("writable");
+            redact(path, manifest);
             check_is_anonymous(path);
             assert_eq!(Decoded::of(path, 0, false).frames, frames, "{label}");
         }
 
         let encoded = task(&source, range(15, 28), SubclipOutput::ByMode, Mode::Encode);
         check_is_anonymous(&Export::render(&path, encoded).expect(name).path);
+    }
+}
+
+#[test]
+fn a_location_in_the_video_stream_is_in_no_rendition_and_in_no_guests_copy() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mdpm = "17ee8c60-f84d-11d9-8cd6-0800200c9a66+MDPM\x02N48.8577E2";
+    let options = format!("{H264} -bsf:v h264_metadata=sei_user_data={mdpm}");
+    let path = camera_file(folder.path(), "mdpm.mp4", &options);
+    let source = probe(&path).expect("playable");
+    let frames = Decoded::of(&path, 0, false).frames;
+
+    let copy = task(&source, range(0, 50), SubclipOutput::ByMode, Mode::Instant);
+    let copy = Export::render(&path, copy).expect("copied");
+    assert!(position(&fs::read(&copy.path).expect("a file"), b"48.8577").is_some());
+    redact(&copy.path, &copy.manifest);
+    let renditions = pieces::render(&path, &source, source.video.display, Plan::Passthrough);
+    let renditions = renditions.expect("rendered");
+
+    for path in [&copy.path, &renditions.files[0]] {
+        check_is_anonymous(path);
+        assert_eq!(Decoded::of(path, 0, false).frames, frames);
     }
 }
 
