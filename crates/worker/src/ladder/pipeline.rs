@@ -456,7 +456,7 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
             colour::notation(colour::limited(video))
         );
     }
-    if video.codec == crate::sequence::CODEC {
+    if keeps_colour_tags(video) {
         let colorimetry = output_colorimetry(video);
         return format!("video/x-raw,format=I420,colorimetry=(string){colorimetry}");
     }
@@ -474,8 +474,7 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
 pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
     let codes = colour::limited(video);
     let own = colour::notation(codes);
-    if video.codec == crate::sequence::CODEC {
-        // Browsers agree on how to display the sRGB transfer function, unlike that of BT.709.
+    if keeps_colour_tags(video) {
         own
     } else if needs_tone_mapping(video) || codes.matrix == 1 {
         "bt709".to_owned()
@@ -484,6 +483,18 @@ pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
     } else {
         "bt601".to_owned()
     }
+}
+
+/// Whether the transfer function can differ from that of BT.709 and BT.601, as sRGB does. Nothing
+/// converts it, so the tags must state it. A video that was probed below format level 5 is left
+/// as it was.
+fn keeps_colour_tags(video: &VideoTrack) -> bool {
+    let codes = colour::complete(video);
+    let has_other_curve = !matches!(codes.transfer, 1 | 6 | 11 | 14 | 15);
+    let is_converted = needs_tone_mapping(video) || !matches!(codes.matrix, 1 | 5 | 6);
+
+    video.codec == crate::sequence::CODEC
+        || (has_other_curve && !is_converted && video.resolved_colour.is_some())
 }
 
 /// Crops the odd last column or row if that alone gives the rendition's size.

@@ -336,8 +336,9 @@ impl<'a> Rendered<'a> {
         let tracks = (0..).zip(&found.audio);
         let tracks = tracks.filter(|(_, track)| worker::elements::is_audio_decodable(&track.codec));
         let tracks: Vec<usize> = tracks.map(|(number, _)| number).collect();
+        let streams = Streams::of_result(file, true, tracks.len());
         Ok(Some(Part {
-            files: vec![Streams::of_result(file, true, tracks.len()).cropped()],
+            files: vec![streams.cropped().with_assumed_matrix()?],
             compare: Box::new(move |source, results| {
                 let shown = &results[0].frames;
                 counts(shown.len(), found.video.frames)?;

@@ -80,8 +80,8 @@ impl Streams {
     }
 
     /// Selects the streams of a rendered file: its video if `frames` is set, and its first
-    /// `audio_tracks` audio streams. Rendered video has tagged colours, so it needs no matrix
-    /// option.
+    /// `audio_tracks` audio streams. Its video must state a matrix, unless
+    /// [`Self::with_assumed_matrix`] follows.
     pub(crate) fn of_result(path: PathBuf, frames: bool, audio_tracks: usize) -> Self {
         Self {
             path,
@@ -91,6 +91,12 @@ impl Streams {
             silent: Vec::new(),
             skipped: 0,
         }
+    }
+
+    /// Reads an unspecified matrix as players do. A ProRes proxy keeps that of its source.
+    pub(super) fn with_assumed_matrix(self) -> Result<Self, String> {
+        let video = Self::of_source(&self.path, Vec::new())?.video;
+        Ok(Self { video, ..self })
     }
 
     /// Repeats each frame for as long as it is shown, as a player does.

@@ -1,10 +1,15 @@
 //! Tests that files keep the colour tags of their sources.
 
+use protocol::media::FrameRange;
 use protocol::preset::{EditCodec, Preset};
+use protocol::subclip::Mode;
 
 use super::Source;
 use crate::acceptance::proxy;
 use crate::first_or_all;
+use crate::pieces::{self, Plan};
+use crate::render::probe;
+use crate::subclips::cut;
 
 #[test]
 fn an_unspecified_transfer_and_the_gamma_are_kept() {
@@ -34,6 +39,30 @@ fn an_unspecified_transfer_and_the_gamma_are_kept() {
             let (tags, found) = (made.facts.video.colour, made.facts.found.gamma);
             let found = ([tags.primaries, tags.transfer], tags.matrix, found);
             assert_eq!(found, (expected, 1, gamma), "{options} as {codec}");
+        }
+    }
+}
+
+#[test]
+fn renditions_and_encoded_subclips_state_the_transfer_of_their_frames() {
+    let srgb = "-colorspace bt709 -color_primaries bt709 -color_trc iec61966-2-1";
+    let frames = FrameRange { start: 0, end: 2 };
+
+    for codec in ["prores_aw", "libx264 -pix_fmt yuv420p"] {
+        let options = format!("-c:v {codec} {srgb}");
+        let source = Source::new("a.mov", "testsrc2=s=256x128:d=0.2", &options);
+        let (path, found) = (&source.path, &source.probe);
+
+        let renditions = pieces::render(path, found, found.video.display, Plan::Whole).unwrap();
+        let (_folder, subclip) = cut(path, found, frames, Mode::Encode).unwrap();
+
+        for file in [&renditions.files[0], &subclip] {
+            let tags = probe(file).expect("playable").video.colour;
+            assert_eq!(
+                [tags.primaries, tags.transfer, tags.matrix],
+                [1, 13, 1],
+                "{codec}"
+            );
         }
     }
 }
