@@ -302,12 +302,18 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
         let read = probe.video.resolved_colour.map_or(stated, |it| it.values);
         [read.primaries, stated.transfer, read.matrix]
     };
+    let is_full_range = |probe: &Probe| probe.video.is_full_range() && probe.video.chroma != "rgb";
     let describe = |probe: &Probe| {
         let stated = probe.video.colour;
         let [primaries, transfer, matrix] = [stated.primaries, stated.transfer, stated.matrix];
         let gamma = probe.found.gamma.map(|gamma| f64::from(gamma) / 65536.0);
         let gamma = gamma.map_or_else(String::new, |gamma| format!(", gamma {gamma:.2}"));
-        format!("{primaries}-{transfer}-{matrix}{gamma}")
+        let range = if is_full_range(probe) {
+            ", full range"
+        } else {
+            ""
+        };
+        format!("{primaries}-{transfer}-{matrix}{gamma}{range}")
     };
     // Only an original that is RGB, or that an early release analysed, has values that aren't known.
     let fits = |one: u16, other: u16| one == 0 || one == other;
@@ -322,12 +328,15 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
         && curve(one[1]) == curve(other[1])
         && original.found.gamma == proxy.found.gamma;
     let has_same_matrix = original.video.chroma == "rgb" || fits(one[2], other[2]);
-    let note = if has_same_space {
+    let has_same_range = is_full_range(original) == is_full_range(proxy);
+    let note = if !has_same_space {
+        "The colour space differs, so colours will not match the original."
+    } else if !has_same_matrix {
         "The matrix differs, so colours match only in software that reads each file's tags."
     } else {
-        "The colour space differs, so colours will not match the original."
+        "The range differs, so levels match only in software that reads each file's tags."
     };
-    let holds = has_same_space && has_same_matrix;
+    let holds = has_same_space && has_same_matrix && has_same_range;
     rule("colour", holds, describe(original), describe(proxy), note)
 }
 
@@ -413,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn a_guessed_transfer_and_a_lost_gamma_are_differences() {
+    fn a_guessed_transfer_a_lost_gamma_and_another_range_are_differences() {
         let tagged = |transfer, gamma| {
             let mut probe = source();
             (probe.video.colour.transfer, probe.found.gamma) = (transfer, gamma);
@@ -425,6 +434,12 @@ mod tests {
         assert!(colour(&original, &original).holds);
         assert!(!colour(&original, &tagged(0, None)).holds);
         assert!(!colour(&tagged(0, None), &tagged(1, None)).holds);
+
+        let mut full = source();
+        full.video.colour.full_range = true;
+        let rule = colour(&full, &source());
+        assert_eq!(rule.original, "1-1-1, full range");
+        assert!(rule.note.starts_with("The range differs"));
     }
 
     fn proxy(facts: Probe) -> Proxy {

@@ -32,11 +32,25 @@ pub(crate) fn of_subclip(
         Some(Mode::Instant) => (&[], remedy),
         Some(Mode::Smart | Mode::Encode) => (&[Property::Codec], remedy),
     };
-    let output = worker::subclip::method::format(probe_of(video)?, method);
+    let probe = probe_of(video)?;
+    let output = worker::subclip::method::format(probe, method);
 
     let mut report = report(video, &output, chosen, advice)?;
     if method == Method::Smart {
         report.description = format!("{output} (re-encoded up to the first keyframe, then copied)");
+    }
+
+    // Nearly every file has a creation time, so that alone is no reason to warn.
+    let recording = &probe.found.recording;
+    let camera = [
+        &recording.camera,
+        &recording.lens,
+        &recording.log,
+        &recording.place,
+    ];
+    if mode.is_none() && matches!(method, Method::Encode(_)) && camera.iter().any(|it| it.is_some())
+    {
+        lose_metadata(&mut report, &["the camera's metadata".to_owned()], advice);
     }
     Some(report)
 }
@@ -91,7 +105,12 @@ pub(crate) fn of_range(video: &Video, preset: &Preset) -> Option<OutputFormat> {
 pub(crate) fn of_pulled_movie(video: &Video, lost_metadata: &[String]) -> Option<OutputFormat> {
     let output = worker::subclip::method::format(probe_of(video)?, Method::Copy);
     let mut report = report(video, &output, &[], USE_WHOLE_ORIGINAL)?;
+    lose_metadata(&mut report, lost_metadata, USE_WHOLE_ORIGINAL);
+    Some(report)
+}
 
+/// Adds `lost_metadata` to the losses and the warning of `report`.
+fn lose_metadata(report: &mut OutputFormat, lost_metadata: &[String], advice: &str) {
     let losses = lost_metadata.iter().map(|lost| FormatLoss {
         property: "metadata".to_owned(),
         original: lost.clone(),
@@ -100,12 +119,11 @@ pub(crate) fn of_pulled_movie(video: &Video, lost_metadata: &[String]) -> Option
     });
     report.losses.extend(losses);
     if let Some(lost) = listed(lost_metadata) {
-        report.warning = Some(match report.warning {
+        report.warning = Some(match &report.warning {
             Some(warning) => format!("{warning} It also loses {lost}."),
-            None => format!("The file loses {lost}. {USE_WHOLE_ORIGINAL}"),
+            None => format!("The file loses {lost}. {advice}"),
         });
     }
-    Some(report)
 }
 
 /// The original itself, or the original frames of an image sequence.
@@ -176,4 +194,32 @@ fn listed(items: &[String]) -> Option<String> {
         (last, []) => last.clone(),
         (last, others) => format!("{} and {last}", others.join(", ")),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use node_publish::fixture;
+
+    use super::*;
+
+    #[test]
+    fn an_encoded_subclip_of_original_quality_warns_that_it_loses_the_cameras_metadata() {
+        let warning = |camera: Option<&str>, method| {
+            let mut probe = fixture::probe();
+            probe.found.recording.camera = camera.map(str::to_owned);
+            let video = Video {
+                probe: Some(Box::new(probe)),
+                ..Video::default()
+            };
+            of_subclip(&Catalog::default(), &video, None, method)?.warning
+        };
+        let encoded = Method::Encode(EditCodec::ProresHq);
+
+        assert_eq!(
+            warning(Some("Sony FX3"), encoded),
+            Some(format!("The file loses the camera's metadata. {USE_PULL}"))
+        );
+        assert_eq!(warning(Some("Sony FX3"), Method::Copy), None);
+        assert_eq!(warning(None, encoded), None);
+    }
 }

@@ -16,6 +16,7 @@ use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 use protocol::media::timecode::Timecode;
 use protocol::media::{FrameRate, Rendition, VideoCodec};
+use protocol::subclip::Clock;
 
 use crate::error::Error;
 use crate::playback::{hls, hls_audio_sync, offline, timeline};
@@ -54,18 +55,20 @@ pub(super) struct Tracks {
 }
 
 impl Source {
-    /// A string-out gets its record timecode, and a whole video keeps its own.
+    /// A string-out gets its record timecode, and a video or a subclip keeps its own.
     pub(super) fn of_timeline(api: &Api, timeline: &Timeline, rendered: Rendered) -> Self {
         let recipe = rendered.audio.stringout.as_deref();
         let timecode = api.catalog.read(|catalog| match timeline.id {
             TimelineId::Stringout(_) => recipe
                 .filter(|recipe| recipe.has_timecode)
                 .map(|_| record_clock(catalog, timeline).start()),
-            TimelineId::Subclip(_) => None,
-            TimelineId::Video(id) => {
-                let probe = catalog.video(id)?.probe.as_deref()?;
-                let rate = Some(probe.video.frame_rate).filter(|it| *it == timeline.format.rate)?;
-                Timecode::parse(&probe.timecode.as_ref()?.text, rate).ok()
+            TimelineId::Subclip(_) | TimelineId::Video(_) => {
+                let source = timeline.sources().next()?;
+                let probe = catalog.video(source.video)?.probe.as_deref()?;
+                let first = source.conform.source.start;
+                // A subclip of a video without a timecode still needs its position in that video.
+                let clock = Clock::of(probe).filter(|_| probe.timecode.is_some() || first > 0)?;
+                (probe.video.frame_rate == timeline.format.rate).then(|| clock.at(first))
             }
         });
         Self::Timeline(rendered, timecode)

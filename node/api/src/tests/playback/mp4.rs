@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use api_types::editing::stringout::Stringout;
+use api_types::editing::subclip::Subclip;
 use api_types::library::video::Video;
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -206,6 +207,32 @@ async fn a_stringout_downloads_and_is_saved_as_the_same_file() {
         .catalog
         .read(|catalog| catalog.video(video.id).cloned());
     assert_eq!(stored.unwrap().inherited_damage, [(1, 200)]);
+}
+
+#[tokio::test]
+async fn a_guests_subclip_has_the_timecode_of_its_in_point() {
+    let node = Node::new().await;
+    let video = add_video(&node, 1, fixture::long_probe()).await;
+    let path = format!("/api/v1/videos/{video}/clips");
+    let new = r#"{"name":"Take","in_frame":100,"out_frame":160}"#;
+    let subclip: Subclip = node.json(Method::POST, &path, new).await.json();
+    let new = json!({ "items": [{ "clip": subclip.id }], "download": ["subclip"] }).to_string();
+    let link: serde_json::Value = node.json(Method::POST, "/api/v1/shares", &new).await.json();
+
+    let timeline = TimelineId::Subclip(subclip.id);
+    for _ in 0..2 {
+        let advance = Command::Stringout(StringoutCommand::Advance(timeline));
+        node.catalog.propose(Caller::Node, advance).await.unwrap();
+        Box::pin(cmaf::render(&node, video, |_, _| true)).await;
+    }
+    let (_, secret) = link["url"].as_str().unwrap().split_once("/r/").unwrap();
+    let path = format!("/r/{secret}/files/mp4/{}", timeline.for_guests());
+    let file = node.get(&path).await;
+
+    assert_eq!(
+        samples(&file, Kind::Timecode)[0].1,
+        (107_892_u32 + 100).to_be_bytes()
+    );
 }
 
 #[tokio::test]
